@@ -1,4 +1,4 @@
-//! `latido advise`: times that suit the network, from what the heartbeats have shown.
+//! `latido advise`: timing recommendations based on measured heartbeats.
 use super::DaemonArgs;
 use latido_api::link_stats::{
     Advice, Bound, Confidence, CurrentTiming, Measured, PeerStats, TARGET, TOO_FEW, advise, lines,
@@ -10,19 +10,20 @@ use std::fmt::Write;
 use std::process::ExitCode;
 
 const AFTER: &str = "\
-Each daemon measures for itself, as long as it runs: ask on every node and take the longest times.
-docs/tuning.md explains the method, and what may be claimed after how long.
+Each daemon takes its own measurements while it runs. Run this on every node and use the longest
+times. docs/tuning.md explains the method, and how long to measure for a reliable result.
 
-Exit codes: 0 recommended, 1 too little data, 2 usage, 3 no daemon runs, 4 it cannot be asked";
+Exit codes: 0 recommendation printed, 1 too little data, 2 usage error, 3 no daemon is running,
+4 the daemon cannot be queried";
 
-/// Recommend interval, warn and dead, from the silences between the heartbeats so far.
+/// Recommend values for interval, warn and dead from the measured gaps between heartbeats.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct AdviseArgs {
-    /// For programs: one line of JSON, the histograms with it.
+    /// Print one line of JSON, including the histograms.
     #[arg(long)]
     json: bool,
-    /// False alarms that are put up with, in a year.
+    /// Acceptable number of false alarms per year.
     #[arg(long, value_name = "N", default_value_t = TARGET, value_parser = alarms)]
     alarms: f64,
     #[command(flatten)]
@@ -31,7 +32,7 @@ pub(super) struct AdviseArgs {
 
 fn alarms(text: &str) -> Result<f64, String> {
     let number = text.parse::<f64>().ok().filter(|number| number.is_finite() && *number > 0.0);
-    number.ok_or_else(|| "a number above 0, such as 0.1 or 12".into())
+    number.ok_or_else(|| "expected a number above 0, such as 0.1 or 12".into())
 }
 
 #[derive(Serialize)]
@@ -39,7 +40,7 @@ struct AdviceOutput<'a> {
     schema: u32,
     node: &'a str,
     source: &'a str,
-    /// In force now.
+    /// The current settings.
     times: CurrentTiming,
     advice: &'a Advice,
     measured: &'a Measured,
@@ -80,7 +81,7 @@ pub(super) fn run(args: &AdviseArgs) -> ExitCode {
 fn screen(report: &MeasuredReport, advice: &Advice) -> String {
     let mut text = basis(report);
     text.push_str(
-        "\nSILENCE BETWEEN HEARTBEATS    half below   99.9 % below   longest      count\n",
+        "\nGAPS BETWEEN HEARTBEATS       median       99.9 % below   longest      count\n",
     );
     for peer in &report.measured.peers {
         text.push_str(&peer_lines(peer));
@@ -108,13 +109,13 @@ fn screen(report: &MeasuredReport, advice: &Advice) -> String {
     let _ = writeln!(text, "  {}", why(advice));
     let _ = writeln!(
         text,
-        "  By the data alone, without its tail carried on: at most {} a year (95 %).",
+        "  Without extrapolation: at most {} a year (95 % confidence).",
         year(advice.proven_per_year)
     );
     if advice.verdict == Confidence::Short {
         let _ = writeln!(
             text,
-            "  Measured for {} only: {} a year cannot be claimed before {}. Ask again then.",
+            "  Measured for only {}: confirming {} a year takes {}. Run this again then.",
             seconds(advice.measured_s),
             year(advice.target_per_year),
             seconds(advice.needed_s)
@@ -122,21 +123,21 @@ fn screen(report: &MeasuredReport, advice: &Advice) -> String {
     }
     let file = if report.heartbeat { "ha.cf" } else { "latido.toml" };
     let source = if report.source.is_empty() { file } else { &report.source };
-    let _ = writeln!(text, "\nFor {source}, the same on every node, then `latido reload`:\n");
+    let _ = writeln!(text, "\nSet this in {source} on every node, then run `latido reload`:\n");
     text.push_str(&lines(times, report.heartbeat));
     text
 }
 
-/// Which data it rests on.
+/// Describes the data behind the recommendation.
 fn basis(report: &MeasuredReport) -> String {
     let measured = &report.measured;
     let starts = match measured.starts {
         0 | 1 => String::new(),
-        count => format!(" over {count} starts of its engine"),
+        count => format!(" across {count} engine starts"),
     };
     format!(
-        "Measured by {} since {} ago{starts}, with interval = {}.\n\
-         A reboot, or another interval, node or link, begins anew.\n",
+        "Measured by {} for the last {}{starts}, with interval = {}.\nRebooting, or changing the \
+         interval, nodes or links, resets the data.\n",
         report.node,
         seconds(measured.since_s),
         span(Duration::from_micros(report.times.interval_us))
@@ -162,11 +163,7 @@ fn peer_lines(peer: &PeerStats) -> String {
         );
     }
     if peer.outages > 0 {
-        let _ = writeln!(
-            text,
-            "  and {} silences of 30 s or longer: outages, not counted",
-            peer.outages
-        );
+        let _ = writeln!(text, "  not counted: {} outages (gaps of 30 s or longer)", peer.outages);
     }
     text
 }
@@ -176,8 +173,8 @@ fn too_little(report: &MeasuredReport) -> String {
     let least = counts.filter(|count| *count > 0).min().unwrap_or(0);
     let missing = TOO_FEW.saturating_sub(least) as f64 * report.times.interval_us as f64 / 1e6;
     format!(
-        "Too little data: {least} silences, at least {TOO_FEW} are needed. Let the nodes run for \
-         {}\nmore, better for days, under their usual load; then ask again.\n",
+        "Too little data: {least} gaps, at least {TOO_FEW} are needed. Let the nodes run for \
+         {}\nmore, preferably for days, under their usual load; then try again.\n",
         seconds(missing)
     )
 }
@@ -185,12 +182,12 @@ fn too_little(report: &MeasuredReport) -> String {
 fn why(advice: &Advice) -> String {
     let peer = &advice.peer;
     match advice.bound {
-        Bound::Tail => format!("By the tail of the silences of {peer}, carried on."),
-        Bound::Longest => format!("Twice the longest silence of {peer}."),
+        Bound::Tail => format!("Extrapolated from the longest heartbeat gaps of {peer}."),
+        Bound::Longest => format!("Twice the longest heartbeat gap of {peer}."),
         Bound::Interval => {
             "Five intervals: the network would allow less with a shorter interval.".to_owned()
         }
-        Bound::Echo => format!("By the way to {peer} and back, and two intervals."),
+        Bound::Echo => format!("The round-trip time to {peer}, plus two intervals."),
     }
 }
 
@@ -198,7 +195,7 @@ fn seconds(seconds: f64) -> String {
     span(Duration::from_micros((seconds.max(0.0) * 1e6) as u64))
 }
 
-/// Two digits are more than is known.
+/// Rounds to two digits: the estimate is no more precise than that.
 fn figure(number: f64) -> String {
     match number {
         10.0.. => format!("{:.0}", round(number)),
@@ -248,24 +245,24 @@ mod tests {
     #[test]
     fn too_little_data_says_how_much_more_and_recommends_nothing() {
         let text = shown(&report(400, false));
-        assert!(text.contains("Too little data: 400 silences"), "{text}");
+        assert!(text.contains("Too little data: 400 gaps"), "{text}");
         assert!(text.contains("60 s\nmore") && !text.contains("dead ="), "{text}");
     }
 
     #[test]
     fn the_lines_to_write_stand_last() {
         let text = shown(&report(6_000_000, false));
-        assert!(text.contains("since 24 h 0 min ago over 2 starts of its engine"), "{text}");
-        assert!(text.contains("For latido.toml") && text.contains("[timing]\n"), "{text}");
-        assert!(!text.contains("cannot be claimed"), "{text}");
+        assert!(text.contains("for the last 24 h 0 min across 2 engine starts"), "{text}");
+        assert!(text.contains("in latido.toml") && text.contains("[timing]\n"), "{text}");
+        assert!(!text.contains("Measured for only"), "{text}");
         let text = shown(&report(6_000_000, true));
-        assert!(text.contains("For ha.cf") && text.contains("\nkeepalive 100ms\n"), "{text}");
+        assert!(text.contains("in ha.cf") && text.contains("\nkeepalive 100ms\n"), "{text}");
     }
 
     #[test]
     fn a_short_measurement_says_what_it_cannot_claim() {
         let text = shown(&report(36_000, false));
-        assert!(text.contains("Measured for 60 min only: 1.0 a year cannot be claimed"), "{text}");
+        assert!(text.contains("Measured for only 60 min: confirming 1.0 a year takes"), "{text}");
     }
 
     #[test]

@@ -642,8 +642,8 @@ fn end_supervisor(pid: u32, process: &OwnedFd, wait: u32) -> Result<String, Comm
             return Err(CommandError::Failed(format!("{why}; see its log")));
         }
     }
-    let text = "the engine kept exiting, so check for services still running here, and see the log; the \
-         supervisor has stopped";
+    let text = "the engine kept exiting, so check for services still running here, and see the \
+                log; the supervisor has stopped";
     Ok(timed(text, started))
 }
 

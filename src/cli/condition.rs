@@ -7,31 +7,30 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 const AFTER: &str = "\
-A group names what it needs: `needs = [\"uplink\"]`. Where that is bad, the group goes to a node
-where it is not, if there is one that can run it; otherwise it stays. `unknown` takes back what was
-said.
+A group lists its conditions: `needs = [\"uplink\"]`. When one is bad, the group moves to an
+eligible node where it is not. If there is none, the group stays. `unknown` clears the state.
 
-Who tells it again and again, such as a script that cron starts, says with --for how long it holds:
-if the script is gone, the condition becomes unknown, which moves nothing and is named in
+A script that reports regularly, for example from cron, should set an expiry time with --for. If the
+script stops running, the condition becomes unknown. That moves nothing, and is shown in
 `latido status`.
 
 Example:  latido condition uplink bad --why 'no answer from 9.9.9.9' --for 5m
 
-Exit codes: 0 noted, 1 refused, 3 no daemon runs here";
+Exit codes: 0 set, 1 refused, 3 no daemon is running";
 
 /// Arguments of `latido condition`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct ConditionArgs {
-    /// Its name, as `needs` of a group has it.
+    /// Condition name, as in a group's `needs`.
     name: String,
-    /// How it is.
+    /// New state.
     #[arg(value_parser = ["good", "bad", "unknown"])]
     state: String,
-    /// Why, for people.
+    /// Human-readable reason.
     #[arg(long, value_name = "TEXT")]
     why: Option<String>,
-    /// It holds for so long (30s, 5m), unless it is told again.
+    /// Expire after this time (30s, 5m), unless reported again.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_duration)]
     lasts: Option<Duration>,
     #[command(flatten)]
@@ -57,7 +56,7 @@ pub(super) fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Sends a request whose answer is all that there is to wait for.
+/// Sends a request that is complete once the daemon replies.
 pub(super) fn send(
     place: &DaemonArgs,
     request: &ControlRequest,

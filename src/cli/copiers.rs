@@ -1,5 +1,4 @@
-//! Files of other programs that copy files (incron, lsyncd): what `latido check` and `latido
-//! migrate` make of them.
+//! Support for incron and lsyncd configurations in `latido check` and `latido migrate`.
 use super::check::plural;
 use latido_config::{
     Copied, Copier, Diagnostic, FileSync, Severity, colours, print_all, read_copier,
@@ -8,22 +7,21 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// A file, and what it is.
+/// A configuration file and the program it belongs to.
 type CopierFile = (Copier, PathBuf);
 
-/// The files that were named.
+/// The files given on the command line.
 pub(super) fn files(incron: &[PathBuf], lsyncd: &[PathBuf]) -> Vec<CopierFile> {
     let incron = incron.iter().map(|path| (Copier::Incron, path.clone()));
     incron.chain(lsyncd.iter().map(|path| (Copier::Lsyncd, path.clone()))).collect()
 }
 
-/// Whether Latido can do something of it.
+/// Whether the file has no errors and something to migrate.
 fn is_well(copied: &Copied) -> bool {
     !copied.syncs.is_empty() && !copied.diagnostics.iter().any(Diagnostic::is_error)
 }
 
-/// Says line by line what has a counterpart, and what has none: 0, or 1 with errors or if nothing
-/// has.
+/// Reports which lines have a Latido equivalent. Exits with 1 on errors, or if none has.
 pub(super) fn check(files: &[CopierFile], json: bool) -> ExitCode {
     let read: Vec<(&CopierFile, Copied)> =
         files.iter().map(|file| (file, read_copier(file.0, &file.1))).collect();
@@ -64,14 +62,14 @@ fn text_of(path: &Path, copied: &Copied) -> String {
         let paths: Vec<String> = sync.paths.iter().map(|path| path.display().to_string()).collect();
         let without = match sync.exclude.is_empty() {
             true => String::new(),
-            false => format!(", without {}", sync.exclude.join(", ")),
+            false => format!(", excluding {}", sync.exclude.join(", ")),
         };
         let _ = writeln!(text, "copied    {}{without}", paths.join(", "));
     }
     let errors = copied.diagnostics.iter().filter(|found| found.is_error()).count();
     let warnings = copied.diagnostics.len() - errors;
     let verdict = match copied.syncs.is_empty() {
-        true => "nothing in it is for Latido",
+        true => "nothing to migrate",
         false => "`latido migrate` prints the [[sync]] tables",
     };
     let counts = format!("{} and {}", plural(errors, "error"), plural(warnings, "warning"));
@@ -88,14 +86,14 @@ pub(super) fn migrate(files: &[CopierFile], group: Option<&str>) -> ExitCode {
             print_all(&copied.diagnostics);
             let why = match copied.diagnostics.iter().any(Diagnostic::is_error) {
                 true => "has errors: correct them first",
-                false => "copies nothing that Latido could",
+                false => "contains nothing to migrate",
             };
             eprintln!("latido: {} {why}", path.display());
             return ExitCode::FAILURE;
         }
         // A control character could end a comment.
         let plain = |text: &str| text.replace(char::is_control, " ");
-        let _ = writeln!(text, "# Made from {}", plain(&path.to_string_lossy()));
+        let _ = writeln!(text, "# Generated from {}", plain(&path.to_string_lossy()));
         for found in copied.diagnostics.iter().filter(|one| one.severity == Severity::Warning) {
             let place =
                 if found.line > 0 { format!("line {}: ", found.line) } else { String::new() };

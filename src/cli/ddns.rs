@@ -13,13 +13,13 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 const AFTER: &str = "\
-The names are those of the [[ddns]] tables of the configuration: docs/ddns.md.
+Host names are configured in [[ddns]] tables: see docs/ddns.md.
 
 Examples:
-  latido ddns list     which address each name has, and what stands in the way
-  latido ddns again    you have mended something: every name is told again
+  latido ddns list     show each name's address, and any errors
+  latido ddns again    update every name again, after fixing a problem
 
-Exit codes: 0 done, 1 refused; 3 no daemon runs here";
+Exit codes: 0 success, 1 refused, 3 no daemon is running";
 
 /// Arguments of `latido ddns`.
 #[derive(clap::Args, Clone, Debug)]
@@ -34,9 +34,9 @@ pub(super) struct DdnsArgs {
 
 #[derive(clap::Subcommand, Clone, Debug)]
 enum DdnsCommand {
-    /// Show which address each name has, as this node knows it.
+    /// Show the address of each name, as known to this node.
     List,
-    /// Have every name told again, also to those who have refused.
+    /// Update every name again, even at providers that rejected an update.
     Again,
 }
 
@@ -51,8 +51,8 @@ pub(super) fn run(args: &DdnsArgs) -> ExitCode {
 fn names(place: &Path) -> Result<Vec<NameReport>, CommandError> {
     let names = names_told(&Client::connect(place)?.desk()?);
     if names.is_empty() {
-        let why = "no names are kept right; add a [[ddns]] to the configuration, then `latido \
-                   reload`: docs/ddns.md";
+        let why = "no host name to update; add [[ddns]] to the configuration, then run `latido \
+                   reload` (see docs/ddns.md)";
         return Err(CommandError::Failed(why.to_owned()));
     }
     Ok(names)
@@ -63,15 +63,15 @@ fn list(place: &Path) -> Result<String, CommandError> {
         let addresses: Vec<String> = one.addresses.iter().map(ToString::to_string).collect();
         let ago = one.told.map(|ago| format_duration(Duration::from_secs(ago.as_secs())));
         let known = match ago {
-            Some(ago) => format!("{}, told {ago} ago", addresses.join(" and ")),
-            None => "not told yet".to_owned(),
+            Some(ago) => format!("{}, updated {ago} ago", addresses.join(" and ")),
+            None => "not updated yet".to_owned(),
         };
         let known = match (&one.wanted[..], one.waits) {
             ([], _) | (_, None) => known,
             (wanted, Some(waits)) => {
                 let wanted: Vec<String> = wanted.iter().map(ToString::to_string).collect();
                 let when = format_duration(Duration::from_secs(waits.as_secs() + 1));
-                format!("{known}; {} is told in {when}", wanted.join(" and "))
+                format!("{known}; updating to {} in {when}", wanted.join(" and "))
             }
         };
         let trouble = one.trouble.as_ref().map(|why| format!("\n    {why}")).unwrap_or_default();
@@ -90,6 +90,6 @@ fn again(place: &Path) -> Result<String, CommandError> {
     let me = UnixStream::pair().ok().and_then(|(end, _other)| user::behind(&end));
     let (cause, by) = (Some(ASKED_AGAIN.to_owned()), me);
     note(place, Record { cause, by, ..Record::new("command", "info", ASKED_AGAIN) })?;
-    let done = "every name is told again now; `latido ddns list` says what comes of it";
+    let done = "updating every name; run `latido ddns list` for the results";
     Ok(done.to_owned())
 }

@@ -23,45 +23,45 @@ use std::time::{Duration, Instant};
 #[derive(ClapArgs, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub struct DemoArgs {
-    /// Bring about this fault instead of the story's; may be given several times.
+    /// Inject this fault instead of the default scenario; can be repeated.
     #[arg(long, value_name = "NAME", value_enum)]
     fault: Vec<DemoFault>,
-    /// Do everything so many times, each in a laboratory built anew.
+    /// Number of runs, each in a fresh lab.
     #[arg(long, value_name = "N", default_value_t = 1,
         value_parser = clap::value_parser!(u32).range(1..=10_000))]
     runs: u32,
-    /// Print results for programs: every run, and medians.
+    /// Print JSON with the results of every run and their medians.
     #[arg(long)]
     json: bool,
-    /// Run this directory's Heartbeat files (a copy of them, in the laboratory's networks).
+    /// Run a copy of this directory's Heartbeat configuration in the lab's networks.
     #[arg(long, value_name = "DIR")]
     ha_dir: Option<PathBuf>,
-    /// Shorten the times of --ha-dir: 100 ms, and 1 s of silence.
+    /// Override the timing of --ha-dir: 100 ms interval, 1 s dead time.
     #[arg(long, requires = "ha_dir")]
     fast: bool,
-    /// Between two heartbeats, in milliseconds.
+    /// Heartbeat interval, in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 100, conflicts_with = "ha_dir")]
     interval: u64,
-    /// Silence after which a node counts as dead, in milliseconds.
+    /// Time without heartbeats before a node is declared dead, in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 1000, conflicts_with = "ha_dir")]
     dead: u64,
     /// Heartbeat links.
     #[arg(long, value_name = "NAME,…", value_enum, value_delimiter = ',', conflicts_with = "ha_dir",
         default_values_t = [LinkName::Lan, LinkName::Crossover, LinkName::Serial])]
     links: Vec<LinkName>,
-    /// How the client asks.
+    /// Protocol of the client's requests.
     #[arg(long, value_enum, default_value_t = ProbeName::Http)]
     probe: ProbeName,
-    /// How long `loss` and `steady` last.
+    /// Duration of the `loss` and `steady` faults, in seconds.
     #[arg(long, value_name = "S", default_value_t = 60)]
     seconds: u64,
 }
 
 const AFTER: &str = "\
-Needs root, or a kernel that lets everybody have user namespaces. Leaves nothing behind.
+Requires root, or a kernel that allows unprivileged user namespaces. Leaves nothing behind.
 
 Examples:
-  latido demo                                     the story: handover, power cut, return
+  latido demo                                     default scenario: switchover, power cut, failback
   latido demo --fault power-cut --runs 20 --json --interval 10 --dead 30
   latido demo --fault partition
   latido demo --ha-dir /etc/ha.d --fast           your own Heartbeat configuration";
@@ -75,9 +75,9 @@ enum LinkName {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum ProbeName {
-    /// A new connection each time.
+    /// One new connection per request.
     Http,
-    /// A datagram each time.
+    /// One datagram per request.
     Udp,
 }
 
@@ -86,13 +86,13 @@ enum ProbeName {
 struct DemoRun {
     /// From the start of the daemons to the first answer.
     start: Duration,
-    /// Whether the preferred node owned then.
+    /// The result of each step.
     steps: Vec<StepResult>,
-    /// What each node's daemon used, of `steady`.
+    /// Resource usage of each node's daemon during `steady`.
     usage: BTreeMap<String, DaemonUsage>,
 }
 
-/// What a node's daemon used.
+/// Resource usage of a node's daemon.
 #[derive(Clone, Copy, Debug)]
 struct DaemonUsage {
     cpu: Duration,
@@ -100,10 +100,10 @@ struct DaemonUsage {
     pss_kib: u64,
 }
 
-/// Ended by Ctrl-C, as shells say it.
+/// The conventional exit code after Ctrl-C.
 const INTERRUPTED: u8 = 130;
 
-/// Runs the demo: 0 done, 1 when it could not be done, 130 interrupted.
+/// Runs the demo. Exit codes: 0 success, 1 failed, 130 interrupted.
 pub fn run(args: &DemoArgs) -> ExitCode {
     match demo(args) {
         Ok(()) => ExitCode::SUCCESS,
@@ -118,8 +118,8 @@ pub fn run(args: &DemoArgs) -> ExitCode {
     }
 }
 
-/// What is wrong with the original files. They are checked where they are, so that what is said
-/// names them; that they are private does not matter, since the copy is.
+/// Errors in the original files, checked in place so that diagnostics show their paths. Permissions
+/// are ignored, because the copy is private.
 fn faults_of(dir: &Path) -> LabResult<Vec<Diagnostic>> {
     let (mut found, mut configs) = (Vec::new(), Vec::new());
     for dir in heartbeat::directories(dir)? {
@@ -140,7 +140,7 @@ fn faults_of(dir: &Path) -> LabResult<Vec<Diagnostic>> {
     Ok(found)
 }
 
-/// From now on SIGINT and SIGTERM end what waits, and the laboratory goes in order.
+/// Makes SIGINT and SIGTERM interrupt any wait, so that the lab is torn down cleanly.
 fn end_on_signals() -> LabResult<()> {
     let signals = Signals::install(&[signal::INTERRUPT, signal::TERMINATE])
         .doing("installing signal handlers")?;
@@ -165,10 +165,10 @@ fn demo(args: &DemoArgs) -> LabResult<()> {
             return Err(latido_lab::LabError::new(message));
         }
     }
-    // Before there are threads: a user namespace wants one alone.
+    // Only a single-threaded process can enter a user namespace.
     permission::acquire()?;
     end_on_signals()?;
-    let program = std::env::current_exe().doing("finding the program itself")?;
+    let program = std::env::current_exe().doing("locating the executable")?;
     let faults = match args.fault.as_slice() {
         [] => vec![DemoFault::Switchover, DemoFault::PowerCut],
         chosen => chosen.to_vec(),
@@ -181,12 +181,12 @@ fn demo(args: &DemoArgs) -> LabResult<()> {
         runs.push(one_run(args, &program, &faults)?);
     }
     let text = if args.json { table::json(args, &runs) } else { table::text(&runs) };
-    // Whoever closed the pipe does not want to read it.
+    // A closed pipe is not an error.
     let _ = writeln!(stdout(), "{text}");
     Ok(())
 }
 
-/// A line of the story.
+/// Prints a line of narration.
 fn say(line: &str) {
     let _ = writeln!(stdout(), "{line}");
 }
@@ -207,7 +207,8 @@ fn one_run(args: &DemoArgs, program: &Path, faults: &[DemoFault]) -> LabResult<D
             if told {
                 introduce(&settings.nodes, &paths);
                 say(&format!(
-                    "A heartbeat every {} ms; a machine that is silent for {} ms counts as dead.",
+                    "Heartbeats are sent every {} ms; a node is declared dead after {} ms \
+                     without one.",
                     args.interval, args.dead
                 ));
                 say(&sooner(&settings));
@@ -282,7 +283,7 @@ impl LinkName {
     }
 }
 
-/// The paths of the demo's own configuration: the LAN, which clients need, and what was chosen.
+/// The paths of the built-in configuration: the LAN, which clients need, and the selected links.
 fn paths(links: &[LinkName]) -> Vec<picture::DemoPath> {
     let all = [
         (LinkName::Lan, "LAN"),
@@ -297,23 +298,20 @@ fn paths(links: &[LinkName]) -> Vec<picture::DemoPath> {
     all.into_iter().filter_map(path).collect()
 }
 
-/// What the crossover cable is good for.
+/// Explains how the crossover cable speeds up failure detection.
 fn sooner(settings: &PairSettings) -> String {
     let asked = settings.links.len() > 1 && settings.links.contains(&PairLink::Crossover);
     let Some(warn) = settings.warn().filter(|_| asked) else { return String::new() };
-    format!(
-        "When the crossover cable goes dark as well, {} ms of silence are enough.\n",
-        warn.as_millis()
-    )
+    format!("If the crossover cable also loses its carrier, {} ms are enough.\n", warn.as_millis())
 }
 
 fn introduce(nodes: &[String; 2], paths: &[picture::DemoPath]) {
-    say("Two machines and a client, all on this computer, in network namespaces of their own:\n");
+    say("Two machines and a client, simulated on this computer in separate network namespaces:\n");
     say(&picture::draw(nodes, paths));
     say("");
 }
 
-/// When, and what the daemon's processes of each node have used until then.
+/// The current time, and the resource usage so far of each node's daemon processes.
 fn usage(pair: &Pair) -> (Instant, BTreeMap<String, (Duration, u64)>) {
     let mut all = BTreeMap::new();
     for node in pair.lab.nodes() {

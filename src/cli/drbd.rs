@@ -1,5 +1,4 @@
-//! `latido drbd`: how DRBD's data is on this node, and what to do where two nodes have different
-//! data.
+//! `latido drbd`: DRBD status on this node, and split-brain recovery.
 pub(super) mod fence_peer;
 
 use super::DaemonArgs;
@@ -11,15 +10,15 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 const AFTER: &str = "\
-If both nodes were written without each other (a split brain of the data), DRBD keeps them apart
-until somebody has chosen whose data is kept. `resolve` carries that out on the node where it is
-typed, so type the same on both. Without --yes-really nothing happens, and you are told what would.
+If both nodes were written to while disconnected (a split brain), DRBD does not reconnect them
+until you choose whose data to keep. `resolve` acts only on the local node, so run the same command
+on both. Without --yes-really, it only shows what it would do.
 
 Examples:
   latido drbd status
   latido drbd resolve r0 --keep alpha
 
-Exit codes: 0 done, 1 refused or failed. Those of `fence-peer` are DRBD's: 3 the peer is
+Exit codes: 0 success, 1 refused or failed. `fence-peer` uses DRBD's codes: 3 the peer is
 inconsistent, 4 it is outdated, 5 it is unreachable, 6 it is primary or has newer data, 7 it was
 fenced, 1 it is not fenced";
 
@@ -38,18 +37,18 @@ pub(super) struct DrbdArgs {
 enum DrbdCommand {
     /// Show the DRBD resources of this node.
     Status,
-    /// Let one node's data win where both were written; type it on both nodes.
+    /// Resolve a split brain by keeping one node's data; run this on both nodes.
     Resolve {
         /// The DRBD resource.
         name: String,
         /// The node whose data is kept.
         #[arg(long, value_name = "NODE")]
         keep: String,
-        /// It is meant.
+        /// Confirm that the other side's changes may be discarded.
         #[arg(long)]
         yes_really: bool,
     },
-    /// DRBD's fence-peer handler: have the peer's data marked as outdated, by the heartbeat links.
+    /// DRBD's fence-peer handler: mark the peer's data as outdated, over the heartbeat links.
     FencePeer(fence_peer::FencePeerArgs),
 }
 
@@ -76,7 +75,7 @@ pub(super) fn run(args: &DrbdArgs) -> ExitCode {
 
 fn status() -> Result<String, String> {
     if !drbd::is_loaded() {
-        return Ok("no DRBD resource is up here: the kernel has not loaded DRBD\n".to_owned());
+        return Ok("no DRBD resource is up here: the DRBD kernel module is not loaded\n".to_owned());
     }
     let picture = drbd::picture()?;
     let lines = picture.names().filter_map(|name| Some(lines(name, &picture.of(name)?)));
@@ -111,16 +110,16 @@ fn lines(name: &str, data: &DrbdResource) -> String {
     text
 }
 
-/// What is done on a node.
+/// The actions to take on a node.
 #[derive(Debug, PartialEq, Eq)]
 enum ResolvePlan {
-    /// These, one after the other, as arguments of `drbdadm`.
+    /// Arguments of the `drbdadm` commands to run, in order.
     Steps(Vec<Vec<String>>),
     /// It is not possible yet, or not needed.
     Not(String),
 }
 
-/// What makes `keep` win, on this node, which is `keep` itself or not.
+/// The plan for this node; `kept` is whether its data survives.
 fn plan(name: &str, data: &DrbdResource, kept: bool) -> ResolvePlan {
     if data.is_connected() {
         return ResolvePlan::Not(format!("{name} is connected: there is nothing to resolve"));
@@ -140,7 +139,7 @@ fn plan(name: &str, data: &DrbdResource, kept: bool) -> ResolvePlan {
         true if data.is_alone() => steps.push(step(&["connect"])),
         true => {
             return ResolvePlan::Not(format!(
-                "{name} waits for its peer already: nothing to do here"
+                "{name} is already waiting for its peer: nothing to do here"
             ));
         }
     }
@@ -156,11 +155,11 @@ fn resolve(place: &DaemonArgs, name: &str, keep: &str, sure: bool) -> Result<Str
     let known: Vec<&str> =
         report.iter().flat_map(|it| &it.nodes).map(|node| node.name.as_str()).collect();
     if !known.is_empty() && !known.contains(&keep) {
-        return Err(format!("there is no node {keep}: it is one of {}", known.join(", ")));
+        return Err(format!("unknown node {keep}; the nodes are: {}", known.join(", ")));
     }
     let data = drbd::picture()?
         .of(name)
-        .ok_or_else(|| format!("{name} is down here: drbdadm up {name}"))?;
+        .ok_or_else(|| format!("{name} is down here: run `drbdadm up {name}`"))?;
     let kept = me == keep;
     let mut groups = report.iter().flat_map(|report| groups_with(report, name));
     if let Some(group) = groups.find(|group| group.owner.as_ref() == Some(&me)).map(|it| &it.name)
@@ -168,8 +167,8 @@ fn resolve(place: &DaemonArgs, name: &str, keep: &str, sure: bool) -> Result<Str
         && data.primary
     {
         return Err(format!(
-            "{group} runs here on the data that would be thrown away. Stop it first: `latido stop \
-             --group {group}`; when both nodes are done: `latido start --group {group}`"
+            "{group} is running here on the data to be discarded. Run `latido stop --group \
+             {group}` first, and `latido start --group {group}` when both nodes are done"
         ));
     }
     let others = known.into_iter().filter(|node| *node != me).collect::<Vec<_>>().join(" and ");
@@ -177,17 +176,17 @@ fn resolve(place: &DaemonArgs, name: &str, keep: &str, sure: bool) -> Result<Str
     let same = format!("latido drbd resolve {name} --keep {keep} --yes-really");
     let steps = match plan(name, &data, kept) {
         ResolvePlan::Steps(steps) => steps,
-        ResolvePlan::Not(why) => return Ok(format!("{why}. On {others}: {same}\n")),
+        ResolvePlan::Not(why) => return Ok(format!("{why}. On {others}, run: {same}\n")),
     };
     if !sure {
         let steps: Vec<String> =
             steps.iter().map(|step| format!("  drbdadm {}\n", step.join(" "))).collect();
         let cost = match kept {
-            true => format!("what {me} has is kept"),
-            false => format!("what was written only on {me} is lost for good"),
+            true => format!("keep the data on {me}"),
+            false => format!("permanently discard data written only on {me}"),
         };
         return Err(format!(
-            "nothing was done. This would be, and {cost}:\n{}If that is meant, here and on \
+            "nothing was done. These commands would {cost}:\n{}To proceed, run here and on \
              {others}: {same}",
             steps.concat()
         ));
@@ -195,10 +194,10 @@ fn resolve(place: &DaemonArgs, name: &str, keep: &str, sure: bool) -> Result<Str
     for step in &steps {
         let words: Vec<&str> = step.iter().map(String::as_str).collect();
         drbd::run("drbdadm", &words)
-            .map_err(|why| format!("`drbdadm {}` fails: {why}", step.join(" ")))?;
+            .map_err(|why| format!("`drbdadm {}` failed: {why}", step.join(" ")))?;
     }
     Ok(format!(
-        "done on {me}. If it is not done there yet, on {others}: {same}\nThen DRBD copies the data \
-         of {keep}: `latido drbd status` shows how far it is\n"
+        "done on {me}. If you have not yet, run on {others}: {same}\nDRBD then copies the data \
+         from {keep}; `latido drbd status` shows the progress\n"
     ))
 }

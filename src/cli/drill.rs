@@ -14,47 +14,46 @@ use std::io::Write as _;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Between two looks at the status.
+/// Interval between status polls.
 const LOOK: Duration = Duration::from_millis(5);
 
-const OUT_OF_ORDER: &str = "the pair is not in order: see `state`";
+const OUT_OF_ORDER: &str = "the pair is not healthy: see `state`";
 
 const HELP: &str = "\
-Groups are interrupted: do it on a pair that serves nobody, once on each node. It looks at links,
-senses, watchdog and fence devices, moves every group to the other node and back, and says how long
-that took and for how long its address was silent, asked from here. What ends something happens only
-if it is named:
+The drill interrupts services: run it on a pair that is not in production, once on each node. It
+checks the links, machine health, watchdog and fence devices. It then moves every group to the other
+node and back, and reports how long that took and how long the group's address was unreachable from
+this node. Destructive steps run only on request:
 
-  --yes-really engine   kills this node's engine: it must be back at once, and nothing have moved
-  --yes-really power    has the other node's power cut by its fence device; what it owns comes here
-                        first
-  --yes-really reset    has this machine reset by its watchdog; last, after the report
+  --yes-really engine   kill this node's engine; it must restart at once, with no group moving
+  --yes-really power    move the other node's groups here, then cut its power with its fence device
+  --yes-really reset    let the watchdog reset this machine; runs last, after the report
 
-docs/hardware-tests.md has the steps that no command can do.
+docs/hardware-tests.md lists the tests that must be done manually.
 
-Exit codes: 0 nothing failed, 1 a step failed, 2 usage, 3 no daemon runs here";
+Exit codes: 0 no step failed, 1 a step failed, 2 usage error, 3 no daemon is running";
 
-/// Put a pair that serves nobody through what it must bear, and report.
+/// Run failure tests on a pair that is not in production.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = HELP)]
 pub(super) struct DrillArgs {
-    /// This is meant, too; once for each.
+    /// Also run this destructive step; can be repeated.
     #[arg(long, value_name = "STEP", value_enum)]
     yes_really: Vec<Disruption>,
-    /// Somebody stands at the machines: says which cable to pull, and looks at lamps and button.
+    /// Include manual steps: prompts you to pull each cable and press the panel button.
     #[arg(long)]
     hands: bool,
-    /// Wait at most so long for each thing.
+    /// Maximum time to wait for each action.
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     wait: u32,
-    /// For programs: one line of JSON.
+    /// Print one line of JSON.
     #[arg(long)]
     json: bool,
     #[command(flatten)]
     place: DaemonArgs,
 }
 
-/// What ends something.
+/// A destructive step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Disruption {
     /// Kill this node's engine.
@@ -65,7 +64,7 @@ enum Disruption {
     Reset,
 }
 
-/// What a step came to.
+/// The result of a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum DrillOutcome {
     Passed(String),
@@ -87,7 +86,7 @@ impl DrillOutcome {
     }
 }
 
-/// One step, in the order in which they are done: those that only look come first.
+/// A named step. Steps run in the order listed, read-only ones first.
 type DrillStep = (&'static str, fn(&Drill, &Report) -> DrillOutcome);
 const LOOKS: [DrillStep; 5] = [
     ("state", read_only_steps::state),
@@ -96,7 +95,7 @@ const LOOKS: [DrillStep; 5] = [
     ("watchdog", read_only_steps::watchdog),
     ("fence", read_only_steps::fence),
 ];
-/// These move groups, so they want a pair that is in order.
+/// These move groups, so they require a healthy pair.
 const DEEDS: [DrillStep; 5] = [
     ("switchover", disruptive_steps::switchover),
     ("engine", disruptive_steps::engine),
@@ -105,10 +104,10 @@ const DEEDS: [DrillStep; 5] = [
     ("power", disruptive_steps::power),
 ];
 
-/// What every step has at hand.
+/// Context shared by all steps.
 struct Drill {
     args: DrillArgs,
-    /// As the daemon has read it; `None`: it cannot be read any more.
+    /// The daemon's configuration, or `None` if it can no longer be read.
     config: Option<NodeConfig>,
 }
 
@@ -147,7 +146,7 @@ pub(super) fn run(args: &DrillArgs) -> ExitCode {
     drill.conclude(&report.node, &done);
     let mut failed = any_failed(&done);
     if let Ok(bound) = last {
-        // Where it works, this does not come back.
+        // If the watchdog works, this does not return.
         let mut done = Vec::new();
         drill.note(&mut done, "reset", disruptive_steps::wait_for_reset(&drill, bound));
         drill.conclude(&report.node, &done);
@@ -175,13 +174,13 @@ impl Drill {
         Duration::from_secs(self.args.wait.into())
     }
 
-    /// Gives an order about groups and waits for its outcome.
+    /// Sends an order for groups and waits for the result.
     fn order(&self, order: Order, groups: &[String]) -> Result<String, String> {
         carry_out(order, groups, self.args.wait, &self.args.place)
             .map_err(|trouble: CommandError| format!("{}: {trouble}", order.word()))
     }
 
-    /// Asks the daemon until `look` finds what it wants; the engine may be away meanwhile.
+    /// Polls the daemon until `look` returns a value; tolerates engine restarts.
     fn until<T>(&self, mut look: impl FnMut(&Report) -> Option<T>) -> Option<T> {
         let deadline = Instant::now() + self.patience();
         loop {
@@ -195,17 +194,17 @@ impl Drill {
         }
     }
 
-    /// Waits until every node is there and every group runs.
+    /// Waits until every node is up and every group is running.
     fn settled(&self) -> Result<Report, String> {
         let mut last = None;
         let found = self.until(|report| {
             last = read_only_steps::disorder(report);
             last.is_none().then(|| report.clone())
         });
-        found.ok_or_else(|| last.unwrap_or_else(|| "the daemon does not answer".into()))
+        found.ok_or_else(|| last.unwrap_or_else(|| "the daemon is not responding".into()))
     }
 
-    /// Asks whoever stands there to do something.
+    /// Prompts the administrator.
     fn ask(&self, text: &str) {
         let _ = writeln!(std::io::stderr(), ">>> {text}");
     }
@@ -219,7 +218,7 @@ impl Drill {
 
     fn conclude(&self, node: &str, done: &DrillResults) {
         let text = if self.args.json { json(node, done) } else { summary(done) };
-        // Whoever closed the pipe does not want to read it.
+        // A closed pipe is not an error.
         let _ = writeln!(std::io::stdout(), "{text}");
     }
 }
@@ -267,15 +266,15 @@ mod tests {
     fn the_report_names_what_failed_and_its_cure() {
         let done: DrillResults = vec![
             ("links", DrillOutcome::Passed("eth0 works".into())),
-            ("fence", DrillOutcome::failed("no answer", "mend it")),
+            ("fence", DrillOutcome::failed("no answer", "fix it")),
             ("power", DrillOutcome::LeftOut("not named".into())),
         ];
         assert_eq!(summary(&done), "1 passed, 1 failed, 1 left out");
-        assert!(line("fence", &done[1].1).contains("\n                      -> mend it"));
+        assert!(line("fence", &done[1].1).contains("\n                      -> fix it"));
         let value: serde_json::Value = serde_json::from_str(&json("pi", &done)).expect("JSON");
         assert_eq!(value["ok"], false);
         assert_eq!(value["steps"][1]["outcome"], "failed");
-        assert_eq!(value["steps"][1]["cure"], "mend it");
+        assert_eq!(value["steps"][1]["cure"], "fix it");
         assert_eq!(value["steps"][2]["outcome"], "left out");
         assert!(any_failed(&done));
     }

@@ -1,4 +1,4 @@
-//! `latido explain`: why this node did what it did, from its flight recorder.
+//! `latido explain`: the reasons for this node's decisions, from its flight recorder.
 mod rules;
 mod screen;
 mod steps;
@@ -18,52 +18,51 @@ use timeline::Timeline;
 use times::RecordClock;
 
 const AFTER: &str = "\
-The daemon keeps a record of the last minutes before a takeover, before a takeover that was held
-back, before a lease that ended, and before other things that people ask about. This command gives
-them to Latido's decisions again, and compares.
+The daemon's flight recorder saves the minutes before a takeover, a withheld takeover, a lease
+expiry and other notable events. This command replays a record through Latido's decision logic and
+compares the result with what the node did.
 
 Examples:
-  latido explain                    the latest one
-  latido explain --list             all of them
-  latido explain 7                  by its number
-  latido explain 03:12              by its time, as --list shows it
-  latido explain --event 412        by the number that `latido events` shows on this node
-  latido explain --all              each thing that came in, and each decision
-  latido explain --export FILE      for a bug report: there is no key in it (docs/explain.md)
-  latido explain --record FILE      such a file, on any machine
+  latido explain                    explain the latest record
+  latido explain --list             list all records
+  latido explain 7                  select a record by number
+  latido explain 03:12              select by time, as shown by --list
+  latido explain --event 412        select by event number, from `latido events` on this node
+  latido explain --all              show every input and decision
+  latido explain --export FILE      export for a bug report; contains no keys (docs/explain.md)
+  latido explain --record FILE      replay an exported file, on any machine
 
-Exit codes: 0 explained, and the decisions are the same again; 1 they are not, or there is no such
-record; 2 usage";
+Exit codes: 0 the replay matches, 1 it differs or the record does not exist, 2 usage error";
 
-/// What happens within so long has one reason.
+/// Events this close together count as one incident.
 const TOGETHER: Duration = Duration::from_micros(5_000_000);
 
-/// Why did this node take a group over, or not? The minutes before it, replayed.
+/// Explain why this node did or did not take over a group, by replaying its flight recorder.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct ExplainArgs {
-    /// A record's number or time, as --list shows them [default: the latest].
+    /// Record number or time, as shown by --list [default: the latest].
     #[arg(conflicts_with_all = ["record", "list"])]
     event: Option<String>,
-    /// The minutes before this event, by its number in `latido events` on this node.
+    /// Explain the event with this number in `latido events` on this node.
     #[arg(long = "event", value_name = "NUMBER", conflicts_with_all = ["record", "list", "event"])]
     noted: Option<u64>,
-    /// The records there are.
+    /// List the records.
     #[arg(long, conflicts_with_all = ["record", "export", "all"])]
     list: bool,
-    /// Each thing that came in, and each decision.
+    /// Show every input and decision.
     #[arg(long)]
     all: bool,
-    /// Write the record to this new file, for somebody else.
+    /// Export the record to this new file.
     #[arg(long, value_name = "FILE")]
     export: Option<PathBuf>,
     /// Read this file instead of this node's records.
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// For programs: one line of JSON.
+    /// Print one line of JSON.
     #[arg(long, conflicts_with = "all")]
     json: bool,
-    /// Where the daemon keeps its records.
+    /// State directory of the daemon, which holds the records.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
 }
@@ -101,7 +100,7 @@ struct ListedRecord {
     time: String,
 }
 
-/// Those that can be read, the oldest first.
+/// Lists the records, oldest first.
 fn listed(dir: &Path) -> Result<Vec<ListedRecord>, String> {
     match fs::read_dir(dir) {
         Ok(_) => {}
@@ -141,13 +140,13 @@ fn list(dir: &Path, json: bool) -> Result<bool, String> {
 
 fn nothing(dir: &Path) -> String {
     format!(
-        "there is no record in {}: nothing that needs explaining has happened on this node since \
-         it has a flight recorder; or its daemon has another --state-dir",
+        "no record in {}: the flight recorder has seen no notable event on this node, or the \
+         daemon uses another --state-dir",
         dir.display()
     )
 }
 
-/// The record that `event` names, and its number; the latest if it names none.
+/// The record selected by `event` (by default the latest), and its number.
 fn find(dir: &Path, event: Option<&str>) -> Result<(u32, Dump), String> {
     let listed = listed(dir)?;
     let named = |one: &&ListedRecord| match event {
@@ -165,7 +164,8 @@ fn find(dir: &Path, event: Option<&str>) -> Result<(u32, Dump), String> {
     Ok((one.number, open(&dir.join(one.number.to_string()))?))
 }
 
-/// Which of a record's reasons is explained: what `event` was, or what began last.
+/// The index of the reason to explain: the one nearest to `event`, or the start of the last
+/// incident.
 fn reason(record: &Dump, event: Option<Instant>) -> usize {
     let reasons = &record.head.reasons;
     let Some(event) = event else {
@@ -177,8 +177,7 @@ fn reason(record: &Dump, event: Option<Instant>) -> usize {
     nearest.map_or(0, |(at, _)| at)
 }
 
-/// The record of the minutes before an event of this node's history, and its number; and when that
-/// event was.
+/// The record that covers an event in this node's history, its number, and the event's time.
 fn before(
     event: u64,
     dir: &Path,
@@ -187,19 +186,20 @@ fn before(
     let places = history::places(state_dir);
     if places.is_empty() {
         let place = state_dir.display();
-        return Err(format!("there is no history in {place}: name the daemon's --state-dir"));
+        return Err(format!("no history in {place}: pass the daemon's --state-dir"));
     }
     let mut events = places.iter().flat_map(|place| history::read(place));
     let Some(event) = events.find(|one| one.number == event) else {
         return Err(format!(
-            "this node's history has no event {event}: `latido events` shows whose number it is"
+            "this node's history has no event {event}: `latido events` shows which node it \
+             belongs to"
         ));
     };
     let found = records::find(dir, &event.boot, Instant::from_micros(event.up_us));
     let Some((number, path)) = found else {
         return Err(format!(
-            "no record is kept of the minutes before event {} ({}): there is one for what needs \
-             explaining, see `latido explain --list`",
+            "no record covers event {} ({}): only notable events are recorded, see `latido \
+             explain --list`",
             event.number, event.text
         ));
     };
@@ -224,7 +224,7 @@ fn unread(path: &Path, error: &io::Error) -> String {
     format!("{}: {error}{cure}", path.display())
 }
 
-/// Whether the replay came to the same decisions.
+/// Returns whether the replay made the same decisions.
 fn explain(
     record: &Dump,
     (number, event): (Option<u32>, Option<Instant>),
@@ -244,11 +244,11 @@ fn explain(
     Ok(super::show(&text) && story.replayed.difference.is_none())
 }
 
-/// Writes a file for others. One that is there already is left alone.
+/// Exports a record. Never overwrites an existing file.
 fn export(record: &Dump, file: &Path) -> Result<bool, String> {
     let why = |error: io::Error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
-            format!("{} is there already: choose another name, or remove it", file.display())
+            format!("{} already exists: choose another name, or remove it", file.display())
         }
         _ => format!("{}: {error}", file.display()),
     };
@@ -256,8 +256,8 @@ fn export(record: &Dump, file: &Path) -> Result<bool, String> {
     let new = new.write(true).create_new(true).mode(0o644).open(file);
     new.and_then(|mut new| new.write_all(&record.encode())).map_err(why)?;
     let text = format!(
-        "{}: names of nodes, groups and links are in it, but no key. Replay it with `latido \
-         explain --record FILE` of the same version\n",
+        "{}: contains node, group and link names, but no key. Replay it with `latido explain \
+         --record FILE`, using the same version\n",
         file.display()
     );
     Ok(super::show(&text))

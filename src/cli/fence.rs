@@ -7,30 +7,30 @@ use latido_core::Rule;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Between two looks at the status.
+/// Interval between status polls.
 const LOOK: Duration = Duration::from_millis(20);
 
 const FENCE: &str = "\
-The node's devices are tried in their order (docs/fencing.md): off, confirmed, then on. What ran
-there is not stopped in order. Without --yes-really nothing happens, and you are told what would.
+Tries the node's fence devices in order (docs/fencing.md): power off, confirm, power on. Services
+on the node are not shut down cleanly. Without --yes-really, only shows what would happen.
 
-Exit codes: 0 it was certainly off, 1 refused or failed, 3 no daemon runs here";
+Exit codes: 0 the node was confirmed off, 1 refused or failed, 3 no daemon is running";
 const CONFIRM: &str = "\
-For when you have pulled the plug yourself: this node then takes the other's groups as if it had
-fenced it. It does not look: you vouch. Without --yes-really nothing happens, and you are told for
-what. Refused while the node is heard, and under the rule majority.
+Use this after you have powered off a node yourself. This node then takes over its groups as if it
+had fenced it, without verifying that it is off. Without --yes-really, only shows what you would be
+confirming. Refused while the node's heartbeats still arrive, and under the `majority` rule.
 
-Exit codes: 0 believed, 1 refused, 3 no daemon runs here";
+Exit codes: 0 accepted, 1 refused, 3 no daemon is running";
 
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = FENCE)]
 pub(super) struct FenceArgs {
-    /// The node whose power is switched off and on.
+    /// The node to power-cycle.
     node: String,
-    /// It is meant.
+    /// Confirm the action; without this, nothing is changed.
     #[arg(long)]
     yes_really: bool,
-    /// Wait at most so long for the outcome.
+    /// Maximum time to wait for the result.
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     wait: u32,
     #[command(flatten)]
@@ -42,7 +42,7 @@ pub(super) struct FenceArgs {
 pub(super) struct ConfirmArgs {
     /// The node that is off.
     node: String,
-    /// It is meant.
+    /// Confirm the action; without this, nothing is changed.
     #[arg(long)]
     yes_really: bool,
     #[command(flatten)]
@@ -53,12 +53,12 @@ pub(super) fn confirm_dead(args: &ConfirmArgs) -> ExitCode {
     let done = || {
         let mut client = Client::connect(&args.place.runtime_dir)?;
         client.order_node(Order::ConfirmDead, &args.node, args.yes_really)?;
-        Ok(format!("{}: you vouch that it is off; what it owned is taken over", args.node))
+        Ok(format!("{}: you confirmed that it is off; taking over its groups", args.node))
     };
     conclude(Order::ConfirmDead, done())
 }
 
-/// Has a node's power switched off and on, and waits for the outcome.
+/// Power-cycles a node and waits for the result.
 pub(super) fn switch_off(
     node: &str,
     wait: u32,
@@ -83,10 +83,13 @@ fn shoot(args: &FenceArgs) -> Result<String, CommandError> {
             return if last.confirmed {
                 Ok(format!("{} was switched off: {} confirms it", args.node, last.text))
             } else {
-                // Under `majority` nobody's word counts for a node.
+                // `confirm-dead` is not allowed under `majority`.
                 let cure = match report.quorum.rule.known() {
-                    Some(Rule::Majority) => "mend the device".to_owned(),
-                    _ => format!("pull its plug, then: latido confirm-dead {}", args.node),
+                    Some(Rule::Majority) => "fix the fence device".to_owned(),
+                    _ => format!(
+                        "power it off manually, then run `latido confirm-dead {}`",
+                        args.node
+                    ),
                 };
                 let (node, why) = (&args.node, &last.text);
                 Err(CommandError::Failed(format!(
@@ -96,7 +99,7 @@ fn shoot(args: &FenceArgs) -> Result<String, CommandError> {
         }
         std::thread::sleep(LOOK);
     }
-    let text = format!("not done after {} s; see `latido status`", args.wait);
+    let text = format!("timed out after {} s; see `latido status`", args.wait);
     Err(CommandError::Failed(text))
 }
 

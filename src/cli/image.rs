@@ -1,4 +1,4 @@
-//! `latido image add`: Latido on a mounted card.
+//! `latido image add`: installation on a mounted SD card.
 use super::complain;
 use crate::setup::card::{CardContents, add};
 use crate::setup::named;
@@ -10,9 +10,9 @@ Example: latido image add --board pi-4 --boot /media/me/bootfs --root /media/me/
              --program target/aarch64-unknown-linux-musl/release/latido \\
              --config latido.toml --keys keys --enable
 
-Exit codes: 0 done, 1 refused (nothing was written) or failed, 2 usage";
+Exit codes: 0 success, 1 refused (nothing was written) or failed, 2 usage error";
 
-/// Put Latido onto a mounted Raspberry Pi OS card.
+/// Install Latido on a mounted Raspberry Pi OS card.
 #[derive(clap::Args, Debug)]
 pub(super) struct ImageArgs {
     #[command(subcommand)]
@@ -21,32 +21,32 @@ pub(super) struct ImageArgs {
 
 #[derive(clap::Subcommand, Debug)]
 enum ImageCommand {
-    /// Program, unit, configuration and UART settings
+    /// Install the executable, systemd unit, configuration and UART settings
     #[command(after_help = HELP)]
     Add(ImageAddArgs),
 }
 
 #[derive(clap::Args, Debug)]
 struct ImageAddArgs {
-    /// The kind of machine that the card is for
+    /// Board type that the card is for
     #[arg(long, value_name = "NAME")]
     board: String,
-    /// Where the card's first partition is mounted (config.txt)
+    /// Mount point of the card's first partition (config.txt)
     #[arg(long, value_name = "DIR")]
     boot: PathBuf,
-    /// Where its second partition is mounted (etc, usr)
+    /// Mount point of the card's second partition (etc, usr)
     #[arg(long, value_name = "DIR")]
     root: PathBuf,
-    /// The program for that machine
+    /// Latido executable built for that board
     #[arg(long, value_name = "FILE")]
     program: PathBuf,
-    /// The configuration
+    /// Configuration file to install
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// The key file
+    /// Key file to install
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
-    /// Start with the machine
+    /// Start Latido at boot
     #[arg(long)]
     enable: bool,
 }

@@ -1,4 +1,4 @@
-//! `latido key`: another key for a cluster that runs, without a lost heartbeat.
+//! `latido key`: key rotation in a running cluster, without losing a heartbeat.
 use super::command::CommandError;
 use super::keygen;
 use super::reload::{WAIT, read_again};
@@ -11,24 +11,25 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Between two looks at the status.
+/// Interval between status polls.
 const LOOK: Duration = Duration::from_millis(10);
 
-const ENDLESS: &str = "the trial of the key does not end: see `latido status`, try again";
+const ENDLESS: &str = "the key test timed out: see `latido status` and try again";
 
 const AFTER: &str = "\
-In this order, each step on every node before the next one:
-  latido key add          on one node: a new key, accepted but not used yet
-  scp /etc/latido/keys debian:/etc/latido/     and there: latido reload
-  latido key use 2        on every node: seals with it; refused while another node lacks it
-  latido key retire 1     on every node: the old key opens nothing any more
+To rotate the key, finish each step on all nodes before starting the next:
+  latido key add          on one node: add a key, accepted but not yet active
+  scp /etc/latido/keys debian:/etc/latido/     then run `latido reload` there
+  latido key use 2        on every node: make it the active key; refused while a node lacks it
+  latido key retire 1     on every node: stop accepting the old key
 
-The key file (that of [keys], or authkeys) is changed in one piece, comments stay, and the running
-daemon takes it over without a restart. No secret is printed, except by `add --show`.
+The key file (set in [keys], or authkeys) is replaced atomically, keeping its comments. The running
+daemon loads it without a restart. Only `add --show` prints a secret.
 
-Exit codes: 0 done, 1 refused or failed: nothing has changed, 2 usage, 3 no daemon runs here";
+Exit codes: 0 success, 1 refused or failed (nothing changed), 2 usage error,
+3 no daemon is running";
 
-/// Rotate the cluster's keys: add, use, retire; or list who has which.
+/// Rotate or list the cluster's keys.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct KeyArgs {
@@ -38,27 +39,27 @@ pub(super) struct KeyArgs {
 
 #[derive(Subcommand, Clone, Debug)]
 enum KeyCommand {
-    /// Add a key: it is accepted, and not used yet.
+    /// Add a key that is accepted but not yet active.
     Add {
-        /// Its number [default: the next one].
+        /// Key number [default: the next free one].
         #[arg(long, value_name = "N")]
         number: Option<u8>,
-        /// Take it from a copy of another node's key file, or from a file with its line; `-`: from
-        /// standard input.
+        /// Import the key from a copy of another node's key file, or a file with just the key's
+        /// line; `-` reads standard input.
         #[arg(long, value_name = "FILE", conflicts_with = "number")]
         from: Option<PathBuf>,
-        /// Also write its line to a new file of mode 0600, for scp.
+        /// Also write the key's line to a new file with mode 0600, for scp.
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
-        /// Also print its line: the secret.
+        /// Also print the key's line, including the secret.
         #[arg(long)]
         show: bool,
         #[command(flatten)]
         place: KeySourceArgs,
     },
-    /// Seal with a key that every node has.
+    /// Make a key the active key; every node must have it.
     Use {
-        /// Its number.
+        /// Key number.
         number: u8,
         #[command(flatten)]
         apart: SkipArgs,
@@ -67,16 +68,16 @@ enum KeyCommand {
     },
     /// Remove a key that no node uses any more.
     Retire {
-        /// Its number.
+        /// Key number.
         number: u8,
         #[command(flatten)]
         apart: SkipArgs,
         #[command(flatten)]
         place: KeySourceArgs,
     },
-    /// Show the keys' numbers, who uses which, and who accepts which. No secrets.
+    /// List the key numbers and the nodes that use and accept each, without secrets.
     List {
-        /// For programs.
+        /// Print JSON.
         #[arg(long)]
         json: bool,
         #[command(flatten)]
@@ -84,19 +85,19 @@ enum KeyCommand {
     },
 }
 
-/// Whom not to wait for.
+/// Options that skip the checks on other nodes.
 #[derive(clap::Args, Clone, Debug)]
 struct SkipArgs {
-    /// Do not wait for this node or witness: it is off, and gets the new file before it starts
-    /// again. Repeatable.
+    /// Skip this node or witness, which is off and must get the new file before it starts; can be
+    /// repeated.
     #[arg(long, value_name = "NODE")]
     without: Vec<String>,
-    /// Change the file although no daemon runs here that could tell what the others have.
+    /// Change the file even if no daemon is running here to check the other nodes' keys.
     #[arg(long)]
     offline: bool,
 }
 
-/// Which configuration, and which daemon.
+/// The configuration and daemon to use.
 #[derive(clap::Args, Clone, Debug)]
 struct KeySourceArgs {
     /// Configuration file [default: the running daemon's].
@@ -166,13 +167,13 @@ impl KeyTarget {
         Ok(KeyTarget { client, file, source, runtime_dir })
     }
 
-    /// Between two heartbeats.
+    /// The heartbeat interval.
     fn interval(&self) -> Duration {
         let config = latido_config::load(&self.source).config;
         config.map_or(Duration::from_secs(1), |config| config.timing.interval)
     }
 
-    /// The daemon, or why it is needed.
+    /// The running daemon, which is required unless `offline` is set.
     fn daemon(&mut self, offline: bool) -> Result<Option<&mut (Client, Report)>, CommandError> {
         match (&mut self.client, offline) {
             (Some(client), _) => Ok(Some(client)),
@@ -184,25 +185,25 @@ impl KeyTarget {
         }
     }
 
-    /// Writes the file and has the daemon take it over; if it does not, the old file is back.
+    /// Writes the file and reloads the daemon. Restores the old file if the reload fails.
     fn carry_out(
         mut self,
         change: impl FnOnce(&mut KeyFile) -> Result<(), String>,
     ) -> Result<String, CommandError> {
         let path = self.file.path().to_owned();
         let before = std::fs::read(&path).map_err(|error| {
-            CommandError::Failed(format!("{} cannot be read: {error}", path.display()))
+            CommandError::Failed(format!("cannot read {}: {error}", path.display()))
         })?;
         change(&mut self.file).and_then(|()| self.file.store()).map_err(CommandError::Failed)?;
         if self.client.is_none() {
-            return Ok(format!("{}: changed; no daemon runs here", path.display()));
+            return Ok(format!("{}: changed; no daemon is running", path.display()));
         }
         let taken = read_again(&self.runtime_dir, true, WAIT);
         if taken.is_err() {
             restore(&path, &before).map_err(|error| {
                 CommandError::Failed(format!(
-                    "the daemon did not take {} over, and what it was cannot be written back \
-                     ({error}): look at it, then `latido reload`",
+                    "the daemon did not load {}, and restoring the old file failed ({error}): \
+                     check it, then run `latido reload`",
                     path.display()
                 ))
             })?;
@@ -211,7 +212,7 @@ impl KeyTarget {
     }
 }
 
-/// The file as it was, in one piece.
+/// Atomically restores the file's previous contents.
 fn restore(path: &Path, text: &[u8]) -> Result<(), String> {
     keygen::write(path, &String::from_utf8_lossy(text), true)
 }
@@ -236,7 +237,7 @@ fn add(
             let number = made.number.or(target.file.free_number());
             let number = number.ok_or_else(|| {
                 CommandError::Failed(
-                    "every number is taken: `latido key retire` old keys".to_owned(),
+                    "no free key number: remove old keys with `latido key retire`".to_owned(),
                 )
             })?;
             target.file.new_line(number, &keygen::draw().map_err(CommandError::Failed)?)
@@ -251,7 +252,7 @@ fn add(
     let note = match done {
         Ok(note) => note,
         Err(why) => {
-            // It was made a moment ago, and holds nothing that is of use.
+            // The file was just created, and its key was never added.
             out.map(std::fs::remove_file);
             return Err(why);
         }
@@ -261,13 +262,15 @@ fn add(
     match (made.from, out) {
         (Some(_), _) => {}
         (None, Some(_)) => text.push_str(&format!(
-            "Next, on {others}: copy {file} there, `latido key add --from` it, and remove both\n"
+            "Next, copy {file} to {others}, import it with `latido key add --from`, and delete \
+             all copies\n"
         )),
         (None, None) => text.push_str(&format!(
-            "Next, on {others}: copy {file} there, with its mode, then there `latido reload`\n"
+            "Next, copy {file} to {others}, keeping its permissions, and run `latido reload` \
+             there\n"
         )),
     }
-    text.push_str(&format!("When all have it, on every node: latido key use {number}\n"));
+    text.push_str(&format!("Then run on every node: latido key use {number}\n"));
     if show {
         text.push_str(&format!("{line}\n"));
     }
@@ -279,17 +282,17 @@ fn read(from: &Path) -> Result<String, CommandError> {
     let read = if from == Path::new("-") {
         let mut input = std::io::stdin();
         if input.is_terminal() {
-            eprintln!("latido: key: type or paste the line, then Ctrl-D");
+            eprintln!("latido: key: enter the key's line, then press Ctrl-D");
         }
         input.read_to_string(&mut text)
     } else {
         std::fs::File::open(from).and_then(|file| file.take(1 << 17).read_to_string(&mut text))
     };
-    let say = |error| CommandError::Failed(format!("{} cannot be read: {error}", from.display()));
+    let say = |error| CommandError::Failed(format!("cannot read {}: {error}", from.display()));
     read.map(|_| text).map_err(say)
 }
 
-/// The other voters' names as they are listed.
+/// The other voters' names, joined for a message.
 fn others(target: &KeyTarget) -> String {
     let Some((_, report)) = &target.client else { return "every other node".to_owned() };
     voters(report).collect::<Vec<_>>().join(" and ")
@@ -300,7 +303,7 @@ fn voters(report: &Report) -> impl Iterator<Item = String> {
     all.map(|node| node.name.clone())
 }
 
-/// Those of `missing` who are waited for.
+/// The names in `missing` that `--without` does not exclude.
 fn awaited(missing: impl Iterator<Item = String>, apart: &SkipArgs) -> Vec<String> {
     let spared = |name: &String| apart.without.iter().any(|other| other.eq_ignore_ascii_case(name));
     missing.filter(|name| !spared(name)).collect()
@@ -309,9 +312,9 @@ fn awaited(missing: impl Iterator<Item = String>, apart: &SkipArgs) -> Vec<Strin
 fn change_to(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<String, CommandError> {
     let mut target = KeyTarget::open(place)?;
     if target.file.active() == number {
-        return Ok(format!("key {number} is in use already\n"));
+        return Ok(format!("key {number} is already active\n"));
     }
-    // What is not in the file needs no asking.
+    // Fail before querying the peers if the key is not in the file.
     if !target.file.numbers().contains(&number) {
         target.file.choose(number).map_err(CommandError::Failed)?;
     }
@@ -324,9 +327,9 @@ fn change_to(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<Stri
         if !lacks.is_empty() {
             let names = lacks.join(" and ");
             return Err(CommandError::Failed(format!(
-                "refused: {names} did not open a frame sealed with key {number}, and would be \
-                 locked out; put the key there first (copy {}, then there `latido reload`), or, if \
-                 it is off for long: --without {}",
+                "refused: {names} did not accept key {number} and would be locked out. First \
+                 copy {} there and run `latido reload`, or, for a node that stays off, pass \
+                 --without {}",
                 target.file.path().display(),
                 lacks.join(" --without ")
             )));
@@ -334,7 +337,7 @@ fn change_to(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<Stri
     }
     let note = target.carry_out(|file| file.choose(number))?;
     Ok(format!(
-        "{note}\nNext: `latido key use {number}` on {others}, if not done yet; when all use it, on \
+        "{note}\nNext, run `latido key use {number}` on {others}, if not done yet. Then run on \
          every node: latido key retire {before}\n"
     ))
 }
@@ -345,7 +348,7 @@ fn retire(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<String,
     if number == active || target.file.line(number).is_none() {
         return Err(CommandError::Failed(match target.file.retire(number) {
             Err(why) => format!("refused: {why}"),
-            Ok(()) => format!("there is no key {number}"),
+            Ok(()) => format!("key {number} does not exist"),
         }));
     }
     let others = others(&target);
@@ -353,10 +356,10 @@ fn retire(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<String,
     if let Some((client, report)) = target.daemon(apart.offline)? {
         if report.key == number {
             return Err(CommandError::Failed(format!(
-                "refused: the running daemon still seals with key {number}: `latido reload` first"
+                "refused: the daemon still uses key {number}: run `latido reload` first"
             )));
         }
-        // A node that has changed its key a moment ago shows it with its next heartbeat.
+        // A peer's key change becomes visible only with its next heartbeat.
         let patience = interval * HEARD;
         let started = Instant::now();
         while let Err(refusal) = is_unused(number, active, report, apart) {
@@ -368,10 +371,10 @@ fn retire(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<String,
         }
     }
     let note = target.carry_out(|file| file.retire(number))?;
-    Ok(format!("{note}\nNext: `latido key retire {number}` on {others}, if not done yet\n"))
+    Ok(format!("{note}\nNext, run `latido key retire {number}` on {others}, if not done yet\n"))
 }
 
-/// Why the others would be locked out without this key, if they would.
+/// Fails if removing this key could lock out a peer.
 fn is_unused(number: u8, active: u8, report: &Report, apart: &SkipArgs) -> Result<(), String> {
     let all = || report.nodes.iter().chain(&report.witnesses).filter(|node| !node.me);
     let silent = all().filter(|node| !node.is_heard()).map(|node| node.name.clone());
@@ -381,8 +384,8 @@ fn is_unused(number: u8, active: u8, report: &Report, apart: &SkipArgs) -> Resul
     if !using.is_empty() {
         let names = using.join(" and ");
         return Err(format!(
-            "refused: {names} still seals with key {number} and would be locked out; first, there: \
-             latido key use {active}"
+            "refused: {names} still uses key {number} and would be locked out; run `latido key \
+             use {active}` there first"
         ));
     }
     if silent.is_empty() {
@@ -390,8 +393,8 @@ fn is_unused(number: u8, active: u8, report: &Report, apart: &SkipArgs) -> Resul
     }
     let names = silent.join(" and ");
     Err(format!(
-        "refused: {names} is not heard, so nobody knows which key it uses; start it first, or, if \
-         it gets the new file before it starts: --without {}",
+        "refused: {names} is unreachable, so its active key is unknown. Start it first or, if it \
+         will get the new file before it starts, pass --without {}",
         silent.join(" --without ")
     ))
 }
@@ -448,10 +451,10 @@ fn in_words(key: &serde_json::Value, running: bool) -> String {
         words.push(format!("used by {}", names("used_by")));
     }
     match (running, key["in_force"] == true) {
-        (false, _) => words.push("no daemon runs here: the others are not known".to_owned()),
-        (true, false) => words.push("the daemon has not read it: latido reload".to_owned()),
+        (false, _) => words.push("no daemon is running, so the peers' keys are unknown".to_owned()),
+        (true, false) => words.push("not loaded by the daemon: run `latido reload`".to_owned()),
         (true, true) if names("accepted_by").is_empty() => {
-            words.push("accepted by nobody else".to_owned());
+            words.push("not accepted by any peer".to_owned());
         }
         (true, true) => words.push(format!("accepted by {}", names("accepted_by"))),
     }

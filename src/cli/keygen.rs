@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::{fs, io};
 
-/// Make the cluster's key; copy the file to every node.
+/// Generate the cluster key; copy the file to every node.
 #[derive(clap::Args, Debug)]
 pub struct KeygenArgs {
     /// The file to write
     #[arg(long, value_name = "FILE", default_value = KEYS_FILE)]
     pub file: PathBuf,
-    /// Replace a file that is there: nodes that still have the old key are locked out
+    /// Overwrite an existing file, locking out nodes that still have the old key
     #[arg(long)]
     pub force: bool,
 }
@@ -39,7 +39,7 @@ pub fn run(args: KeygenArgs) -> ExitCode {
 pub fn generate(path: &Path, force: bool) -> Result<(), String> {
     if !force && path.symlink_metadata().is_ok() {
         return Err(format!(
-            "{} is there already; --force replaces it, which locks out nodes that have the old key",
+            "{} already exists; --force replaces it, which locks out nodes that have the old key",
             path.display()
         ));
     }
@@ -55,29 +55,31 @@ pub(super) fn draw() -> Result<[u8; 32], String> {
         match rustix::rand::getrandom(&mut key[filled..], rustix::rand::GetRandomFlags::empty()) {
             Ok(count) => filled += count,
             Err(rustix::io::Errno::INTR) => {}
-            Err(error) => return Err(format!("the kernel gives no random numbers: {error}")),
+            Err(error) => {
+                return Err(format!("cannot get random numbers from the kernel: {error}"));
+            }
         }
     }
     Ok(key)
 }
 
-/// Writes a file that only its owner may read, complete or not at all.
+/// Atomically writes a file that only its owner may read.
 pub(super) fn write(path: &Path, text: &str, force: bool) -> Result<(), String> {
-    let say = |error: io::Error| format!("{} cannot be written: {error}", path.display());
+    let say = |error: io::Error| format!("cannot write {}: {error}", path.display());
     if !force && path.symlink_metadata().is_ok() {
         return Err(format!(
-            "{} is there already, and may hold keys in use: name another file",
+            "{} already exists and may contain keys in use: choose another file",
             path.display()
         ));
     }
     let dir = directory(path);
-    // The program's own directory may be new; any other that is missing is a mistyped path.
+    // Create only Latido's own directory; any other missing directory is probably a typo.
     if Path::new(KEYS_FILE).parent() == Some(dir) {
         fs::DirBuilder::new().recursive(true).mode(0o755).create(dir).map_err(say)?;
     } else if !dir.is_dir() {
         return Err(format!(
-            "{} cannot be written: there is no directory {dir}; correct the path, or make it with \
-             `mkdir -p {dir}`",
+            "cannot write {}: directory {dir} does not exist; correct the path or run `mkdir -p \
+             {dir}`",
             path.display(),
             dir = dir.display()
         ));

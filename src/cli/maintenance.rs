@@ -1,4 +1,4 @@
-//! `latido maintenance`: everything is watched, and nothing is touched.
+//! `latido maintenance`: monitoring without automatic recovery.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude};
 use super::condition::{millis, send};
@@ -8,33 +8,33 @@ use latido_config::parse_duration;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// The other nodes follow within this time.
+/// Timeout for the other nodes to confirm.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 const AFTER: &str = "\
-While it is on, a resource that fails on this node is neither started again nor moved, and no
-group leaves the node by itself; `latido status` says so in its first line. What you ask for is
-done, and a node that dies is still taken over from. With --all it covers every node that is heard,
-and those that boot meanwhile.
+In maintenance mode, a resource that fails on this node is neither restarted nor moved, and no
+group leaves the node automatically. The first line of `latido status` shows the mode. Commands
+still work, and a dead node's groups are still taken over. --all applies to every reachable node,
+and to nodes that boot during the maintenance.
 
 Examples:
   latido maintenance on --for 1h
   latido maintenance on --all
   latido maintenance off --all
 
-Exit codes: 0 done, 1 refused, or a node did not follow, 3 no daemon runs here";
+Exit codes: 0 success, 1 refused or a node did not confirm, 3 no daemon is running";
 
 /// Arguments of `latido maintenance`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct MaintenanceArgs {
-    /// Whether people are at work on this machine.
+    /// Turn maintenance mode on or off.
     #[arg(value_parser = ["on", "off"])]
     state: String,
-    /// It ends by itself after so long (30m, 1h).
+    /// Turn it off automatically after this time (30m, 1h).
     #[arg(long = "for", value_name = "TIME", value_parser = parse_duration)]
     lasts: Option<Duration>,
-    /// On all nodes of the cluster.
+    /// Apply to all nodes of the cluster.
     #[arg(long, visible_alias = "cluster")]
     all: bool,
     #[command(flatten)]
@@ -55,7 +55,7 @@ pub(super) fn run(args: &MaintenanceArgs) -> ExitCode {
     )
 }
 
-/// Waits until every node that is heard has followed.
+/// Waits until every reachable node has applied the change.
 fn confirm(args: &MaintenanceArgs, said: String) -> Result<String, CommandError> {
     let (mut client, begun) = (Client::connect(&args.place.runtime_dir)?, Instant::now());
     loop {
@@ -70,13 +70,13 @@ fn confirm(args: &MaintenanceArgs, said: String) -> Result<String, CommandError>
             return Ok(if absent.is_empty() {
                 said
             } else {
-                format!("{said}; not heard: {absent}")
+                format!("{said}; unreachable: {absent}")
             });
         }
         if begun.elapsed() > PATIENCE {
             return Err(CommandError::Failed(format!(
-                "not confirmed by {late}: an earlier release may run there; give the command there \
-                 without --all"
+                "not confirmed by {late}, which may be on an older release; run the command \
+                 there without --all"
             )));
         }
         std::thread::sleep(PATIENCE / 100);

@@ -1,5 +1,5 @@
-//! `latido migrate`: Heartbeat's files as a `latido.toml`, and those of incron, lsyncd and mon as
-//! parts of one.
+//! `latido migrate`: conversion of Heartbeat's files to a `latido.toml`, and of incron, lsyncd and
+//! mon configurations to sections of one.
 pub use crate::released::program::cli_migrate::*;
 
 use super::keygen;
@@ -10,36 +10,35 @@ use latido_config::{
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// Print the latido.toml that means the same as Heartbeat's files, or the parts of it that do what
-/// incron, lsyncd and mon do.
+/// Convert a Heartbeat, incron, lsyncd or mon configuration to latido.toml format and print it.
 #[derive(clap::Args, Debug)]
 pub struct MigrateArgs {
     /// The Heartbeat directory (ha.cf, haresources, authkeys); default /etc/ha.d
     #[arg(long, value_name = "DIR")]
     pub ha_dir: Option<PathBuf>,
-    /// Name the scripts of resource.d also where Latido has something of its own for them
-    /// (Filesystem, drbddisk, IPsrcaddr, LVM, Raid1, MailTo, SendArp)
+    /// Use the scripts in resource.d even where Latido has a built-in equivalent (Filesystem,
+    /// drbddisk, IPsrcaddr, LVM, Raid1, MailTo, SendArp)
     #[arg(long)]
     pub prefer_scripts: bool,
-    /// The files are a copy: write paths as if they had been read here, such as /etc/ha.d
+    /// When converting a copy, write paths as if the files were in DIR, such as /etc/ha.d
     #[arg(long = "as", value_name = "DIR")]
     pub place: Option<PathBuf>,
-    /// Write the keys to this file (mode 0600), and name it in the output
+    /// Write the keys to this file (mode 0600), and refer to it in the output
     #[arg(long, value_name = "FILE")]
     pub keys: Option<PathBuf>,
-    /// Replace the keys file if it is there
+    /// Overwrite the key file if it exists
     #[arg(long, requires = "keys")]
     pub force: bool,
-    /// Instead: an incrontab that copies files, as tables of `[[sync]]`
+    /// Convert an incrontab that copies files to `[[sync]]` tables instead
     #[arg(long, value_name = "FILE", conflicts_with_all = ["ha_dir", "keys"])]
     pub incron: Vec<PathBuf>,
-    /// The same for lsyncd's configuration
+    /// Convert an lsyncd configuration to `[[sync]]` tables instead
     #[arg(long, value_name = "FILE", conflicts_with_all = ["ha_dir", "keys"])]
     pub lsyncd: Vec<PathBuf>,
-    /// Instead: mon's mon.cf, as `[monitor]` and tables of `[[watch]]`
+    /// Convert a mon.cf to `[monitor]` and `[[watch]]` tables instead
     #[arg(long, value_name = "FILE", conflicts_with_all = ["ha_dir", "keys", "incron", "lsyncd"])]
     pub mon: Option<PathBuf>,
-    /// With incron and lsyncd: the group whose owner has the truth
+    /// With --incron or --lsyncd: the group whose owner has the authoritative files
     #[arg(long, value_name = "NAME", conflicts_with = "ha_dir")]
     pub group: Option<String>,
 }
@@ -70,21 +69,22 @@ pub fn run(args: MigrateArgs) -> ExitCode {
             eprintln!("wrote the keys to {}; copy that file to every node too", path.display());
         }
         (Some(_), None) => eprintln!(
-            "the keys are not in this file: repeat with --keys {KEYS_FILE}, then copy it to \
-             every node"
+            "the output does not include the keys: rerun with --keys {KEYS_FILE}, then copy that \
+             file to every node"
         ),
         (None, _) => eprintln!(
-            "there are no keys (crc): make them with `latido keygen`, and write `file = \
-             \"{KEYS_FILE}\"` instead of `authenticated = false`"
+            "there are no keys (crc): run `latido keygen`, and replace `authenticated = false` \
+             with `file = \"{KEYS_FILE}\"`"
         ),
     }
     if super::show(&text) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// The text of the `latido.toml`, headed by what had no counterpart; `None` if there are errors.
+/// The text of the `latido.toml`, starting with comments on what could not be converted; `None` if
+/// there are errors.
 ///
-/// `place`: the directory whose copy `dir` is. Without it the scripts of `dir` stay where they
-/// are, and a comment says so; where `dir` has none, only the usual places are searched.
+/// `place` is the directory that `dir` was copied from. Without it, script paths point into `dir`,
+/// and a comment says so. If `dir` has no scripts, only the default directories are searched.
 pub fn convert(
     dir: &Path,
     loaded: &Loaded,
@@ -96,11 +96,11 @@ pub fn convert(
     // A control character could end a comment.
     let plain = |text: &str| text.replace(char::is_control, " ");
     let origin = plain(&dir.to_string_lossy());
-    let mut text = format!("# latido.toml, made from {origin}\n");
+    let mut text = format!("# latido.toml, generated from {origin}\n");
     let warnings = loaded.diagnostics.iter().filter(|item| item.severity == Severity::Warning);
     for (index, warning) in warnings.enumerate() {
         if index == 0 {
-            text.push_str("#\n# What to know about the original:\n");
+            text.push_str("#\n# Warnings about the original:\n");
         }
         let name = plain(&warning.file.file_name().unwrap_or_default().to_string_lossy());
         let message = plain(&warning.message);
@@ -118,7 +118,7 @@ pub fn convert(
     Some(text)
 }
 
-/// Replaces the scripts' directory of a copy; returns what has to be said about it.
+/// Rewrites the script directory of a copied configuration; returns a note for the output.
 fn place_scripts(config: &mut NodeConfig, dir: &Path, place: Option<&Path>) -> Option<String> {
     let absolute = |dir: &Path| std::path::absolute(dir).unwrap_or_else(|_| dir.to_path_buf());
     let here = absolute(dir).join("resource.d");
@@ -147,11 +147,12 @@ fn place_scripts(config: &mut NodeConfig, dir: &Path, place: Option<&Path>) -> O
     match (found, place, there) {
         (false, ..) | (_, Some(_), _) => None,
         (true, None, Some(there)) => Some(format!(
-            "Scripts are searched in {} first. If that is a copy, migrate again with --as {HA_DIR}",
+            "Scripts are looked up in {} first. If that is a copy, migrate again with --as \
+             {HA_DIR}",
             there.display()
         )),
         (true, None, None) => Some(format!(
-            "{} has no resource.d: scripts are searched in {HA_DIR}/resource.d and /etc/init.d",
+            "{} has no resource.d: scripts are looked up in {HA_DIR}/resource.d and /etc/init.d",
             dir.display()
         )),
     }

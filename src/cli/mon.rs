@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;
 
-/// A `latido.toml` has at most 128 KiB; so much of it is left for watches.
+/// The space available for watches in a `latido.toml`, which is limited to 128 KiB.
 const ROOM: usize = 120 << 10;
 
 /// A `mon.cf` and its `auth.cf`.
@@ -40,7 +40,7 @@ pub(super) fn check(path: &Path, json: bool) -> ExitCode {
     } else {
         let styled = colours(&std::io::stdout());
         let said: String = found.iter().map(|found| found.render(styled) + "\n\n").collect();
-        let verdict = if errors == 0 { "works" } else { "does not work as it is written" };
+        let verdict = if errors == 0 { "works" } else { "does not work as written" };
         let (errors, warnings) = (plural(errors, "error"), plural(found.len() - errors, "warning"));
         let (path, lines) = (path.display(), lines(&plan, auth.as_ref()));
         format!("{said}{lines}{path}: {verdict}; {errors} and {warnings}\n")
@@ -59,17 +59,17 @@ pub(super) fn migrate(path: &Path) -> ExitCode {
     let tables = plan.standing_alone().tables();
     if tables.len() > ROOM {
         super::complain(
-            "that is more than a latido.toml takes: keep the file, and name it as `mon_cf` in \
-             [monitor]",
+            "the result is too large for latido.toml: keep the file, and set `mon_cf` in \
+             [monitor] to its path",
         );
         return ExitCode::FAILURE;
     }
     let origin = path.to_string_lossy().replace(char::is_control, " ");
-    let text = format!("# What {origin} watches. Add it to latido.toml on every node.\n{tables}");
+    let text = format!("# Watches from {origin}. Add them to latido.toml on every node.\n{tables}");
     if super::show(&text) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// The whole plan of a configuration, its rules, and what is to be said of them.
+/// A configuration's complete monitoring plan, access rules and diagnostics.
 fn complete(config: &NodeConfig) -> (MonPlan, Option<Auth>, Vec<Diagnostic>) {
     let groups: Vec<String> = config.groups.iter().map(|group| group.name.clone()).collect();
     let (plan, mut found) = complete_plan(&config.monitor, config.source.path(), Some(&groups));
@@ -83,7 +83,7 @@ pub(super) fn plan(config: &NodeConfig) -> MonPlan {
     if config.monitor.is_wanted() { complete(config).0 } else { MonPlan::default() }
 }
 
-/// What `latido check` finds on a node. None of it keeps the node from starting.
+/// Warnings for `latido check` on a node. None of them prevents the node from starting.
 pub(super) fn look_here(config: &NodeConfig) -> Vec<Diagnostic> {
     if !config.monitor.is_wanted() {
         return Vec::new();
@@ -94,16 +94,16 @@ pub(super) fn look_here(config: &NodeConfig) -> Vec<Diagnostic> {
         found.push(Diagnostic::whole(Severity::Warning, config.source.path(), message, cure));
     };
     if cfg!(not(feature = "monitor")) {
-        warn("this program was built without watches", "install the whole one");
+        warn("this program was built without watches", "install the full build");
     }
     for name in ["user", "alert_user"].into_iter().filter_map(|key| plan.settings.text(key)) {
         if let Err(why) = User::find(name, None) {
-            warn(&why, "make it, or name another one in [monitor]");
+            warn(&why, "create the user, or set another in [monitor]");
         }
     }
     let tells = |line: &str| line.split_whitespace().next() == Some("notify.alert");
     if config.desk.notify.is_empty() && plan.services().any(|(_, it)| it.alerts().any(tells)) {
-        warn("nobody is told when a watched service fails", "add a [[notify]]");
+        warn("no notification is sent when a watched service fails", "add a [[notify]]");
     }
     let lines: BTreeSet<&str> = plan.services().flat_map(|(_, it)| it.alerts()).collect();
     for line in lines {
@@ -111,8 +111,8 @@ pub(super) fn look_here(config: &NodeConfig) -> Vec<Diagnostic> {
             && !names.is_empty()
             && !names.iter().any(|name| has_resource(config, name))
         {
-            let cure = "write its name as `latido resource list` has it";
-            warn(&format!("`{line}` names no resource of any group"), cure);
+            let cure = "use a name from `latido resource list`";
+            warn(&format!("`{line}` matches no resource in any group"), cure);
         }
     }
     found
@@ -127,7 +127,7 @@ fn has_resource(config: &NodeConfig, name: &str) -> bool {
     })
 }
 
-/// The first error in mon's files of the daemon that runs, which reads them only after a reload.
+/// The first error in the running daemon's mon files, which it reads only after a reload.
 pub(super) fn mistake(runtime: &Path) -> Option<String> {
     let settings = Client::connect(runtime).and_then(|mut it| it.monitor_settings()).ok()?;
     let (plan, found) = complete_plan(&plan_of(&settings.plan).ok()?, &settings.source, None);
@@ -149,21 +149,20 @@ fn lines(plan: &MonPlan, auth: Option<&Auth>) -> String {
     let mut text = format!("watches   {watches}, with {services}\n");
     let port = |keyword: &str| plan.settings.count(keyword).unwrap_or(MON_PORT.into());
     let Some(auth) = auth else {
-        return text
-            + "          no auth.cf: neither mon's clients nor traps from other machines\n";
+        return text + "          no auth.cf: mon clients and remote traps are disabled\n";
     };
     let (clients, traps) = (port("serverport"), port("trapport"));
     text.push_str(&format!(
-        "          mon's clients at TCP port {clients}, traps at UDP port {traps}\n"
+        "          mon clients on TCP port {clients}, traps on UDP port {traps}\n"
     ));
     let is_open = ["serverbind", "clientallow"].iter().all(|key| plan.settings.text(key).is_none());
     let types = plan.settings.text("authtype").unwrap_or_default();
     let can_log_in = types.contains("userfile") || types.contains("trustlocal");
     if !can_log_in && auth.commands.iter().any(|(_, who)| who != "all") {
-        text.push_str("          nobody can log in there: that takes `authtype = userfile`\n");
+        text.push_str("          logins are disabled: they require `authtype = userfile`\n");
     }
     if is_open && ["disable", "stop", "ack"].iter().any(|command| auth.allows(None, command)) {
-        text.push_str("          auth.cf lets everybody who reaches that port switch alerts off\n");
+        text.push_str("          auth.cf lets anyone who can reach that port disable alerts\n");
     }
     text
 }

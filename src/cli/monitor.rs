@@ -11,17 +11,17 @@ use std::time::{Duration, Instant};
 
 const AFTER: &str = "\
 Examples:
-  latido monitor list                          what fails comes first
-  latido monitor test cluster/http             ask it now
-  latido monitor ack cluster/http \"disk full\"  no more alerts until it has been well
-  latido monitor disable printer --why sold    a watch, WATCH/SERVICE or a host
+  latido monitor list                          list services, failing ones first
+  latido monitor test cluster/http             check a service now
+  latido monitor ack cluster/http \"disk full\"  suppress alerts until it recovers
+  latido monitor disable printer --why sold    disable a watch, WATCH/SERVICE or a host
 
-Said on one node it counts on all. docs/mon.md explains watches.
+These commands apply to all nodes. docs/mon.md explains watches.
 
-Exit codes: 0 done, or all is well; 1 refused, or a service fails; 3 no daemon runs here";
-/// So long `test` waits for the monitor.
+Exit codes: 0 success, or all healthy; 1 refused, or a service is failing; 3 no daemon is running";
+/// How long `test` waits for the monitor.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two looks whether it has answered.
+/// Interval between polls for the result.
 const LOOK: Duration = Duration::from_millis(200);
 
 /// Arguments of `latido monitor`.
@@ -41,46 +41,46 @@ enum MonitorCommand {
     List {
         /// A watch, or WATCH/SERVICE.
         name: Option<String>,
-        /// For programs: one line of JSON, with cross views and the last alerts.
+        /// Print one line of JSON, including cross views and recent alerts.
         #[arg(long)]
         json: bool,
     },
-    /// Ask a service now, and show what has come of it.
+    /// Check a service now and show the result.
     Test {
-        /// WATCH/SERVICE.
+        /// The service, as WATCH/SERVICE.
         name: String,
-        /// Send its alerts as a test instead.
+        /// Send test alerts for the service instead.
         #[arg(long)]
         alert: bool,
     },
-    /// Take care of a failure: nobody is alerted of it any more.
+    /// Acknowledge a failure and suppress further alerts for it.
     Ack {
-        /// WATCH/SERVICE.
+        /// The service, as WATCH/SERVICE.
         name: String,
-        /// A word why, for the others.
+        /// A comment for other administrators.
         why: Vec<String>,
     },
-    /// Do not ask a watch or a host, or do not alert of a service.
+    /// Disable checks of a watch or host, or alerts for a service.
     Disable {
         /// A watch, WATCH/SERVICE, or a host.
         name: String,
-        /// A word why, for the others.
+        /// A comment for other administrators.
         #[arg(long, value_name = "TEXT")]
         why: Option<String>,
     },
-    /// End that.
+    /// Re-enable a watch, service or host.
     Enable {
         /// A watch, WATCH/SERVICE, or a host.
         #[arg(required_unless_present = "all")]
         name: Option<String>,
-        /// Everything that is disabled or stopped.
+        /// Enable everything that is disabled or stopped.
         #[arg(long, conflicts_with = "name")]
         all: bool,
     },
     /// Reads mon's files and runs programs; the engine starts it.
     #[command(hide = true)]
     Run,
-    /// Watches; `run` starts it.
+    /// The watcher process; `run` starts it.
     #[command(hide = true)]
     Watcher,
 }
@@ -119,7 +119,7 @@ pub(super) fn run(args: &MonitorArgs) -> ExitCode {
 pub(super) fn place(daemon: &DaemonArgs) -> Result<PathBuf, CommandError> {
     let settings = Client::connect(&daemon.runtime_dir)?.monitor_settings()?;
     match settings.plan.is_empty() {
-        true => Err(CommandError::Failed("nothing is watched here: see docs/mon.md".to_owned())),
+        true => Err(CommandError::Failed("no watches are configured: see docs/mon.md".to_owned())),
         false => Ok(settings.place),
     }
 }
@@ -128,7 +128,7 @@ fn overview(place: &Path) -> Result<Overview, CommandError> {
     Overview::of(place).map_err(CommandError::Failed)
 }
 
-/// `WATCH SERVICE`, of `WATCH/SERVICE`; mon's own ways to write it are understood, too.
+/// Converts `WATCH/SERVICE` to `WATCH SERVICE`; also accepts mon's separators.
 fn service(name: &str) -> String {
     name.replacen(['/', ':', ','], " ", 1)
 }
@@ -142,11 +142,11 @@ fn order(place: &Path, what: &MonitorCommand) -> Result<String, CommandError> {
     };
     let (commands, note) = match what {
         MonitorCommand::Test { name, .. } => {
-            (vec![format!("test alert {} 1", service(name))], "its alerts are being sent")
+            (vec![format!("test alert {} 1", service(name))], "sending test alerts")
         }
         MonitorCommand::Ack { name, why } => {
             let command = format!("ack {} {}", service(name), escape(&why.join(" ")));
-            (vec![command], "no more alerts until it has been well")
+            (vec![command], "no more alerts until it recovers")
         }
         MonitorCommand::Disable { name, why } => {
             let why = format!("because {}", escape(why.as_deref().unwrap_or_default()));
@@ -173,7 +173,7 @@ fn everything(known: &Overview) -> Vec<String> {
     commands
 }
 
-/// Keeps only what a name means.
+/// Keeps only the watch or service with this name.
 fn narrow(known: &mut Overview, name: &str) -> Result<(), CommandError> {
     let name = service(name);
     let (watch, service) = name.split_once(' ').unwrap_or((&name, ""));
@@ -185,7 +185,7 @@ fn narrow(known: &mut Overview, name: &str) -> Result<(), CommandError> {
     if known.watches.is_empty() { Err(CommandError::Failed(none())) } else { Ok(()) }
 }
 
-/// The text, and whether all is well.
+/// The output, and whether all services are healthy.
 fn list(place: &Path, name: Option<&str>, json: bool) -> Result<(String, bool), CommandError> {
     let mut known = overview(place)?;
     name.map_or(Ok(()), |name| narrow(&mut known, name))?;
@@ -201,7 +201,7 @@ fn test(place: &Path, name: &str) -> Result<(String, bool), CommandError> {
         let mut known = overview(place)?;
         narrow(&mut known, name).map(|()| known)
     };
-    // Times are whole seconds: the new answer is known by being asked in a later one.
+    // Timestamps are whole seconds: wait for the next one, so the new result is distinguishable.
     let before = look()?.now;
     while look()?.now == before {
         std::thread::sleep(LOOK);
@@ -210,7 +210,7 @@ fn test(place: &Path, name: &str) -> Result<(String, bool), CommandError> {
     let watch = &known.watches[0];
     if let Some(by) = watch.disabled.as_ref().or(known.stopped.then_some(&watch.name)) {
         return Err(CommandError::Failed(format!(
-            "it is disabled ({by}): `latido monitor enable` first"
+            "the watch is disabled ({by}): run `latido monitor enable` first"
         )));
     }
     let asked = watch.services.iter().filter(|service| service.next_in_s.is_some());
@@ -226,8 +226,8 @@ fn test(place: &Path, name: &str) -> Result<(String, bool), CommandError> {
         }
         std::thread::sleep(LOOK);
     }
-    let why = "no answer yet: its monitor is slow, or it is not asked now (`depend`, \
-               `exclude_period`, no host is left)";
+    let why = "no result yet: the monitor is slow, or the check is being skipped (`depend`, \
+         `exclude_period`, or no enabled host)";
     Err(CommandError::Failed(why.to_owned()))
 }
 
@@ -252,9 +252,9 @@ fn screen(known: &Overview) -> String {
         for service in watch.in_order() {
             let ago = |time: u64| long(known.now.saturating_sub(time));
             let state = match (service.failing_since, service.last) {
-                (Some(since), _) => format!("FAILS for {}", ago(since)),
+                (Some(since), _) => format!("FAILING for {}", ago(since)),
                 (None, Some(last)) if service.state == ServiceHealth::Well => {
-                    format!("well {} ago", ago(last))
+                    format!("healthy {} ago", ago(last))
                 }
                 _ => service.state.to_string(),
             };
@@ -268,7 +268,7 @@ fn screen(known: &Overview) -> String {
             notes.extend(service.acknowledged.iter().map(|by| format!("acknowledged by {by}")));
             notes.extend(service.disabled.iter().map(|by| format!("disabled by {by}")));
             notes.extend(
-                service.dependency_fails.then(|| "no alert: what it depends on fails".into()),
+                service.dependency_fails.then(|| "no alert: a dependency is failing".into()),
             );
             text.extend(notes.iter().map(|note| format!("  {:width$}  {note}\n", "")));
         }

@@ -13,18 +13,18 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// A way has half a minute for its test.
+/// Timeout of `notify test`; each channel gets 30 seconds.
 const PATIENCE: Duration = Duration::from_secs(45);
 
 const AFTER: &str = "\
-The ways are the [[notify]] tables of the configuration: docs/notifications.md.
+Notification channels are configured in [[notify]] tables: see docs/notifications.md.
 
 Examples:
-  latido notify test               try each way now; a line says what came of it
-  latido notify list               what needs somebody, and who takes care of it
-  latido notify ack node:laptop    you take care of it: nobody is told again that it still lasts
+  latido notify test               test each channel and print the results
+  latido notify list               list open incidents, and who acknowledged them
+  latido notify ack node:laptop    acknowledge an incident and stop its reminders
 
-Exit codes: 0 done, 1 refused, or a test has failed; 3 no daemon runs here";
+Exit codes: 0 success, 1 refused or a test failed, 3 no daemon is running";
 
 /// Arguments of `latido notify`.
 #[derive(clap::Args, Clone, Debug)]
@@ -39,14 +39,14 @@ pub(super) struct NotifyArgs {
 
 #[derive(clap::Subcommand, Clone, Debug)]
 enum NotifyCommand {
-    /// Show what needs somebody.
+    /// List open incidents.
     List,
-    /// Say that you take care of something: it is not told again.
+    /// Acknowledge an incident and stop its reminders.
     Ack {
-        /// What it is, as `latido notify list` names it; a part of that is enough.
+        /// Incident name from `latido notify list`, or a unique part of it.
         subject: String,
     },
-    /// Send a test by each way, from this node.
+    /// Send a test notification from this node on each channel.
     Test,
 }
 
@@ -59,12 +59,12 @@ pub(super) fn run(args: &NotifyArgs) -> ExitCode {
     }
 }
 
-/// What the desk of this node works by; refused if nobody is told anything.
+/// The settings of this node's web companion; fails if no notifications are configured.
 fn known(client: &mut Client) -> Result<DeskReport, CommandError> {
     let known = client.desk()?;
     if known.desk.notify.is_empty() {
-        let why = "nobody is told anything; add a [[notify]] to the configuration, then `latido \
-                   reload`: docs/notifications.md";
+        let why = "no notifications are configured; add a [[notify]], then run `latido reload` \
+                   (see docs/notifications.md)";
         return Err(CommandError::Failed(why.to_owned()));
     }
     Ok(known)
@@ -79,12 +79,12 @@ fn open(place: &Path) -> Result<Vec<OpenIncident>, CommandError> {
 fn list(place: &Path) -> Result<String, CommandError> {
     let open = open(place)?;
     let line = |one: &OpenIncident| {
-        let by = one.by.as_ref().map(|by| format!(", {by} takes care of it")).unwrap_or_default();
+        let by = one.by.as_ref().map(|by| format!(", acknowledged by {by}")).unwrap_or_default();
         format!("\n  {}  {} (since {}{by})", one.subject, one.text, one.since)
     };
     let list = match open.is_empty() {
-        true => "nothing needs anybody".to_owned(),
-        false => format!("{} to look at{}", open.len(), open.iter().map(line).collect::<String>()),
+        true => "no open incidents".to_owned(),
+        false => format!("{} open{}", open.len(), open.iter().map(line).collect::<String>()),
     };
     Ok(list + &staleness(place)?)
 }
@@ -97,7 +97,9 @@ pub(super) fn staleness(place: &Path) -> Result<String, CommandError> {
     });
     let dir = dir.display();
     Ok(match is_stuck {
-        true => format!("\n{dir} is full or read-only, so this may be out of date: make room"),
+        true => {
+            format!("\n{dir} is full or read-only, so this may be out of date: free some space")
+        }
         false => String::new(),
     })
 }
@@ -109,12 +111,11 @@ fn acknowledge(place: &Path, subject: &str) -> Result<String, CommandError> {
     let Some(found) = exact.or_else(|| similar.next().filter(|_| similar.next().is_none())) else {
         let all: Vec<&str> = open.iter().map(|one| one.subject.as_str()).collect();
         let all = if all.is_empty() { "nothing".to_owned() } else { all.join(", ") };
-        let why =
-            format!("`{subject}` names nothing that needs somebody, or several things: {all}");
+        let why = format!("`{subject}` must match exactly one open incident; open now: {all}");
         return Err(CommandError::Failed(why + &staleness(place)?));
     };
     let subject = found.subject.as_str();
-    // Whoever has logged in, also if he has become root since.
+    // The login user, even after becoming root.
     let me = UnixStream::pair().ok().and_then(|(end, _other)| user::behind(&end));
     let me = me.unwrap_or_else(|| "root".to_owned());
     let text = msg!(notify_acknowledged, by = me, subject);
@@ -124,20 +125,20 @@ fn acknowledge(place: &Path, subject: &str) -> Result<String, CommandError> {
     Ok(text.into())
 }
 
-/// Notes in the history what somebody has said.
+/// Records an administrator's action in the history.
 pub(super) fn note(place: &Path, event: Record) -> Result<(), CommandError> {
     let request = ControlRequest { event: Some(event), ..ControlRequest::of(Order::Note) };
     Client::connect(place)?.send(&request)?;
     Ok(())
 }
 
-/// Has the desk try each way, and prints what comes of it.
+/// Makes the web companion test each channel, and prints the results.
 fn test(place: &Path) -> Result<String, CommandError> {
     let mut client = Client::connect(place)?;
     let notify: Vec<Notify> = known(&mut client)?.desk.notify;
     let mut waiting: BTreeSet<String> = way_labels(&notify).into_iter().collect();
     let all = waiting.len();
-    // None is so late: only the number of the last one comes.
+    // No event has such a high number, so this returns only the last event's number.
     let last = client.events(u64::MAX >> 1, false)?.last;
     let mut news = client.events(last, true)?;
     let cause = Some("notify test".to_owned());
@@ -150,7 +151,7 @@ fn test(place: &Path) -> Result<String, CommandError> {
                 Some("test-failed") => false,
                 _ => continue,
             };
-            // The daemon of an earlier release, which has not been restarted yet, names none.
+            // A daemon from an older release that is still running sends no label.
             let label = event.says().part("label").map(String::from).or(waiting.first().cloned());
             if label.is_some_and(|label| waiting.remove(&label)) {
                 failed += usize::from(!passed);
@@ -163,12 +164,11 @@ fn test(place: &Path) -> Result<String, CommandError> {
         }
     }
     for label in &waiting {
-        let why =
-            "nothing was heard of it; is there a problem with `latido desk` in `latido status`?";
+        let why = "no result; check `latido status` for a problem with `latido desk`";
         super::show(&format!("FAILED  {label}: {why}\n"));
     }
     match failed + waiting.len() {
-        0 => Ok(format!("all {all} work; did the message arrive?")),
+        0 => Ok(format!("all {all} work; check that the message arrived")),
         bad => Err(CommandError::Failed(format!("{bad} of {all} failed; the lines above say why"))),
     }
 }

@@ -1,23 +1,23 @@
-//! `latido page user`: who may log in on the page.
+//! `latido page user`: user accounts for the status page.
 use latido_config::{ConfigSource, Durability, NewFile, Page, load_without_keys};
 use latido_platform::terminal;
 use latido_web::hash;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-/// Shorter passwords are guessed.
+/// Shorter passwords are too easy to guess.
 const SHORTEST: usize = 8;
 
 const AFTER: &str = "\
-The page is for everybody who reaches it, unless `login = true` stands in [page]; what changes
-something is for those who have logged in. The file must be the same on all nodes: copy it.
+Anyone who can reach the status page can view it, unless `login = true` is set in [page]. Changes
+always require a login. The user file must be the same on all nodes, so copy it to each.
 
 Examples:
   latido page user add ana
   latido page user list
   latido page user remove ana
 
-Exit codes: 0 done, 1 refused";
+Exit codes: 0 success, 1 refused";
 
 /// Arguments of `latido page`.
 #[derive(clap::Args, Clone, Debug)]
@@ -29,11 +29,11 @@ pub(super) struct PageArgs {
 
 #[derive(clap::Subcommand, Clone, Debug)]
 enum PageCommand {
-    /// Who may log in.
+    /// Add, remove or list users of the status page.
     User {
         #[command(subcommand)]
         order: UserCommand,
-        /// The file of users [default: as [page] has it].
+        /// User file [default: as set in [page]].
         #[arg(long, value_name = "FILE", global = true)]
         file: Option<PathBuf>,
     },
@@ -41,17 +41,17 @@ enum PageCommand {
 
 #[derive(clap::Subcommand, Clone, Debug)]
 enum UserCommand {
-    /// Let somebody in, or give somebody another password: it is asked for, or read from stdin.
+    /// Add a user or change a password; prompts for the password, or reads it from stdin.
     Add {
-        /// The name.
+        /// User name.
         name: String,
     },
-    /// Let somebody in no more; within half a minute.
+    /// Remove a user; takes effect within 30 seconds.
     Remove {
-        /// The name.
+        /// User name.
         name: String,
     },
-    /// Show who may log in.
+    /// List the users.
     List,
 }
 
@@ -67,7 +67,7 @@ pub(super) fn run(args: &PageArgs) -> ExitCode {
     }
 }
 
-/// The file that the configuration names.
+/// The configured user file.
 fn usual() -> PathBuf {
     let source = ConfigSource::find(None, None).ok();
     let config = source.and_then(|source| load_without_keys(&source).config);
@@ -86,17 +86,19 @@ fn carry_out(order: &UserCommand, path: PathBuf) -> Result<String, String> {
     let names: Vec<String> = text.lines().filter_map(of).collect();
     let (name, line) = match order {
         UserCommand::List if names.is_empty() => {
-            return Ok(format!("nobody may log in yet ({shown}): latido page user add NAME\n"));
+            return Ok(format!("no users in {shown}: run `latido page user add NAME`\n"));
         }
         UserCommand::List => return Ok(names.join("\n") + "\n"),
         UserCommand::Remove { name } if !names.contains(name) => {
-            return Err(format!("there is no user {name} in {shown}"));
+            return Err(format!("user {name} does not exist in {shown}"));
         }
         UserCommand::Remove { name } => (name, None),
         UserCommand::Add { name } => {
             let odd = |c: char| c == ':' || c == '#' || c.is_control() || c.is_whitespace();
             if name.is_empty() || name.len() > 64 || name.contains(odd) {
-                return Err("a name has 1 to 64 letters without blanks, `:` and `#`".to_owned());
+                return Err(
+                    "a name must have 1 to 64 characters, without spaces, `:` or `#`".to_owned()
+                );
             }
             (name, Some(format!("{name}:{}\n", hash(&password()?)?)))
         }
@@ -109,19 +111,19 @@ fn carry_out(order: &UserCommand, path: PathBuf) -> Result<String, String> {
     NewFile::write(&path, whole.as_bytes(), 0o600)
         .and_then(|file| file.replace(Durability::PowerCut))
         .map_err(|error| format!("{shown}: {error}; run this as root"))?;
-    let done = if line.is_some() { "may log in" } else { "may log in no more" };
+    let done = if line.is_some() { "can log in" } else { "was removed" };
     Ok(format!("{name} {done}; copy {shown} to the other nodes\n"))
 }
 
 fn password() -> Result<String, String> {
     let first = terminal::ask_secret("Password: ").map_err(|error| error.to_string())?;
     if first.chars().count() < SHORTEST {
-        return Err(format!("a password has at least {SHORTEST} letters"));
+        return Err(format!("the password must have at least {SHORTEST} characters"));
     }
     if terminal::is_there()
-        && terminal::ask_secret("Once more: ").map_err(|error| error.to_string())? != first
+        && terminal::ask_secret("Repeat password: ").map_err(|error| error.to_string())? != first
     {
-        return Err("the two are not the same".to_owned());
+        return Err("the passwords do not match".to_owned());
     }
     Ok(first)
 }

@@ -1,4 +1,4 @@
-//! `latido resource`: the resources of this node, one by one.
+//! `latido resource`: commands for individual resources on this node.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude};
 use super::condition::send;
@@ -13,21 +13,21 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Instant;
 
-/// A restart is waited for so long, ...
+/// How long to wait for a restart.
 const PATIENCE: std::time::Duration = std::time::Duration::from_secs(60);
-/// ... and looked at so often.
+/// Interval between status polls.
 const LOOK: std::time::Duration = std::time::Duration::from_millis(50);
 
 const AFTER: &str = "\
-A resource that fails is restarted where it is, with what follows it in its group. The group goes to
-another node if that brings no good answer, or after `restarts` times within `restart_window`.
+A failed resource is restarted on the same node, along with those after it in its group. The group
+moves to another node if that does not help, or after `restarts` restarts within `restart_window`.
 
 Examples:
   latido resource list
   latido resource restart web/nginx
-  latido resource clear web          forget the failures of the group, on all nodes
+  latido resource clear web          clear the group's failures on all nodes
 
-Exit codes: 0 done, 1 refused, 3 no daemon runs here";
+Exit codes: 0 success, 1 refused, 3 no daemon is running";
 
 /// Arguments of `latido resource`.
 #[derive(clap::Args, Clone, Debug)]
@@ -42,14 +42,14 @@ pub(super) struct ResourceArgs {
 
 #[derive(clap::Subcommand, Clone, Debug)]
 enum ResourceCommand {
-    /// Show every resource: how it is on this node, and by what its end would be noticed.
+    /// List every resource, its state on this node, and how it is monitored.
     List,
-    /// Stop a resource that runs here, and start it again, with what depends on it.
+    /// Restart a resource on this node, along with those that depend on it.
     Restart {
-        /// Its name, or GROUP/NAME.
+        /// Resource name, or GROUP/NAME.
         name: String,
     },
-    /// Forget the failures of a group, on all nodes.
+    /// Clear a group's failures on all nodes.
     Clear {
         /// The group, or one of its resources.
         name: String,
@@ -80,7 +80,7 @@ pub(super) fn run(args: &ResourceArgs) -> ExitCode {
     }
 }
 
-/// Has a resource started again, and waits until it runs or has failed.
+/// Restarts a resource, and waits until it is running or has failed.
 fn restart(place: &DaemonArgs, name: &str) -> Result<String, CommandError> {
     let look = || -> Result<Option<ResourceReport>, CommandError> {
         let groups = Client::connect(&place.runtime_dir)?.status()?.groups;
@@ -102,14 +102,14 @@ fn restart(place: &DaemonArgs, name: &str) -> Result<String, CommandError> {
             return Err(CommandError::Failed(format!("{name}: {why}")));
         }
         if now.run != before.run && now.state == ResourceState::Running {
-            return Ok(format!("{name} runs again"));
+            return Ok(format!("{name} is running again"));
         }
         std::thread::sleep(LOOK);
     }
     Ok(said)
 }
 
-/// Every resource, a line each, and below it what is to be said of it.
+/// One line per resource, with details below it.
 fn table(report: &Report, language: Language) -> String {
     let said = |field: &String| report.messages.get(field);
     let mut text = msg!(resource_list_title, node = report.node).render(language) + "\n";

@@ -15,16 +15,16 @@ use std::process::ExitCode;
 const CONFIG_CODE: &str = "LATIDO_CONFIG_CODE";
 
 const AFTER: &str = "\
-Without --config and --ha-dir: /etc/latido/latido.toml if it is there, else /etc/ha.d.
+Without --config or --ha-dir, uses /etc/latido/latido.toml if it exists, otherwise /etc/ha.d.
 
 Signals:
-  SIGTERM, SIGINT   hand the groups over to the other node, release everything, end
-  SIGHUP            as `latido reload`: a bad file changes nothing and says so. Log rotation
-                    needs no signal: a log file that was moved is made anew
+  SIGTERM, SIGINT   move the groups to another node, release everything and exit
+  SIGHUP            same as `latido reload`; an invalid file is reported and changes nothing.
+                    Log rotation needs no signal: a moved log file is recreated
 
-Exit codes: 0 ended in order, 1 failed (the last lines say why), 2 usage; with
-LATIDO_CONFIG_CODE=N in the environment N instead of 1 where the configuration is refused: then no
-restart would help";
+Exit codes: 0 clean shutdown, 1 failed (the last lines say why), 2 usage error. With
+LATIDO_CONFIG_CODE=N in the environment, an invalid configuration, which no restart would fix,
+exits with N instead of 1";
 
 /// Arguments of `latido run`.
 #[derive(Args, Clone, Debug, PartialEq, Eq)]
@@ -36,26 +36,26 @@ pub struct RunArgs {
     /// Directory with Heartbeat's ha.cf, haresources and authkeys.
     #[arg(long, value_name = "DIR")]
     pub ha_dir: Option<PathBuf>,
-    /// With --ha-dir: run the scripts of resource.d also where Latido has something of its own for
-    /// them (Filesystem, drbddisk, IPsrcaddr, LVM, Raid1, MailTo, SendArp).
+    /// With --ha-dir: use the scripts in resource.d even where Latido has a built-in equivalent
+    /// (Filesystem, drbddisk, IPsrcaddr, LVM, Raid1, MailTo, SendArp).
     #[arg(long, requires = "ha_dir")]
     pub prefer_scripts: bool,
-    /// This node's name in the configuration [default: as `uname -n`].
+    /// This node's name in the configuration [default: `uname -n`].
     #[arg(long, value_name = "NAME")]
     pub node: Option<String>,
-    /// Where the daemon keeps its socket and its memory; one daemon for each.
+    /// Directory for the control socket and runtime state; each daemon needs its own.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
     pub runtime_dir: PathBuf,
-    /// Where the daemon notes what must outlive the machine's start (rule majority: the voters).
+    /// Directory for state that must survive a reboot, such as the voters under the majority rule.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     pub state_dir: PathBuf,
 }
 
 impl RunArgs {
-    /// The configuration meant.
+    /// The selected configuration.
     ///
     /// # Errors
-    /// None is named and none is at the usual places; the text says what to do.
+    /// No configuration was given or found at the default paths; the message gives the fix.
     pub fn source(&self) -> Result<ConfigSource, String> {
         ConfigSource::find(self.config.clone(), self.ha_dir.clone())
             .map(|source| source.with_scripts(self.prefer_scripts))
@@ -64,7 +64,7 @@ impl RunArgs {
     /// The engine's command line.
     fn engine(&self) -> Vec<OsString> {
         let mut args: Vec<OsString> = vec!["engine".into()];
-        // In one piece: a value may begin with a dash.
+        // Use a single argument, because a value may begin with a dash.
         let mut pair = |name: &str, value: OsString| {
             let mut arg = OsString::from(name);
             arg.push("=");
@@ -89,12 +89,12 @@ impl RunArgs {
 
 /// The supervisor.
 pub(super) fn run(args: &RunArgs) -> ExitCode {
-    // Before anything else: whatever is wrong with our own files, what runs is not ours to touch.
+    // Check this first: even if our own files are invalid, we must not disturb a running daemon.
     if let Some(other) = latido_node::run_dir::occupied(&args.runtime_dir) {
         super::complain(format_args!(
-            "another latido runs on this machine: {other}. Nothing was changed. `latido status` \
-             shows what it does, `latido reload` makes it read its configuration again, `latido \
-             stop` ends it"
+            "another latido is running on this machine: {other}. Nothing was changed. Use \
+             `latido status` to inspect it, `latido reload` to reload its configuration, or \
+             `latido stop` to stop it"
         ));
         return ExitCode::from(super::FAILED);
     }
@@ -120,29 +120,30 @@ pub(super) fn run(args: &RunArgs) -> ExitCode {
     let code = supervisor::run(&plan, &signals, &mut hands);
     latido_api::watched::wait_for_last_alerts(&args.runtime_dir);
     if code != 0 && reboots_on_failure() {
-        // An end before that is a failure to systemd whatever the exit code, and this machine would
-        // start, fail and reboot for ever.
+        // systemd treats any exit before readiness as a failure, whatever the exit code, which
+        // would cause a reboot loop.
         SdNotify::from_env().ready();
     }
     ExitCode::from(code)
 }
 
-/// The exit code where no restart would help. The units ask for one of their own, to tell a mistake
-/// in the configuration from a program that failed.
+/// The exit code for errors that no restart would fix. The units set their own, to distinguish a
+/// configuration error from a program failure.
 pub(super) fn refused() -> u8 {
     let asked = std::env::var(CONFIG_CODE).ok().and_then(|code| code.parse().ok());
     asked.filter(|code| *code != 0 && !reboots_on_failure()).unwrap_or(super::FAILED)
 }
 
-/// As `latido watchdog setup --manager` sets it up.
+/// Whether `latido watchdog setup --manager` is in effect.
 fn reboots_on_failure() -> bool {
     std::env::var_os(latido_engine::MANAGER_REBOOTS).is_some()
 }
 
-/// Lets others know that the runtime directory is at work. It may be refused: then its lock alone
-/// keeps others away.
+/// Advertises that the runtime directory is in use. If that fails, only its lock keeps other
+/// daemons out.
 fn show(args: &RunArgs, part: ProcessRole) -> Option<Presence> {
-    // Its name counts, and may lead elsewhere. If it cannot be made, the engine says why.
+    // The tag depends on the resolved path. If the directory cannot be created, the engine reports
+    // it.
     let _ = std::fs::DirBuilder::new().recursive(true).mode(0o755).create(&args.runtime_dir);
     Presence::show(Tag::of_directory(&args.runtime_dir), part).ok()
 }
@@ -152,8 +153,8 @@ pub(super) fn engine(args: &RunArgs) -> ExitCode {
     latido_platform::sched::keep_for_myself();
     latido_platform::closer::connect();
     let _shown = show(args, ProcessRole::Engine);
-    // If the file cannot be found, because somebody is replacing it, the copy of the configuration
-    // in force is used.
+    // If the file is missing because it is being replaced, use the saved copy of the active
+    // configuration.
     let source =
         args.source().or_else(|error| latido_engine::kept_source(&args.runtime_dir).ok_or(error));
     let source = match source {

@@ -1,4 +1,4 @@
-//! `latido sync`: files that are the same on all nodes of a group.
+//! `latido sync`: file replication between the nodes of a group.
 mod kept;
 mod preview;
 mod resolve;
@@ -18,29 +18,30 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const SETUP: &str = "\
-Run it once on each node, in any order: the command waits for the others, and ends as soon as all
-know each other. A node takes new keys for ten minutes after it was run there. Run it again on all
-nodes when one was installed anew.
+Run this once on each node, in any order. It waits until all nodes have exchanged keys. A node
+accepts new keys for ten minutes after you run it there. After reinstalling a node, run it again on
+all nodes.
 
-It shows first whose files replace whose. At a terminal it asks if a node has files of its own.
+It first shows which node's files will be replaced. On a terminal, it asks for confirmation if a
+receiving node has its own files.
 
-The files go from node to node by ssh with these keys, at TCP port 7695. The machine's own sshd, its
-users and its settings are neither used nor changed.
+Files are copied over SSH with these keys, on TCP port 7695. The system's sshd, users and settings
+are neither used nor changed.
 
-Exit codes: 0 the nodes know each other, 1 what is in the way was said, 3 no daemon runs here";
+Exit codes: 0 keys exchanged, 1 failed (the output says why), 3 no daemon is running";
 
 const AFTER: &str = "\
-The owner of a group sends, the other nodes receive. What a node has that the owner never had is
-saved as a conflict copy before it is overwritten or removed.
+A group's owner sends its files to the other nodes. A file version that the owner never had is
+saved as a conflict copy before it is overwritten or deleted.
 
 Examples:
-  latido sync setup        once on each node: the nodes get to know each other
-  latido sync status       who has what, and how old it is
-  latido sync pending      what is not copied yet
-  latido sync resolve      what needs a decision
-  latido sync now          compare everything now
+  latido sync setup        exchange keys; run once on each node
+  latido sync status       show how up to date each node is
+  latido sync pending      list files that are not copied yet
+  latido sync resolve      show conflicts that need a decision
+  latido sync now          compare all files now
 
-Exit codes: 0 done, 1 refused or failed, 3 no daemon runs here";
+Exit codes: 0 success, 1 refused or failed, 3 no daemon is running";
 
 /// Arguments of `latido sync`.
 #[derive(clap::Args, Clone, Debug)]
@@ -55,16 +56,16 @@ pub(super) struct SyncArgs {
 
 #[derive(clap::Subcommand, Clone, Debug)]
 enum SyncCommand {
-    /// Have the nodes exchange the keys by which they copy files.
+    /// Exchange the SSH keys that the nodes use to copy files.
     #[command(after_help = SETUP)]
     Setup {
-        /// Wait so long for the other nodes.
+        /// Maximum time to wait for the other nodes.
         #[arg(long, value_name = "TIME", default_value = "10m", value_parser = parse_duration)]
         wait: std::time::Duration,
-        /// Only show whose files would replace whose.
+        /// Only show which node's files would be replaced.
         #[arg(long)]
         dry_run: bool,
-        /// Do not ask.
+        /// Do not ask for confirmation.
         #[arg(long)]
         yes: bool,
     },
@@ -73,19 +74,19 @@ enum SyncCommand {
         /// Only the files of this group.
         #[arg(long, value_name = "NAME")]
         group: Option<String>,
-        /// Print an object on a line for each file.
+        /// Print one line of JSON per file.
         #[arg(long)]
         json: bool,
     },
-    /// Decide whose files count, after a conflict or when a node is lost.
+    /// Choose which files to keep, after a conflict or the loss of a node.
     Resolve(resolve::SyncResolveArgs),
-    /// Show how old the files are on each node.
+    /// Show how up to date the files are on each node.
     Status {
-        /// For programs: one line of JSON.
+        /// Print one line of JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Compare everything now, and copy what differs.
+    /// Compare all files now, and copy those that differ.
     Now {
         /// Only the files of this group.
         #[arg(long, value_name = "NAME")]
@@ -139,7 +140,7 @@ pub(super) fn run(args: &SyncArgs) -> ExitCode {
     }
 }
 
-/// What the daemon knows of the cluster's files.
+/// The daemon's sync settings and status.
 struct SyncContext {
     settings: SyncSettings,
     report: Report,
@@ -162,7 +163,7 @@ impl SyncContext {
         if all.is_empty() {
             let of = name.map_or(String::new(), |name| format!(" of {name}"));
             return Err(CommandError::Failed(format!(
-                "no files{of} are copied: see `latido sync status`"
+                "no files{of} are synced: see `latido sync status`"
             )));
         }
         Ok(all)
@@ -229,7 +230,8 @@ fn status(runtime_dir: &Path, json: bool) -> CommandResult {
         return Ok(text + "\n");
     }
     if report.syncs.is_empty() {
-        let why = "no files are copied here: write a [[sync]] (docs/sync.md), then latido reload";
+        let why =
+            "file sync is not configured: add a [[sync]] (docs/sync.md), then run `latido reload`";
         return Err((super::FAILED, why.to_owned()));
     }
     let mut text = String::new();
@@ -243,10 +245,10 @@ fn status(runtime_dir: &Path, json: bool) -> CommandResult {
 
 fn now(runtime_dir: &Path, group: &str) -> CommandResult {
     let none = |error: std::io::Error| {
-        let why = format!("the companion `sync` is not reached: {error}; see `latido status`");
+        let why = format!("cannot reach the `sync` companion: {error}; see `latido status`");
         (super::FAILED, why)
     };
-    // It says whether a daemon runs at all.
+    // Fails if no daemon is running.
     report(runtime_dir)?;
     let mut stream = UnixStream::connect(runtime_dir.join(SYNC_DOOR)).map_err(none)?;
     let patience = stream.set_read_timeout(Some(std::time::Duration::from_secs(10)));
@@ -293,7 +295,7 @@ fn line(sync: &SyncReport, peer: &SyncPeerReport) -> Message {
         (false, true, 0) => msg!(sync_line_comparing),
         (false, true, _) => msg!(sync_line_comparing_left, left),
         (false, false, 0) => msg!(sync_line_uncompared),
-        // What it lacked before the owner began to count is found when it is back.
+        // Files missing from before the owner began counting are found on reconnection.
         (false, false, _) => msg!(sync_line_behind_at_least, lag, left),
     };
     msg!(

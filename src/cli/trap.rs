@@ -17,11 +17,11 @@ Examples:
   backup.sh; latido trap send nas/backup --status $?          on a node
   latido trap send nas/backup --status 1 \"disk full\" --to 192.168.0.20
 
-With --to it is one datagram, which nobody answers: a service with `traptimeout` fails when none
-arrives. docs/mon.md explains traps.
+With --to, the trap is a single unacknowledged datagram. A service with `traptimeout` fails if no
+trap arrives in time. docs/mon.md explains traps.
 
-Exit codes: 0 sent; 1 failed; 3 no daemon runs here";
-/// So long it is waited for the word that nobody listens there.
+Exit codes: 0 sent, 1 failed, 3 no daemon is running";
+/// How long to wait for an ICMP "port unreachable" error.
 const REFUSAL: Duration = Duration::from_millis(100);
 
 /// Arguments of `latido trap`.
@@ -34,29 +34,29 @@ pub(super) struct TrapArgs {
 
 #[derive(clap::Subcommand, Clone, Debug)]
 enum TrapCommand {
-    /// Send one.
+    /// Send a trap.
     #[command(after_help = AFTER)]
     Send(TrapSendArgs),
 }
 
 #[derive(clap::Args, Clone, Debug)]
 struct TrapSendArgs {
-    /// WATCH/SERVICE.
+    /// The service, as WATCH/SERVICE.
     service: String,
-    /// One line that says how it is.
+    /// One-line summary of the service's state.
     summary: Option<String>,
-    /// More.
+    /// Further details.
     detail: Option<String>,
-    /// As a monitor's exit code: 0 is well.
+    /// Status, like a monitor's exit code: 0 means healthy.
     #[arg(long, value_name = "CODE", default_value_t = 0)]
     status: u8,
-    /// To Latido or mon on this machine, with its port if it is not 2583; default: the daemon here.
+    /// Send to Latido or mon on HOST (port 2583) or HOST:PORT [default: the local daemon].
     #[arg(long, value_name = "HOST")]
     to: Option<String>,
-    /// Seal it for this user of auth.cf's trap section.
+    /// Authenticate as this user from the trap section of auth.cf.
     #[arg(long, value_name = "NAME", requires_all = ["password_file", "to"])]
     user: Option<String>,
-    /// The file that holds his password, as auth.cf has it.
+    /// File containing the user's password, as written in auth.cf.
     #[arg(long, value_name = "FILE", requires = "user")]
     password_file: Option<PathBuf>,
     #[command(flatten)]
@@ -68,7 +68,9 @@ pub(super) fn run(TrapArgs { what: TrapCommand::Send(args) }: &TrapArgs) -> Exit
 }
 
 fn send(args: &TrapSendArgs) -> Result<String, CommandError> {
-    let wrong = || CommandError::Failed(format!("write `{}` as WATCH/SERVICE", args.service));
+    let wrong = || {
+        CommandError::Failed(format!("invalid service `{}`: expected WATCH/SERVICE", args.service))
+    };
     let (watch, service) = args.service.split_once(['/', ':']).ok_or_else(wrong)?;
     let trap = Trap {
         watch: watch.to_owned(),
@@ -80,10 +82,10 @@ fn send(args: &TrapSendArgs) -> Result<String, CommandError> {
     let Some(to) = &args.to else {
         watched::ask(&super::monitor::place(&args.place)?, &[trap.command()])
             .map_err(CommandError::Failed)?;
-        return Ok("taken".to_owned());
+        return Ok("accepted".to_owned());
     };
     let read = |file: &PathBuf| {
-        let cure = "name a file that holds the password, and that you may read";
+        let cure = "specify a readable file that contains the password";
         std::fs::read_to_string(file)
             .map_err(|why| CommandError::Failed(format!("{}: {why}; {cure}", file.display())))
     };
@@ -99,7 +101,7 @@ fn post(to: &str, datagram: &[u8]) -> io::Result<SocketAddr> {
     let with_port = with_port.and_then(|(host, port)| Some((host, port.parse().ok()?)));
     let (host, port) = with_port.unwrap_or((to, MON_PORT));
     let found = host_names::resolve(host.trim_matches(['[', ']']), port)?.into_iter();
-    // mon listens by IPv4 alone, and so does Latido unless it is told otherwise.
+    // mon listens only on IPv4, and so does Latido by default.
     let address = found.min_by_key(SocketAddr::is_ipv6).ok_or(io::ErrorKind::NotFound)?;
     let socket = match address {
         SocketAddr::V4(_) => UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)),

@@ -15,17 +15,17 @@ use std::time::{Duration, Instant};
 
 const AFTER: &str = "\
 Examples:
-  latido uplink status             which uplink is used, since when, and why not the best one
-  latido uplink use lte            use this one as long as it works, also after a reboot
-  latido uplink auto               use the best one that works
+  latido uplink status             show the active uplink, since when, and why it was chosen
+  latido uplink use lte            use this uplink as long as it works, even after a reboot
+  latido uplink auto               use the best uplink that works
 
 docs/uplink.md explains what is tested, and what is changed on this machine.
 
-Exit codes: 0 done, or an uplink works; 1 refused, or none works; 3 no daemon runs here; 4 that is
-not known yet, or the daemon cannot be asked";
-/// The companion hears of it within a second.
+Exit codes: 0 success, or an uplink works; 1 refused, or none works; 3 no daemon is running; 4 the
+state is not known yet, or the daemon cannot be queried";
+/// Timeout for a selection to apply; the companion normally sees it within a second.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Between two looks whether it has.
+/// Interval between status polls.
 const LOOK: Duration = Duration::from_millis(50);
 
 /// Arguments of `latido uplink`.
@@ -40,7 +40,7 @@ pub(super) struct UplinkArgs {
 enum UplinkCommand {
     /// Show the uplinks, best first, and which one is used.
     Status {
-        /// For programs: one line of JSON.
+        /// Print one line of JSON.
         #[arg(long)]
         json: bool,
         #[command(flatten)]
@@ -48,7 +48,7 @@ enum UplinkCommand {
     },
     /// Use this uplink as long as it works.
     Use {
-        /// Its name.
+        /// Uplink name.
         name: String,
         #[command(flatten)]
         place: DaemonArgs,
@@ -58,7 +58,7 @@ enum UplinkCommand {
         #[command(flatten)]
         place: DaemonArgs,
     },
-    /// Asks the uplinks, and chooses; the engine starts it.
+    /// Checks the uplinks and selects one; the engine starts it.
     #[command(hide = true)]
     Run,
 }
@@ -86,8 +86,8 @@ fn status(json: bool, place: &DaemonArgs) -> ExitCode {
     };
     let Some(uplinks) = uplinks else {
         super::complain(
-            "the uplinks of this node are not monitored: it has none in its configuration \
-             ([[uplink]]: docs/uplink.md), or the daemon has just started",
+            "the uplinks of this node are not monitored: no [[uplink]] is configured (see \
+             docs/uplink.md), or the daemon has just started",
         );
         return ExitCode::from(super::UNKNOWN);
     };
@@ -116,7 +116,7 @@ fn seconds(seconds: u64) -> Message {
     }
 }
 
-/// The three questions first, then each way.
+/// Problems and the summary first, then each uplink.
 fn screen(report: &UplinksReport) -> String {
     let mut text = String::new();
     for trouble in &report.troubles {
@@ -132,7 +132,7 @@ fn summary(report: &UplinksReport, messages: &MessageTable, language: Language) 
             let time = seconds(report.used_s);
             match &report.wanted {
                 Some(wanted) if wanted == name => msg!(uplink_used_by_hand, name, time),
-                // Another one is used for as long as that one does not work.
+                // Another uplink is used while the selected one is down.
                 Some(wanted) => msg!(uplink_used_instead, name, time, wanted),
                 None => msg!(uplink_used, name, time),
             }
@@ -156,7 +156,7 @@ fn ways(report: &UplinksReport) -> String {
     for way in &report.ways {
         let UplinkReport { name, interface, gateway, state, used, why, since_s } = way;
         let mark = if *used { '*' } else { ' ' };
-        let router = gateway.as_ref().map(|it| format!(" by {it}")).unwrap_or_default();
+        let router = gateway.as_ref().map(|it| format!(" via {it}")).unwrap_or_default();
         let mut line = format!("{interface}{router}, {state} for {}", seconds(*since_s));
         if !why.is_empty() {
             let _ = write!(line, ": {why}");
@@ -166,7 +166,7 @@ fn ways(report: &UplinksReport) -> String {
     text
 }
 
-/// Has a way used from now on, and waits until that is in force.
+/// Selects an uplink, and waits until the selection takes effect.
 fn wish(name: Option<&str>, place: &DaemonArgs) -> Result<String, CommandError> {
     let mut client = Client::connect(&place.runtime_dir)?;
     let request =
@@ -181,13 +181,13 @@ fn wish(name: Option<&str>, place: &DaemonArgs) -> Result<String, CommandError> 
             return Ok(match (used, wanted) {
                 (Some(way), None) => format!("using {}", way.name),
                 (Some(way), Some(name)) => {
-                    format!("noted, but {name} does not work; using {} meanwhile", way.name)
+                    format!("saved, but {name} does not work; using {} for now", way.name)
                 }
-                (None, _) => "noted, but no uplink works".to_owned(),
+                (None, _) => "saved, but no uplink works".to_owned(),
             });
         }
         if Instant::now() >= end {
-            let why = "noted, but the uplinks are not monitored right now: see `latido status`";
+            let why = "saved, but the uplinks are not monitored right now: see `latido status`";
             return Err(CommandError::Failed(why.to_owned()));
         }
         std::thread::sleep(LOOK);
@@ -222,7 +222,7 @@ mod tests {
         let text = screen(&report);
         assert!(text.starts_with("using lte for 2 min"), "{text}");
         assert!(text.contains(&format!("not the best one: fibre: {line}")), "{text}");
-        assert!(text.contains("\n  fibre  eth0 by 192.0.2.1, down for 60 s: "), "{text}");
+        assert!(text.contains("\n  fibre  eth0 via 192.0.2.1, down for 60 s: "), "{text}");
         assert!(text.contains("\n* lte    eth0"), "{text}");
         let lost = UplinksReport { none: Some("fibre: dead".into()), ..report };
         assert!(screen(&lost).starts_with("no uplink works: fibre: dead"));

@@ -1,4 +1,4 @@
-//! `latido watchdog`: has the device handed over, and proves that it resets this machine.
+//! `latido watchdog`: setup of the watchdog device, and a test that it resets this machine.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude};
 use clap::Subcommand;
@@ -11,26 +11,26 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Beyond its timeout, before a watchdog counts as one that does not bite.
+/// Time to wait beyond the timeout before declaring a watchdog broken.
 const MARGIN: Duration = Duration::from_secs(5);
 
 const HAND_OVER: (&str, &str) = (
     "/etc/systemd/system.conf.d/60-latido-watchdog.conf",
-    "# The watchdog is Latido's: its engine pets it ([watchdog] of latido.toml).
-# While Latido does not run, nothing resets this machine when it hangs.
+    "# Latido's engine feeds the watchdog (see [watchdog] in latido.toml).
+# While Latido is not running, nothing resets this machine if it hangs.
 [Manager]
 RuntimeWatchdogSec=0
 ",
 );
 const MANAGER: (&str, &str) = (
     "/etc/systemd/system/latido.service.d/watchdog.conf",
-    "# Where the init system keeps the watchdog: it reboots this machine when the engine has not
-# vouched for it for so long. No proof: it waits for processes that cannot be killed.
+    "# The init system keeps the watchdog and reboots this machine if the engine sends no keep-alive
+# for WatchdogSec. This is not guaranteed: it waits for processes that cannot be killed.
 [Unit]
 FailureAction=reboot-immediate
 
 [Service]
-# A failure is a silent engine, not a mistake in the configuration: that would reboot for ever.
+# Only a hung engine counts as a failure; a configuration error would cause a reboot loop.
 ExecStartPre=
 SuccessExitStatus=1
 Restart=no
@@ -41,17 +41,18 @@ Environment=LATIDO_FAILURE_ACTION=reboot-immediate
 );
 
 const SETUP: &str = "\
-A watchdog has one keeper. On Raspberry Pi OS, and wherever RuntimeWatchdogSec= is set, that is the
-init system. Without --write nothing is changed.
+Only one process can hold a watchdog. On Raspberry Pi OS, and wherever RuntimeWatchdogSec= is set,
+the init system holds it. Without --write, nothing is changed.
 
 Exit codes: 0 shown or written, 1 failed";
 const TEST: &str = "\
-With a running daemon: its engine pets the watchdog no more. Without one: the device is opened and
-left alone. Without --yes-really nothing happens, and you are told what would.
+If the daemon is running, its engine stops feeding the watchdog. Otherwise, this command opens the
+device and does not feed it. Without --yes-really, only shows what would happen.
 
-Exit codes: 1 refused, or it did NOT reset this machine (it is petted or stopped again). There is no
-other one: where the watchdog works, this command does not come back. How long it took is kept
-in the state directory: the next start of the daemon counts with it, `latido status` names it.";
+If the watchdog works, this command never returns. The time until the reset is saved in the state
+directory; the daemon uses it from its next start, and `latido status` shows it.
+
+Exit codes: 1 refused, or this machine was NOT reset (the watchdog is fed again or disarmed)";
 
 #[derive(clap::Args, Clone, Debug)]
 pub(super) struct WatchdogArgs {
@@ -61,25 +62,25 @@ pub(super) struct WatchdogArgs {
 
 #[derive(Subcommand, Clone, Debug)]
 enum WatchdogCommand {
-    /// Show, or write, what hands the watchdog over to Latido.
+    /// Show or write the systemd settings that let Latido use the watchdog.
     Setup(WatchdogSetupArgs),
-    /// Prove that the watchdog resets this machine: it resets this machine.
+    /// Test the watchdog by letting it reset this machine.
     Test(WatchdogTestArgs),
 }
 
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = SETUP)]
 struct WatchdogSetupArgs {
-    /// Write it.
+    /// Write the file instead of showing it.
     #[arg(long)]
     write: bool,
-    /// Leave the device with the init system, and have that reboot this machine when Latido hangs.
+    /// Leave the device to the init system, which then reboots this machine if Latido hangs.
     #[arg(long)]
     manager: bool,
-    /// The device.
+    /// Watchdog device.
     #[arg(long, value_name = "PATH", default_value = "/dev/watchdog0")]
     device: PathBuf,
-    /// Where the machine's files are, such as a mounted card.
+    /// Root directory of the target system, such as a mounted card.
     #[arg(long, value_name = "DIR", default_value = "/")]
     root: PathBuf,
 }
@@ -87,16 +88,16 @@ struct WatchdogSetupArgs {
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = TEST)]
 struct WatchdogTestArgs {
-    /// It is meant: this machine is reset.
+    /// Confirm that this machine may be reset.
     #[arg(long)]
     yes_really: bool,
-    /// Without a running daemon: the device.
+    /// Watchdog device, if no daemon is running.
     #[arg(long, value_name = "PATH", default_value = "/dev/watchdog0")]
     device: PathBuf,
-    /// Without a running daemon: its timeout.
+    /// Watchdog timeout, if no daemon is running.
     #[arg(long, value_name = "SECONDS", default_value_t = 10)]
     timeout: u32,
-    /// Where the daemon notes what must outlive the machine's start.
+    /// State directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
     #[command(flatten)]
@@ -122,36 +123,36 @@ fn setup(args: &WatchdogSetupArgs) -> Result<String, String> {
     let mut text = String::new();
     let own_machine = args.root == Path::new("/");
     if !args.root.join("etc").is_dir() {
-        return Err(format!("{} is no system: it has no etc", args.root.display()));
+        return Err(format!("{} is not a root file system: etc is missing", args.root.display()));
     }
     if let Some(holder) = holder(&args.device).filter(|_| own_machine) {
         text.push_str(&format!("{} is held by {holder}.\n", args.device.display()));
         if !holder.is_init() && !args.manager {
-            let why = "that is not the init system: end that program, and see that it is not \
-                       started again (`systemctl disable --now`)";
+            let why = "That is not the init system: stop and disable that program (`systemctl \
+                       disable --now`)";
             return Err(format!("{}{why}", text.replace('\n', " ")));
         }
     } else if own_machine && !args.device.exists() {
         text.push_str(&format!(
-            "There is no {} here: load its driver first (`latido doctor` names it).\n",
+            "{} does not exist: load its driver first (`latido doctor` shows which).\n",
             args.device.display()
         ));
     } else if own_machine {
-        text.push_str(&format!("Nobody holds {} now.\n", args.device.display()));
+        text.push_str(&format!("{} is not in use.\n", args.device.display()));
     }
     let target = args.root.join(path.trim_start_matches('/'));
     if args.write {
         write(&target, content)
             .map_err(|error| format!("{}: {error}; run as root?", target.display()))?;
-        text.push_str(&format!("{} is written.\n", target.display()));
+        text.push_str(&format!("Wrote {}.\n", target.display()));
     } else {
-        text.push_str(&format!("With --write this becomes {}:\n\n{content}\n", target.display()));
+        text.push_str(&format!("Add --write to save this as {}:\n\n{content}\n", target.display()));
     }
     text.push_str(if args.manager {
-        "Then: systemctl daemon-reload && systemctl restart latido\n"
+        "Then run: systemctl daemon-reload && systemctl restart latido\n"
     } else {
-        "Then: systemctl daemon-reexec (or restart this machine), and start Latido with\n\
-         [watchdog] in its configuration. Prove it once: latido watchdog test\n"
+        "Then run `systemctl daemon-reexec` (or reboot), and start Latido with\n[watchdog] in \
+         its configuration. Test it once with `latido watchdog test`.\n"
     });
     Ok(text)
 }
@@ -173,15 +174,15 @@ fn test(args: &WatchdogTestArgs) -> Result<String, CommandError> {
     super::show(&format!("{}\n", answer.note.unwrap_or_default()));
     let watchdog = client.status().map(|report| report.watchdog).unwrap_or_default();
     let bound = watchdog.bound_ms.unwrap_or(60_000);
-    // A chip on a pin and the service manager have no timeout of their own to be measured.
+    // A GPIO watchdog chip and the service manager report no timeout to measure against.
     let marks = watchdog.identity.zip(watchdog.timeout_ms).and_then(|(identity, timeout)| {
         begin(&args.state_dir, &identity, Duration::from_millis(timeout))
     });
     wait(Duration::from_millis(bound) + MARGIN, marks);
     client.order_meant(Order::WatchdogResume, true)?;
     Err(CommandError::Failed(format!(
-        "this machine was NOT reset within {bound} ms: its watchdog protects nothing. It is petted \
-         again; look at its driver (`dmesg`) and try another device"
+        "this machine was NOT reset within {bound} ms: its watchdog does not work. It is being \
+         fed again; check its driver (`dmesg`) and try another device"
     )))
 }
 
@@ -189,9 +190,8 @@ fn test_alone(args: &WatchdogTestArgs) -> Result<String, CommandError> {
     let device = args.device.display();
     if !args.yes_really {
         return Err(CommandError::Failed(format!(
-            "this opens {device} and leaves it alone: this machine is reset {} s later, and what \
-             runs here ends without being stopped. If that is what you want: latido watchdog test \
-             --yes-really",
+            "this test opens {device} without feeding it: this machine resets {} s later, \
+             without a clean shutdown. To proceed, run `latido watchdog test --yes-really`",
             args.timeout
         )));
     }
@@ -204,31 +204,31 @@ fn test_alone(args: &WatchdogTestArgs) -> Result<String, CommandError> {
     let info = armed.info().clone();
     super::show(&format!("{device} ({}), timeout {} s\n", info.identity, info.said.as_secs()));
     wait(info.timeout + MARGIN, begin(&args.state_dir, &info.identity, info.said));
-    let stopped = if armed.disarm() { "It is stopped again" } else { "It goes on" };
+    let stopped = if armed.disarm() { "It was disarmed" } else { "It is still armed" };
     Err(CommandError::Failed(format!(
-        "this machine was NOT reset within {} s: {device} protects nothing. {stopped}",
+        "this machine was NOT reset within {} s: {device} does not work. {stopped}",
         info.timeout.as_secs()
     )))
 }
 
-/// Notes from now on how long it takes.
+/// Starts recording the time until the reset.
 fn begin(state_dir: &Path, identity: &str, timeout: Duration) -> Option<ResetTest> {
     let marks = ResetTest::begin(state_dir, identity, timeout);
     let say = |error: &std::io::Error| {
         let place = state_dir.display();
-        super::complain(format_args!("how long it takes is not kept in {place}: {error}"));
+        super::complain(format_args!("cannot save the reset time in {place}: {error}"));
     };
     marks.inspect_err(say).ok()
 }
 
-/// Says every second how long it still takes.
+/// Prints a countdown once a second.
 fn wait(span: Duration, mut marks: Option<ResetTest>) {
     let end = Instant::now() + span;
     let mut told = u64::MAX;
     while let Some(left) = end.checked_duration_since(Instant::now()) {
         if left.as_secs() < told {
             told = left.as_secs();
-            super::show(&format!("nobody pets it; {told} s until it counts as broken\n"));
+            super::show(&format!("not feeding the watchdog; the test fails in {told} s\n"));
             let _ = std::io::stdout().flush();
         }
         if let Some(marks) = &mut marks {
@@ -260,7 +260,7 @@ mod tests {
             let text = setup_in(&root, false, manager);
             assert!(text.contains(content) && !target.exists(), "{text}");
             let text = setup_in(&root, true, manager);
-            assert!(text.contains("is written"), "{text}");
+            assert!(text.contains("Wrote "), "{text}");
             assert_eq!(fs::read_to_string(&target).expect("written"), content);
         }
     }

@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const AFTER: &str = "\
-A witness votes, and owns nothing: with it, two nodes under the rule `majority` survive the loss of
-any one of the three. It needs a name, the keys of the clusters that it serves, and links to their
-nodes; it writes nothing to any disk. Any machine will do that is not one of the nodes and does not
-fail together with one (not a virtual machine on a node).
+A witness votes but runs no groups. Under the `majority` rule, two nodes and a witness survive the
+loss of any one of the three. It needs a name, the keys of the clusters it serves, and links to
+their nodes. It writes nothing to disk. Run it on any machine that is not a node and does not fail
+together with one (so not in a virtual machine on a node).
 
-In the latido.toml of the nodes, the same on each:
+Add this to latido.toml on every node:
   [quorum]
   rule = \"majority\"
   [[witness]]
@@ -26,38 +26,38 @@ Examples:
 A witness on a microcontroller (docs/witness-board.md):
   latido witness provision /dev/ttyACM0 --name pico --cluster ftp=/etc/latido/keys
 
-The file holds the same: `name`, `[[cluster]]` with `name` and `keys`, and `[[link]]` as in a
-latido.toml (which also knows multicast and unicast): docs/witness.md shows one.
+The configuration file has the same settings: `name`, `[[cluster]]` with `name` and `keys`, and
+`[[link]]` as in latido.toml (including multicast and unicast). docs/witness.md has an example.
 
-SIGTERM and SIGINT end it. Exit codes: 0 ended by a signal, 1 failed: one line says why, 2 usage";
+Exit codes: 0 stopped by SIGTERM or SIGINT, 1 failed (the output says why), 2 usage error";
 
-/// Run a witness: a vote without a node, so that two nodes have a majority.
+/// Run a witness: a tie-breaking third vote for a two-node cluster.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER, args_conflicts_with_subcommands = true)]
 pub(super) struct WitnessArgs {
     #[command(subcommand)]
     board: Option<BoardCommand>,
-    /// A file with name, clusters and links; what stands on the command line is added to it.
+    /// Configuration file with the name, clusters and links; command-line options add to it.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Its name, as the nodes have it under [[witness]].
+    /// Witness name, as in the nodes' [[witness]] table.
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// A cluster to serve: its name, and a copy of its nodes' key file. Repeatable.
+    /// Name of a cluster to serve, and a copy of its key file; can be repeated.
     #[arg(long, value_name = "NAME=KEYFILE", value_parser = cluster)]
     cluster: Vec<(String, PathBuf)>,
-    /// A link: UDP broadcast on this interface [port: 694]. Repeatable.
+    /// Add a UDP broadcast link on this interface [port: 694]; can be repeated.
     #[arg(long, value_name = "IFACE[:PORT]", value_parser = udp)]
     udp: Vec<Medium>,
-    /// A link: a serial line [baud: 115200]. Repeatable.
+    /// Add a serial link [baud: 115200]; can be repeated.
     #[arg(long, value_name = "DEV[:BAUD]", value_parser = serial)]
     serial: Vec<Medium>,
-    /// Also tell to whom the vote is given; twice: everything.
+    /// Also log which node gets the vote; use twice to log everything.
     #[arg(long, short, action = clap::ArgAction::Count)]
     verbose: u8,
 }
 
-/// Witnesses that are boards of their own.
+/// Commands for microcontroller witnesses.
 #[derive(clap::Subcommand, Debug)]
 enum BoardCommand {
     Provision(provision::ProvisionArgs),
@@ -65,8 +65,8 @@ enum BoardCommand {
 }
 
 fn cluster(text: &str) -> Result<(String, PathBuf), String> {
-    let wrong = "write NAME=KEYFILE, such as ftp=/etc/latido/keys";
-    // A name may hold a `=`; a path hardly.
+    let wrong = "expected NAME=KEYFILE, such as ftp=/etc/latido/keys";
+    // A name may contain `=`; a path rarely does.
     let (name, file) = text.rsplit_once('=').ok_or(wrong)?;
     if name.is_empty() || file.is_empty() {
         return Err(wrong.to_owned());
@@ -78,25 +78,25 @@ fn udp(text: &str) -> Result<Medium, String> {
     let (interface, port) = match text.rsplit_once(':') {
         Some((interface, port)) => match port.parse() {
             Ok(port) if port > 0 => (interface, port),
-            _ => return Err(format!("`{port}` is no port: 1 to 65535")),
+            _ => return Err(format!("invalid port `{port}`: expected 1 to 65535")),
         },
         None => (text, latido_config::PORT),
     };
     if interface.is_empty() || interface.len() > 15 || interface.contains(['/', ' ']) {
-        return Err(format!("`{interface}` is no interface: such as eth0"));
+        return Err(format!("invalid interface `{interface}`: expected a name such as eth0"));
     }
     Ok(Medium::Broadcast { interface: interface.to_owned(), port })
 }
 
 fn serial(text: &str) -> Result<Medium, String> {
-    // Names below /dev/serial/by-path hold colons.
+    // Names in /dev/serial/by-path contain colons.
     let speed = text.rsplit_once(':').and_then(|(device, baud)| Some((device, baud.parse().ok()?)));
     let (device, baud) = speed.filter(|_| !Path::new(text).exists()).unwrap_or((text, 115_200));
     if !device.starts_with('/') {
-        return Err(format!("`{device}` is not a full path: such as /dev/ttyUSB0"));
+        return Err(format!("`{device}` is not an absolute path, such as /dev/ttyUSB0"));
     }
     if !(50..=4_000_000).contains(&baud) {
-        return Err(format!("{baud} baud: 50 to 4000000"));
+        return Err(format!("invalid baud rate {baud}: expected 50 to 4000000"));
     }
     Ok(Medium::Serial { device: device.into(), baud, line: latido_config::SerialLine::default() })
 }

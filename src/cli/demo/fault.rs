@@ -1,4 +1,4 @@
-//! The faults that `latido demo` can bring about.
+//! The faults that `latido demo` can inject.
 use clap::ValueEnum;
 use latido_lab::cable::CableEnd;
 use latido_lab::error::{LabError, LabResult};
@@ -9,39 +9,39 @@ use latido_lab::{CROSSOVER, LAN, Switch, wait};
 use rustix::process::Signal;
 use std::time::Duration;
 
-/// What can be done to the pair.
+/// A fault to inject into the pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum DemoFault {
-    /// The owner hands over on purpose, and takes back.
+    /// A planned move to the other node, and back.
     Switchover,
-    /// The owner loses its power, and returns.
+    /// The owner loses power, then boots again.
     PowerCut,
-    /// The owner's daemon is told to end (SIGTERM), and started again.
+    /// The owner's daemon is stopped (SIGTERM), then restarted.
     Stop,
-    /// The owner's engine is killed (SIGKILL); its supervisor starts it again.
+    /// The owner's engine is killed (SIGKILL); its supervisor restarts it.
     KillEngine,
     /// The owner's engine and supervisor are killed at once.
     KillAll,
-    /// The owner's daemon is stopped (SIGSTOP) for three dead times, then goes on.
+    /// The owner's daemon is frozen (SIGSTOP) for three times the dead time, then resumes.
     Freeze,
-    /// The owner's LAN cable is pulled; the crossover lives.
+    /// The owner's LAN cable is pulled; the crossover link stays up.
     LanCable,
     /// The crossover cable is pulled.
     CrossoverCable,
     /// The serial cable is pulled.
     SerialCable,
-    /// On the LAN the other node does not hear the owner, but is heard.
+    /// The LAN drops frames in one direction, from the owner to the other node.
     OneWay,
-    /// All paths between the nodes are cut for three dead times; the client reaches both.
+    /// All links are cut for three times the dead time; the client still reaches both nodes.
     Partition,
-    /// Every network loses 20 % of all frames for the time of `--seconds`.
+    /// Every network drops 20 % of all frames, for `--seconds`.
     Loss,
-    /// Nothing happens for the time of `--seconds`: what the daemons use.
+    /// No fault: measures the daemons' CPU and memory use, for `--seconds`.
     Steady,
 }
 
 impl DemoFault {
-    /// The switch that it needs.
+    /// The kind of network switch that the fault needs.
     pub(super) fn switch(self) -> Switch {
         match self {
             DemoFault::OneWay | DemoFault::Loss => Switch::Relay,
@@ -50,21 +50,21 @@ impl DemoFault {
     }
 }
 
-/// What a fault needs to know.
+/// Parameters of a fault.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct FaultParams {
     pub(super) dead: Duration,
     pub(super) seconds: Duration,
-    /// Whether the group returns to the preferred node by itself.
+    /// Whether failback is automatic.
     pub(super) failback: bool,
     /// The only path that carries heartbeats, if there is no other.
     pub(super) only: Option<PairLink>,
 }
 
-/// Tells what is about to happen, in a line for newcomers.
+/// Announces the next step in one line, for new users.
 pub(super) type AnnounceFn<'a> = &'a mut dyn FnMut(&str);
 
-/// Brings a fault about and lets it end. Each step measured is told to `report`.
+/// Injects a fault, then clears it. Passes each measured step to `report`.
 pub(super) fn run(
     fault: DemoFault,
     pair: &Pair,
@@ -72,7 +72,7 @@ pub(super) fn run(
     tell: AnnounceFn<'_>,
     report: &mut dyn FnMut(StepResult),
 ) -> LabResult<()> {
-    let owner = pair.owner().ok_or_else(|| LabError::new("nobody owns the address"))?;
+    let owner = pair.owner().ok_or_else(|| LabError::new("no node owns the address"))?;
     let peer = pair.peer_of(&owner);
     let mut scene = Scenario { pair, owner: pair.lab.node(&owner), peer, measure, tell, report };
     match fault {
@@ -132,16 +132,16 @@ impl Scenario<'_> {
         Expect::Owner(self.owner.name().to_owned())
     }
 
-    /// Long enough for a takeover to show if one came.
+    /// Waits long enough to detect an unexpected takeover.
     fn calm(&self) -> Expect {
         Expect::Nothing((self.measure.dead * 3).max(Duration::from_secs(1)))
     }
 
     fn switchover(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
-        (self.tell)(&format!("{owner} hands the address over to {peer}, on purpose."));
+        (self.tell)(&format!("Planned switchover: the address moves from {owner} to {peer}."));
         self.step("switchover", &self.to_peer(), |pair| pair.command(&owner, "standby").map(drop))?;
-        (self.tell)(&format!("And back: {owner} takes it again."));
+        (self.tell)(&format!("The address moves back to {owner}."));
         self.step("switch back", &self.to_owner(), |pair| {
             pair.command(&owner, "takeover").map(drop)
         })
@@ -149,7 +149,7 @@ impl Scenario<'_> {
 
     fn power_cut(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
-        (self.tell)(&format!("Now the plug of {owner} is pulled: no farewell, just silence."));
+        (self.tell)(&format!("Now {owner} loses power, without warning."));
         self.step("power cut", &self.to_peer(), |pair| {
             pair.lab.node(&owner).power_cut().map(drop)
         })?;
@@ -159,56 +159,56 @@ impl Scenario<'_> {
 
     fn stop(&mut self) -> LabResult<()> {
         let owner = self.owner.name().to_owned();
-        (self.tell)(&format!("The daemon of {owner} is told to end; it hands over first."));
+        (self.tell)(&format!("The daemon on {owner} is stopped; it moves the address first."));
         let node = self.owner;
         self.step("stop", &self.to_peer(), |_| {
-            let daemon = node.daemon().ok_or_else(|| LabError::new("there is no daemon"))?;
+            let daemon = node.daemon().ok_or_else(|| LabError::new("no daemon is running"))?;
             node.signal(daemon.pid, Signal::TERM)
         })?;
-        wait::until(Duration::from_secs(20), "the daemon to end", || {
+        wait::until(Duration::from_secs(20), "the daemon to exit", || {
             node.daemon().is_none().then_some(())
         })?;
-        (self.tell)(&format!("It is started again on {owner}."));
+        (self.tell)(&format!("It is restarted on {owner}."));
         self.give_back("start again", |pair| pair.start_daemon(node.name()).map(drop))
     }
 
     fn kill_engine(&mut self) -> LabResult<()> {
         let node = self.owner;
         (self.tell)(&format!(
-            "The engine of {} is killed; its supervisor starts it again.",
+            "The engine on {} is killed; its supervisor restarts it.",
             node.name()
         ));
-        let engine = node.engine().ok_or_else(|| LabError::new("there is no engine"))?.pid;
+        let engine = node.engine().ok_or_else(|| LabError::new("no engine is running"))?.pid;
         self.step("engine killed", &self.calm(), |_| node.signal(engine, Signal::KILL))?;
         let back = node.engine().is_some_and(|new| new.pid != engine);
-        if back { Ok(()) } else { Err(LabError::new("the engine was not started again")) }
+        if back { Ok(()) } else { Err(LabError::new("the engine was not restarted")) }
     }
 
     fn kill_all(&mut self) -> LabResult<()> {
         let node = self.owner;
-        (self.tell)(&format!("Every process of the daemon of {} is killed.", node.name()));
+        (self.tell)(&format!("All daemon processes on {} are killed.", node.name()));
         self.step("all killed", &self.to_peer(), |_| {
-            let daemon = node.daemon().ok_or_else(|| LabError::new("there is no daemon"))?;
+            let daemon = node.daemon().ok_or_else(|| LabError::new("no daemon is running"))?;
             // Stopped first, so that none of them can start another.
             node.signal_family(daemon.pid, Signal::STOP);
             node.signal_family(daemon.pid, Signal::KILL);
             Ok(())
         })?;
-        (self.tell)("It is started again.");
+        (self.tell)("The daemon is restarted.");
         self.give_back("start again", |pair| pair.start_daemon(node.name()).map(drop))
     }
 
     fn freeze(&mut self) -> LabResult<()> {
         let node = self.owner;
-        (self.tell)(&format!("The daemon of {} is stopped in mid-beat.", node.name()));
-        let daemon = node.daemon().ok_or_else(|| LabError::new("there is no daemon"))?.pid;
+        (self.tell)(&format!("The daemon on {} is frozen.", node.name()));
+        let daemon = node.daemon().ok_or_else(|| LabError::new("no daemon is running"))?.pid;
         let frozen = std::time::Instant::now();
         self.step("frozen", &self.to_peer(), |_| {
             node.signal_family(daemon, Signal::STOP);
             Ok(())
         })?;
         wait::pass((self.measure.dead * 3).saturating_sub(frozen.elapsed()))?;
-        (self.tell)("It goes on, and has to find out that it is late.");
+        (self.tell)("It resumes, and must detect that its state is stale.");
         self.give_back("thawed", |_| {
             node.signal_family(daemon, Signal::CONT);
             Ok(())
@@ -218,8 +218,8 @@ impl Scenario<'_> {
     fn lan_cable(&mut self) -> LabResult<()> {
         let node = self.owner;
         let heartbeats = match self.measure.only {
-            Some(PairLink::Lan) => "with it go the heartbeats",
-            _ => "heartbeats still pass",
+            Some(PairLink::Lan) => "heartbeats are lost too",
+            _ => "heartbeats still arrive",
         };
         (self.tell)(&format!("The LAN cable of {} is pulled; {heartbeats}.", node.name()));
         self.step("LAN cable pulled", &self.to_peer(), |_| node.set_cable(LAN, false))?;
@@ -234,10 +234,12 @@ impl Scenario<'_> {
         set: impl Fn(&Pair, bool) -> LabResult<()>,
     ) -> LabResult<()> {
         if self.measure.only == Some(link) {
-            (self.tell)(&format!("{name}: it was the only path, so both live and hear nothing."));
+            (self.tell)(&format!(
+                "{name}: it was the only path, so the nodes are up but lose contact."
+            ));
             return self.cut(name, "plugged in", set);
         }
-        (self.tell)(&format!("{name}: the other paths live, nothing may move."));
+        (self.tell)(&format!("{name}: the other paths are up, so nothing should move."));
         self.step(name, &self.calm(), |pair| set(pair, false))?;
         (self.tell)("It is plugged in again.");
         self.step("plugged in", &self.calm(), |pair| set(pair, true))
@@ -246,20 +248,21 @@ impl Scenario<'_> {
     fn one_way(&mut self) -> LabResult<()> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
         let alone = self.measure.only == Some(PairLink::Lan);
-        // docs/rules.md: on the only path the deaf node takes over, and the other lets go.
+        // docs/rules.md: with a single path, the node that receives nothing takes over, and the
+        // owner releases the group.
         let (outcome, expect) = if alone {
-            ("it takes over, and the other, who hears that, lets go", self.to_peer())
+            ("it takes over; the owner sees that and releases the address", self.to_peer())
         } else {
-            ("the other paths live, nothing may move", self.calm())
+            ("the other paths are up, so nothing should move", self.calm())
         };
         (self.tell)(&format!(
-            "On the LAN {peer} does not hear {owner} any more, but is heard: {outcome}."
+            "On the LAN, {peer} can send to {owner} but not receive from it: {outcome}."
         ));
         self.step("one way", &expect, |pair| {
             pair.lab.relay(LAN)?.set(&owner, &peer, Impairment::LOST);
             Ok(())
         })?;
-        (self.tell)("The LAN carries both ways again.");
+        (self.tell)("The LAN works in both directions again.");
         let heal = |pair: &Pair| {
             pair.lab.relay(LAN)?.heal();
             Ok(())
@@ -271,11 +274,13 @@ impl Scenario<'_> {
     }
 
     fn partition(&mut self) -> LabResult<()> {
-        (self.tell)("Every path between the nodes is cut. Both live, and the client reaches both.");
+        (self.tell)(
+            "Every path between the nodes is cut. Both are up, and the client reaches both.",
+        );
         self.cut("split", "healed", set_paths)
     }
 
-    /// Cuts all there is between the nodes for three dead times.
+    /// Cuts every path between the nodes for three times the dead time.
     fn cut(
         &mut self,
         name: &str,
@@ -288,19 +293,19 @@ impl Scenario<'_> {
             set(pair, false)?;
             wait::pass(period)
         })?;
-        (self.tell)("The paths are joined again: one of two owners has to let go.");
+        (self.tell)("The paths are restored: one of the two owners must release the address.");
         let limit = self.measure.dead * 10 + Duration::from_secs(20);
         self.free_step(healed, |pair| {
             set(pair, true)?;
             wait::until(limit, "one owner", || {
                 (pair.lab.ownership().holders(address).len() == 1).then_some(())
             })?;
-            // Late announcements are part of the story.
+            // Include late announcements in the measurement.
             wait::pass(Duration::from_secs(2))
         })
     }
 
-    /// A step of which it is not known who will own.
+    /// A step after which either node may be the owner.
     fn free_step(
         &mut self,
         name: &str,
@@ -327,7 +332,7 @@ impl Scenario<'_> {
         self.step("steady", &Expect::Nothing(self.measure.seconds), |_| Ok(()))
     }
 
-    /// The owner of before may have the group again: by itself, or by command.
+    /// Returns the group to its previous owner, automatically or by command.
     fn give_back(
         &mut self,
         name: &str,
@@ -339,8 +344,10 @@ impl Scenario<'_> {
         let (owner, peer) = (self.owner.name().to_owned(), self.peer.clone());
         self.step(name, &Expect::Owner(peer), deed)?;
         let limit = self.measure.dead * 10 + Duration::from_secs(20);
-        (self.tell)(&format!("auto_failback is off: {owner} is told to take the address back."));
-        // Refused until the two have heard each other.
+        (self.tell)(&format!(
+            "auto_failback is off: the address is moved back to {owner} manually."
+        ));
+        // Refused until the nodes have exchanged heartbeats.
         self.step("failback", &self.to_owner(), |pair| {
             wait::until(limit, format!("{owner} to take over"), || {
                 pair.command(&owner, "takeover").ok()
@@ -350,7 +357,7 @@ impl Scenario<'_> {
     }
 }
 
-/// Cuts or joins everything between the nodes; the LAN so that the client reaches both.
+/// Cuts or restores every path between the nodes. The client can always reach both.
 fn set_paths(pair: &Pair, joined: bool) -> LabResult<()> {
     for network in pair.lab.networks() {
         pair.lab.split(network, !joined)?;

@@ -1,4 +1,4 @@
-//! The two machines and the paths between them, drawn and in words.
+//! A diagram and description of the two machines and the paths between them.
 use latido_lab::pair::PairLink;
 use std::fmt::Write as _;
 
@@ -6,9 +6,9 @@ use std::fmt::Write as _;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct DemoPath {
     pub(super) link: PairLink,
-    /// How people call it.
+    /// Display name.
     pub(super) name: String,
-    /// Whether heartbeats use it; the clients' LAN is there without them, too.
+    /// Whether heartbeats use it; the clients' LAN exists either way.
     pub(super) heartbeats: bool,
 }
 
@@ -19,7 +19,7 @@ pub(super) fn only(paths: &[DemoPath]) -> Option<PairLink> {
     carrying.next().is_none().then_some(first.link)
 }
 
-/// The nodes, and below the first path, the LAN, all others.
+/// Draws the nodes joined by the first path, the LAN, with the other paths below it.
 pub(super) fn draw(nodes: &[String; 2], paths: &[DemoPath]) -> String {
     let label = |path: &DemoPath| {
         let clients = if path.heartbeats { "" } else { ", no heartbeats" };
@@ -54,8 +54,8 @@ pub(super) fn draw(nodes: &[String; 2], paths: &[DemoPath]) -> String {
     };
     let _ = write!(
         text,
-        "\nHeartbeats go over {over}. One of the two machines has the address that the client \
-         asks every millisecond."
+        "\nHeartbeats go over {over}. One machine holds the floating address, which the client \
+         queries every millisecond."
     );
     text
 }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::time::Duration;
 
-/// Three numbers of many.
+/// The median and range of a sample.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Spread {
     median: f64,
@@ -15,7 +15,7 @@ struct Spread {
 }
 
 impl Spread {
-    /// `None` of nothing.
+    /// `None` for an empty sample.
     fn of(mut values: Vec<f64>) -> Option<Spread> {
         values.shared_sort_by(f64::total_cmp);
         let (min, max) = (*values.first()?, *values.last()?);
@@ -43,13 +43,13 @@ const QUANTITIES: [Quantity; 7] = [
 ];
 
 fn ms(duration: Duration) -> f64 {
-    // Tenths: the kernel's wake-ups are not finer.
+    // Round to tenths: kernel wake-ups are no more precise.
     (duration.as_secs_f64() * 10_000.0).round() / 10.0
 }
 
-/// What a step came to, in a sentence.
+/// The result of a step, as a sentence.
 pub(super) fn sentence(step: &StepResult) -> String {
-    let without = if step.held.both.is_zero() { "nobody" } else { "more than one node" };
+    let without = if step.held.both.is_zero() { "no node" } else { "more than one node" };
     let owner = step.owners[1].as_deref().unwrap_or(without);
     let moved = match (&step.owners, step.moved_after) {
         ([before, after], Some(after_ms)) if before != after => {
@@ -59,7 +59,7 @@ pub(super) fn sentence(step: &StepResult) -> String {
         _ => format!("{owner} has the address"),
     };
     let mut text = format!(
-        "→ {moved}; the client was without an answer for {:.0} ms ({} of {} requests lost).",
+        "→ {moved}; the client got no response for {:.0} ms ({} of {} requests lost).",
         ms(step.missed.silence),
         step.missed.unanswered,
         step.missed.asked
@@ -86,16 +86,16 @@ fn spread(runs: &[DemoRun], name: &str, value: fn(&StepResult) -> Option<f64>) -
     Spread::of(steps.filter_map(value).collect())
 }
 
-/// The table for people.
+/// The human-readable table.
 pub(super) fn text(runs: &[DemoRun]) -> String {
-    let mut text = String::from("\nWhat the client missed");
+    let mut text = String::from("\nDowntime seen by the client");
     if runs.len() > 1 {
-        let _ = write!(text, " in {} runs: median (least to most)", runs.len());
+        let _ = write!(text, " in {} runs: median (min-max)", runs.len());
     }
     let _ = write!(
         text,
         "\n\n  {:<22} {:>22} {:>14} {:>16} {:>16}  served by\n",
-        "step", "longest silence, ms", "unanswered", "nobody owns, ms", "both own, ms"
+        "step", "longest outage, ms", "unanswered", "no owner, ms", "two owners, ms"
     );
     for name in names(runs) {
         let cell = |value: fn(&StepResult) -> Option<f64>| match spread(runs, name, value) {
@@ -121,27 +121,27 @@ pub(super) fn text(runs: &[DemoRun]) -> String {
     if let Some(pause) = worst_pause(runs) {
         let _ = write!(
             text,
-            "\n  The client itself paused for up to {pause:.1} ms: \
-             silences up to that mean nothing."
+            "\n  The client itself paused for up to {pause:.1} ms: outages up to that length are \
+             noise."
         );
     }
     for (node, used) in runs.iter().flat_map(|run| &run.usage) {
         let minute = used.cpu.as_secs_f64() * 60_000.0 / used.during.as_secs_f64();
         let _ = write!(
             text,
-            "\n  The daemon of {node}: {minute:.0} ms of CPU time a minute, \
-             {:.1} MiB of memory (PSS).",
+            "\n  Daemon on {node}: {minute:.0} ms of CPU time per minute, {:.1} MiB of memory \
+             (PSS).",
             used.pss_kib as f64 / 1024.0
         );
     }
     text
 }
 
-/// After a split both may answer in turns, hundreds of times.
+/// During a split brain, the responding node may alternate hundreds of times.
 fn shortened(order: &str) -> String {
     let names: Vec<&str> = order.split(" → ").collect();
     match names.as_slice() {
-        [first, second, _, _, ..] => format!("{first} and {second} in turns"),
+        [first, second, _, _, ..] => format!("{first} and {second} alternately"),
         _ => order.to_owned(),
     }
 }
@@ -151,7 +151,7 @@ fn worst_pause(runs: &[DemoRun]) -> Option<f64> {
     pauses.max_by(f64::total_cmp)
 }
 
-/// Everything, for programs.
+/// All results, as JSON.
 pub(super) fn json(args: &DemoArgs, runs: &[DemoRun]) -> String {
     let step = |step: &StepResult| {
         let mut object = serde_json::Map::new();
@@ -195,7 +195,7 @@ pub(super) fn json(args: &DemoArgs, runs: &[DemoRun]) -> String {
     let value = json!({
         "schema": 1,
         "settings": {
-            // Those of --ha-dir stand in its files.
+            // With --ha-dir, the timing comes from its files.
             "interval_ms": args.ha_dir.is_none().then_some(args.interval),
             "dead_ms": args.ha_dir.is_none().then_some(args.dead),
             "links": args.links.iter().map(|link| format!("{link:?}").to_lowercase())
@@ -226,6 +226,6 @@ mod tests {
     #[test]
     fn turns_are_told_shortly() {
         assert_eq!(shortened("pi → laptop"), "pi → laptop");
-        assert_eq!(shortened("pi → laptop → pi → laptop"), "pi and laptop in turns");
+        assert_eq!(shortened("pi → laptop → pi → laptop"), "pi and laptop alternately");
     }
 }

@@ -1,26 +1,26 @@
-//! `latido drbd fence-peer`: DRBD's handler. It passes DRBD's question to the daemon, and ends with
-//! the code that the daemon names.
+//! `latido drbd fence-peer`: DRBD's handler. It forwards DRBD's request to the daemon, and exits
+//! with the code that the daemon returns.
 use latido_node::resource::drbd::{HANDLER_SOCKET, UNFENCED};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// The daemon's engine is back within this time after a reload or a crash.
+/// Time allowed for the engine to restart after a reload or a crash.
 const RESTART: Duration = Duration::from_secs(3);
 const PAUSE: Duration = Duration::from_millis(100);
-/// The longest wait where no time is named; drbdadm itself gives up after ten minutes.
+/// The longest wait without `--timeout`; drbdadm itself gives up after ten minutes.
 const LONGEST: Duration = Duration::from_secs(300);
-/// Bytes of the longest answer.
+/// Maximum size of a reply, in bytes.
 const ANSWER_MAX: u64 = 4096;
 
-/// Arguments; those of Heartbeat's `drbd-peer-outdater`.
+/// The same arguments as Heartbeat's `drbd-peer-outdater`.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(in super::super) struct FencePeerArgs {
-    /// The DRBD resource [default: as DRBD names it in the environment].
+    /// The DRBD resource [default: from DRBD's environment variables].
     #[arg(short, long, value_name = "NAME")]
     resource: Option<String>,
-    /// The node that is cut off [default: as DRBD names it in the environment].
+    /// The disconnected node [default: from DRBD's environment variables].
     #[arg(short, long, value_name = "NODE")]
     peer: Option<String>,
     /// How long to wait for the node [default: 30 s more than the dead time].
@@ -33,11 +33,11 @@ pub(in super::super) fn run(args: &FencePeerArgs, runtime: &Path) -> (u8, String
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
     let resource = args.resource.clone().or_else(|| variable("DRBD_RESOURCE"));
     let Some(resource) = resource.filter(|name| name.split_whitespace().eq([name.as_str()])) else {
-        let why = "no DRBD resource is named: this command is for DRBD, which sets DRBD_RESOURCE. \
-                   Write it into the `handlers` of the resource, or add --resource NAME";
+        let why = "DRBD_RESOURCE is missing or invalid: this command is meant to be run by DRBD. \
+                   Add it to the resource's `handlers`, or pass --resource NAME";
         return (UNFENCED, why.to_owned());
     };
-    // DRBD 9 names its peer by a number.
+    // DRBD 9 identifies its peer by node ID.
     let numbered = || variable(&format!("DRBD_NODE_ID_{}", variable("DRBD_PEER_NODE_ID")?));
     let peer = args.peer.clone().or_else(numbered).or_else(|| variable("DRBD_PEER"));
     let seconds = args.timeout.unwrap_or(0);
@@ -58,8 +58,9 @@ pub(in super::super) fn run(args: &FencePeerArgs, runtime: &Path) -> (u8, String
             }
             Err(error) => {
                 let why = format!(
-                    "the peer of {resource} is not fenced: no daemon answers at {}: {error}. \
-                     Latido must run here, with `{{ drbd = \"{resource}\" }}` in a group",
+                    "the peer of {resource} is not fenced: cannot reach the daemon at {}: \
+                     {error}. Latido must be running here, with `{{ drbd = \"{resource}\" }}` in \
+                     a group",
                     path.display()
                 );
                 return (UNFENCED, why);
@@ -78,7 +79,7 @@ fn ask(mut stream: UnixStream, line: &str, end: Instant) -> io::Result<(u8, Stri
     answer.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
 }
 
-/// The same under the name of Heartbeat's program, with the whole command line.
+/// Entry point when invoked as Heartbeat's `drbd-peer-outdater`; parses the command line.
 pub(in super::super) fn as_outdater(words: &[String], runtime: &Path) -> (u8, String) {
     #[derive(clap::Parser)]
     #[command(name = "drbd-peer-outdater", no_binary_name = true)]

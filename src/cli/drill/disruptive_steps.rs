@@ -1,4 +1,4 @@
-//! Drill steps that move groups, and those that end something.
+//! Drill steps that move groups, kill the engine or reset a machine.
 use super::outage_timer::OutageMeter;
 use super::{Disruption, Drill, DrillOutcome, OUT_OF_ORDER, status};
 use crate::cli::fence::switch_off;
@@ -10,17 +10,17 @@ use std::io::Write as _;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-/// Beyond its timeout, before a watchdog counts as one that does not bite.
+/// Time to wait beyond the timeout before declaring a watchdog broken.
 const MARGIN: Duration = Duration::from_secs(5);
 
 fn is_mine(group: &GroupReport, report: &Report) -> bool {
     group.owner.as_deref() == Some(report.node.as_str())
 }
 
-/// Every group to the other node and back, one after the other.
+/// Moves each group in turn to the other node and back.
 pub(super) fn switchover(drill: &Drill, report: &Report) -> DrillOutcome {
     if report.groups.is_empty() {
-        return DrillOutcome::LeftOut("there is no group".into());
+        return DrillOutcome::LeftOut("no groups are configured".into());
     }
     let there_and_back = |group: &GroupReport| there_and_back(drill, group, report);
     match report.groups.iter().map(there_and_back).collect::<Result<Vec<_>, _>>() {
@@ -49,7 +49,7 @@ fn there_and_back(drill: &Drill, group: &GroupReport, report: &Report) -> Result
     })
 }
 
-/// A group that was moved by hand stays where it is. Where it belongs there anyway, that is undone.
+/// A manual move pins a group. Unpins it if it is on its preferred node anyway.
 fn unpin(drill: &Drill, group: &GroupReport) -> Result<(), String> {
     let able = group.prefer.iter().find(|node| group.candidates.contains(node));
     if !group.pinned && able == group.owner.as_ref() {
@@ -58,7 +58,7 @@ fn unpin(drill: &Drill, group: &GroupReport) -> Result<(), String> {
     Ok(())
 }
 
-/// Asks the group's first address, if it has one.
+/// Starts pinging the group's first address, if it has one.
 fn listen(drill: &Drill, group: &GroupReport) -> Option<OutageMeter> {
     let config = drill.config.as_ref()?;
     let group = config.groups.iter().find(|one| one.name == group.name)?;
@@ -68,13 +68,15 @@ fn listen(drill: &Drill, group: &GroupReport) -> Option<OutageMeter> {
     group.resources.iter().find_map(|one| address(&one.kind)).and_then(OutageMeter::start)
 }
 
-/// A dead engine is no failover: the next one finds everything running.
+/// An engine crash must not cause a takeover: the new engine finds everything still running.
 pub(super) fn engine(drill: &Drill, report: &Report) -> DrillOutcome {
     if !drill.means(Disruption::Engine) {
-        return DrillOutcome::LeftOut("it kills this node's engine: --yes-really engine".into());
+        return DrillOutcome::LeftOut(
+            "kills this node's engine; requires --yes-really engine".into(),
+        );
     }
     if report.supervisor.is_none() || report.supervisor_gone {
-        let why = "nobody would start another engine: this one has no supervisor (`latido run`)";
+        let why = "the engine has no supervisor (`latido run`) to restart it";
         return DrillOutcome::LeftOut(why.into());
     }
     let listener = report
@@ -84,16 +86,16 @@ pub(super) fn engine(drill: &Drill, report: &Report) -> DrillOutcome {
         .find_map(|group| listen(drill, group));
     let killed = Instant::now();
     if let Err(error) = kill(report.pid) {
-        let why = format!("process {} cannot be killed: {error}", report.pid);
-        return DrillOutcome::failed(why, "ask as root");
+        let why = format!("cannot kill process {}: {error}", report.pid);
+        return DrillOutcome::failed(why, "run as root");
     }
     let back = drill.until(|now| (now.pid != report.pid).then(|| killed.elapsed()));
     let after = drill.settled();
     let silence = listener.map(|listener| format!("; {}", listener.end())).unwrap_or_default();
     let Some(back) = back else {
         return DrillOutcome::failed(
-            "no engine has answered since",
-            "see the log; `systemctl status latido`",
+            "no new engine responded",
+            "see the log and `systemctl status latido`",
         );
     };
     let after = match after {
@@ -101,11 +103,11 @@ pub(super) fn engine(drill: &Drill, report: &Report) -> DrillOutcome {
         Err(why) => return DrillOutcome::failed(why, "see `latido status` and the log"),
     };
     if let Some(moved) = moved(report, &after) {
-        return DrillOutcome::failed(moved, "the engine's death was to move nothing: see the log");
+        return DrillOutcome::failed(moved, "an engine crash must not move groups: see the log");
     }
     let back = back.as_secs_f64() * 1e3;
     DrillOutcome::Passed(format!(
-        "the next one answered after {back:.0} ms, nothing has moved{silence}"
+        "the new engine responded after {back:.0} ms, nothing has moved{silence}"
     ))
 }
 
@@ -114,18 +116,18 @@ fn kill(pid: u32) -> rustix::io::Result<()> {
     pidfd_send_signal(pidfd_open(pid, PidfdFlags::empty())?, Signal::KILL)
 }
 
-/// The first group that another node owns now, or owns anew.
+/// Describes the first group whose owner or term has changed.
 pub(super) fn moved(before: &Report, after: &Report) -> Option<String> {
     let after = |name: &str| after.groups.iter().find(|group| group.name == name);
     before.groups.iter().find_map(|group| {
         let now = after(&group.name)?;
-        let owner = |group: &GroupReport| group.owner.clone().unwrap_or_else(|| "nobody".into());
+        let owner = |group: &GroupReport| group.owner.clone().unwrap_or_else(|| "no node".into());
         let same = now.owner == group.owner && now.term.count == group.term.count;
-        (!same).then(|| format!("{} went from {} to {}", group.name, owner(group), owner(now)))
+        (!same).then(|| format!("{} moved from {} to {}", group.name, owner(group), owner(now)))
     })
 }
 
-/// Every group back to where it was.
+/// Moves every group back to its previous owner.
 pub(super) fn restore(drill: &Drill, before: &Report, now: &Report) -> Result<(), String> {
     for (then, now) in before.groups.iter().zip(&now.groups) {
         if then.owner != now.owner {
@@ -137,7 +139,7 @@ pub(super) fn restore(drill: &Drill, before: &Report, now: &Report) -> Result<()
     Ok(())
 }
 
-/// The other nodes' power, one after the other; what they own comes here first.
+/// Power-cycles each peer in turn, after moving its groups here.
 pub(super) fn power(drill: &Drill, report: &Report) -> DrillOutcome {
     let has_device = report.nodes.iter().filter(|node| !node.fence.devices.is_empty());
     let nodes: Vec<&str> = has_device.map(|node| node.name.as_str()).collect();
@@ -146,11 +148,16 @@ pub(super) fn power(drill: &Drill, report: &Report) -> DrillOutcome {
     }
     if !drill.means(Disruption::Power) {
         let nodes = nodes.join(" and ");
-        return DrillOutcome::LeftOut(format!("it cuts the power of {nodes}: --yes-really power"));
+        return DrillOutcome::LeftOut(format!(
+            "cuts power to {nodes}; requires --yes-really power"
+        ));
     }
     match nodes.iter().map(|node| cut(drill, node, report)).collect::<Result<Vec<_>, _>>() {
         Ok(told) => DrillOutcome::Passed(told.join("; ")),
-        Err(why) => DrillOutcome::failed(why, "docs/fencing.md; is Latido enabled on that node?"),
+        Err(why) => DrillOutcome::failed(
+            why,
+            "check that Latido is enabled on that node; see docs/fencing.md",
+        ),
     }
 }
 
@@ -163,26 +170,27 @@ fn cut(drill: &Drill, node: &str, report: &Report) -> Result<String, String> {
     let done =
         switch_off(node, drill.args.wait, &drill.args.place).map_err(|why| why.to_string())?;
     let dark = Instant::now();
-    let now = drill.settled().map_err(|why| format!("{done}, but is not back: {why}"))?;
+    let now =
+        drill.settled().map_err(|why| format!("{done}, but the node did not come back: {why}"))?;
     let back = dark.elapsed().as_secs();
     restore(drill, report, &now)?;
     Ok(format!("{done}; back after {back} s"))
 }
 
-/// Begins the last step, after which this machine is gone: within how long. An outcome: it is not
-/// done.
+/// Starts the last step, which resets this machine. Returns the maximum time until the reset, or an
+/// outcome if the step was not started.
 pub(super) fn reset(drill: &Drill, in_order: bool) -> Result<Duration, DrillOutcome> {
     if !drill.means(Disruption::Reset) {
-        let why = "it resets this machine: --yes-really reset";
+        let why = "resets this machine; requires --yes-really reset";
         return Err(DrillOutcome::LeftOut(why.into()));
     }
     if !in_order {
         return Err(DrillOutcome::LeftOut(OUT_OF_ORDER.into()));
     }
-    let failed = |why: String| DrillOutcome::failed(why, "docs/hardware.md; nothing was reset");
+    let failed = |why: String| DrillOutcome::failed(why, "nothing was reset; see docs/hardware.md");
     let report = status(&drill.args.place).map_err(|error| failed(error.to_string()))?;
     let Some(bound) = report.watchdog.bound_ms else {
-        return Err(DrillOutcome::LeftOut("no watchdog would do it".into()));
+        return Err(DrillOutcome::LeftOut("no watchdog is active".into()));
     };
     if report.groups.iter().any(|group| is_mine(group, &report)) {
         drill.order(Order::Standby, &[]).map_err(failed)?;
@@ -194,23 +202,22 @@ pub(super) fn reset(drill: &Drill, in_order: bool) -> Result<Duration, DrillOutc
     Ok(Duration::from_millis(bound))
 }
 
-/// Nobody pets the watchdog any more. Only a watchdog that does not work lets this return.
+/// Waits while the watchdog is not fed. Returns only if the watchdog does not work.
 pub(super) fn wait_for_reset(drill: &Drill, bound: Duration) -> DrillOutcome {
     let seconds = bound.as_secs_f64();
     drill.ask(&format!(
-        "this machine is reset within {seconds} s. When it is back, `latido drill` and the log \
-         say that the watchdog did it. If this goes on, it did not"
+        "this machine will reset within {seconds} s. Afterwards, `latido drill` and the log show \
+         the watchdog as the cause. If this command continues, the watchdog failed"
     ));
     let _ = std::io::stdout().flush();
     std::thread::sleep(bound + MARGIN);
     let resume = |mut client: Client| client.order_meant(Order::WatchdogResume, true);
     let _ = Client::connect(&drill.args.place.runtime_dir).and_then(resume);
     let _ = drill.order(Order::Failback, &[]);
-    let why =
-        format!("this machine was NOT reset within {seconds} s: its watchdog protects nothing");
+    let why = format!("this machine was NOT reset within {seconds} s: its watchdog does not work");
     DrillOutcome::failed(
         why,
-        "it is petted again; look at its driver (`dmesg`), try another device",
+        "it is being fed again; check its driver (`dmesg`) or try another device",
     )
 }
 
@@ -232,7 +239,7 @@ mod tests {
         };
         let before = report("pi", 3);
         assert_eq!(moved(&before, &report("pi", 3)), None);
-        assert_eq!(moved(&before, &report("pi", 5)).as_deref(), Some("web went from pi to pi"));
+        assert_eq!(moved(&before, &report("pi", 5)).as_deref(), Some("web moved from pi to pi"));
         assert!(moved(&before, &report("laptop", 4)).expect("moved").ends_with("to laptop"));
     }
 }

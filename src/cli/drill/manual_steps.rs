@@ -1,43 +1,45 @@
-//! Drill steps that need a person at the machines: cables, lamps, a button.
+//! Drill steps that need a person at the machines: cables, LEDs and the button.
 use super::disruptive_steps::{moved, restore};
 use super::{Drill, DrillOutcome};
 use latido_api::report::Report;
 use latido_config::{Medium, NodeConfig, ResourceSpec};
 use latido_core::io::{LinkState, NodeState};
 
-const HANDS: &str = "it needs somebody at the machines: --hands";
+const HANDS: &str = "manual step; requires --hands";
 
-/// Each cable is pulled and plugged in again: the right link must go, and nothing else happen.
+/// Each cable is pulled and plugged in again: its link must go down, with no other effect.
 pub(super) fn cables(drill: &Drill, report: &Report) -> DrillOutcome {
     if !drill.args.hands {
         return DrillOutcome::LeftOut(HANDS.into());
     }
     if report.links.len() < 2 {
-        return DrillOutcome::LeftOut("with one link a pulled cable parts the nodes".into());
+        return DrillOutcome::LeftOut(
+            "pulling the only link would cause a network partition".into(),
+        );
     }
     for link in &report.links {
-        // A group may leave with the cable: each begins as the first did.
+        // Pulling a cable may move a group, so restore the initial state each time.
         let tried = drill
             .settled()
             .and_then(|now| cable(drill, &link.name, &now))
             .and_then(|now| restore(drill, report, &now));
         if let Err(why) = tried {
-            return DrillOutcome::failed(why, "docs/link-test.md; the cable's label");
+            return DrillOutcome::failed(why, "check the cable's label; see docs/link-test.md");
         }
     }
     let names: Vec<&str> = report.links.iter().map(|link| link.name.as_str()).collect();
-    DrillOutcome::Passed(format!("gone and back, one by one: {}", names.join(", ")))
+    DrillOutcome::Passed(format!("each link went down and recovered: {}", names.join(", ")))
 }
 
 fn cable(drill: &Drill, link: &str, before: &Report) -> Result<Report, String> {
     let wait = drill.args.wait;
     drill.ask(&format!("pull the cable of {link} (within {wait} s)"));
     drill.until(|now| (!carries(now, link)).then_some(())).ok_or_else(|| {
-        format!("{link} still works after {wait} s: another cable, or none pulled")
+        format!("{link} is still up after {wait} s: the wrong cable was pulled, or none")
     })?;
     let alone =
         |now: &Report| now.nodes.iter().any(|node| !node.me && node.state == NodeState::Dead);
-    drill.ask(&format!("{link} is gone. Plug it in again"));
+    drill.ask(&format!("{link} is down. Plug it in again"));
     let mut parted = false;
     drill
         .until(|now| {
@@ -47,12 +49,10 @@ fn cable(drill: &Drill, link: &str, before: &Report) -> Result<Report, String> {
         .ok_or_else(|| format!("{link} has not come back after {wait} s"))?;
     drill.ask(&format!("{link} is back"));
     if parted {
-        return Err(format!(
-            "without {link} the nodes had lost each other: the others do not work"
-        ));
+        return Err(format!("without {link} the nodes lost contact: the other links do not work"));
     }
     let after = drill.settled()?;
-    // A group leaves a node whose clients cannot reach it: that is right.
+    // A group is expected to leave a node that its clients cannot reach.
     let serves = drill.config.as_ref().is_none_or(|config| serves(config, link));
     match moved(before, &after) {
         Some(moved) if !serves => Err(format!("without {link}, which serves no client, {moved}")),
@@ -60,19 +60,19 @@ fn cable(drill: &Drill, link: &str, before: &Report) -> Result<Report, String> {
     }
 }
 
-/// Whether a peer is heard on this link, and hears us.
+/// Whether this link works in both directions to some peer.
 fn carries(report: &Report, link: &str) -> bool {
     let paths = report.nodes.iter().filter(|node| !node.me).flat_map(|node| &node.links);
     paths.filter(|path| path.name == link).any(|path| path.state == LinkState::Up)
 }
 
-/// Whether clients reach an address by the interface of this link.
+/// Whether clients reach a floating address through this link's interface.
 fn serves(config: &NodeConfig, link: &str) -> bool {
     let medium = config.links.iter().find(|one| one.name == link).map(|link| &link.medium);
     let Some(interface) = medium.and_then(Medium::interface) else { return false };
     let resources = config.groups.iter().flat_map(|group| &group.resources);
     resources.into_iter().any(|resource| match &resource.kind {
-        // Without a name it is where the route leads: it may be this one.
+        // If no interface is set, routing chooses one, possibly this one.
         ResourceSpec::Address(address) => {
             address.interface.as_ref().is_none_or(|name| name == interface)
         }
@@ -80,13 +80,15 @@ fn serves(config: &NodeConfig, link: &str) -> bool {
     })
 }
 
-/// The button switches over once; lamps are for eyes.
+/// The button must cause exactly one switchover. LEDs have to be checked visually.
 pub(super) fn panel(drill: &Drill, report: &Report) -> DrillOutcome {
     let Some(panel) = drill.config.as_ref().map(|config| &config.panel) else {
-        return DrillOutcome::LeftOut("the configuration cannot be read".into());
+        return DrillOutcome::LeftOut("cannot read the configuration".into());
     };
     if panel.button.is_none() {
-        return DrillOutcome::LeftOut("no button in [panel]; lamps: docs/hardware-tests.md".into());
+        return DrillOutcome::LeftOut(
+            "no button in [panel]; for LEDs, see docs/hardware-tests.md".into(),
+        );
     }
     if !drill.args.hands {
         return DrillOutcome::LeftOut(HANDS.into());
@@ -95,12 +97,9 @@ pub(super) fn panel(drill: &Drill, report: &Report) -> DrillOutcome {
     drill.ask(&format!("hold this node's button for three seconds (within {wait} s)"));
     let Some(moved) = drill.until(|now| moved(report, now)) else {
         let why = format!("nothing has moved after {wait} s");
-        return DrillOutcome::failed(
-            why,
-            "the log names a pin that cannot be used, and what it refuses",
-        );
+        return DrillOutcome::failed(why, "check the log for an unusable pin or a refused command");
     };
-    drill.ask("let go");
+    drill.ask("release the button");
     let after = match drill.settled() {
         Ok(after) => after,
         Err(why) => return DrillOutcome::failed(why, "see `latido status` and the log"),
@@ -110,7 +109,7 @@ pub(super) fn panel(drill: &Drill, report: &Report) -> DrillOutcome {
         once.into_iter().find(|(now, then)| now.term.count > then.term.count + 1)
     {
         let why = format!("{} has moved more than once", group.name);
-        return DrillOutcome::failed(why, "a button that bounces for longer than 60 ms");
+        return DrillOutcome::failed(why, "check whether the button bounces for more than 60 ms");
     }
     match restore(drill, report, &after) {
         Ok(()) => DrillOutcome::Passed(format!("{moved}, once, and back")),

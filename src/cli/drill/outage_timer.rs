@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// Between two requests.
+/// Interval between pings.
 const EVERY: Duration = Duration::from_millis(1);
 
-/// Asks an address until it is ended.
+/// Pings an address until stopped.
 pub(super) struct OutageMeter {
     address: IpAddr,
     stop: Arc<AtomicBool>,
@@ -17,7 +17,7 @@ pub(super) struct OutageMeter {
 }
 
 impl OutageMeter {
-    /// `None`: this machine does not permit it (raw sockets are root's).
+    /// Returns `None` if not permitted: raw sockets require root.
     pub(super) fn start(address: IpAddr) -> Option<OutageMeter> {
         let mut echoes = Echoes::open(address).ok()?;
         let stop = Arc::new(AtomicBool::new(false));
@@ -33,22 +33,22 @@ impl OutageMeter {
                     last = Some(now);
                 }
             }
-            // What is silent at the end has been so since its last answer.
+            // Include an outage that is still going on.
             last.map(|last| longest.max(last.elapsed()))
         });
         Some(OutageMeter { address, stop, thread: thread.ok()? })
     }
 
-    /// The longest time without an answer, in words.
+    /// Stops, and describes the longest time without a reply.
     pub(super) fn end(self) -> String {
         self.stop.store(true, Ordering::Release);
         match self.thread.join().ok().flatten() {
             Some(longest) => format!(
-                "{} was silent for {:.1} ms at most, asked from here",
+                "{} was unreachable from here for at most {:.1} ms",
                 self.address,
                 longest.as_secs_f64() * 1e3
             ),
-            None => format!("{} answers no ping, so its silence was not measured", self.address),
+            None => format!("{} does not answer pings, so downtime was not measured", self.address),
         }
     }
 }

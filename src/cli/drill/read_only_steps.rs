@@ -7,13 +7,13 @@ use latido_api::states::{SelfTest, WatchdogKind};
 use latido_core::io::{NodeState, Phase};
 use latido_core::time::Duration;
 
-/// Why this is not a pair in which every node is there and every group runs.
+/// The reason the pair is not healthy, or `None` if all nodes are up and all groups are running.
 pub(super) fn disorder(report: &Report) -> Option<String> {
     if report.shutting_down {
-        return Some(format!("{} is ending", report.node));
+        return Some(format!("{} is shutting down", report.node));
     }
     if !report.ready {
-        return Some(format!("{} has just started and waits for its peers", report.node));
+        return Some(format!("{} has just started and is waiting for its peers", report.node));
     }
     if let Some(node) = report.nodes.iter().find(|node| !node.me && node.state != NodeState::Alive)
     {
@@ -23,7 +23,7 @@ pub(super) fn disorder(report: &Report) -> Option<String> {
         return Some(format!("{} is in standby", node.name));
     }
     if let Some(node) = report.nodes.iter().find(|node| !node.me && node.fence.proof.is_some()) {
-        return Some(format!("{} was off and is not back", node.name));
+        return Some(format!("{} was off and has not rejoined", node.name));
     }
     for group in &report.groups {
         if group.owner.is_none() || group.state != Phase::Running {
@@ -41,30 +41,31 @@ pub(super) fn state(_: &Drill, report: &Report) -> DrillOutcome {
     if let Some(why) = disorder(report) {
         return DrillOutcome::failed(
             why,
-            "see `latido status`; a node in standby: `latido failback`",
+            "see `latido status`; to leave standby, run `latido failback`",
         );
     }
     if let [first, rest @ ..] = &report.problems[..] {
-        let more = if rest.is_empty() { String::new() } else { format!(" (and {})", rest.len()) };
+        let more =
+            if rest.is_empty() { String::new() } else { format!(" (and {} more)", rest.len()) };
         return DrillOutcome::failed(
             format!("{first}{more}"),
-            "mend what `latido status` names first",
+            "first fix the problems in `latido status`",
         );
     }
     let names: Vec<&str> = report.nodes.iter().map(|node| node.name.as_str()).collect();
     let groups = report.groups.len();
-    let plural = if groups == 1 { " runs" } else { "s run" };
-    DrillOutcome::Passed(format!("{} are there, {groups} group{plural}", names.join(" and ")))
+    let plural = if groups == 1 { " running" } else { "s running" };
+    DrillOutcome::Passed(format!("{} are up, {groups} group{plural}", names.join(" and ")))
 }
 
-/// Each link, by what the daemon has heard on it.
+/// Checks each link, based on what the daemon has received on it.
 pub(super) fn links(_: &Drill, report: &Report) -> DrillOutcome {
     let mut works = Vec::new();
     for link in &report.links {
         let Some(verdict) = asked(report, |name| name == link.name) else { continue };
         if !verdict.ok {
             let cure = verdict.hints.first().cloned();
-            let cure = cure.unwrap_or_else(|| "its cable, and the peer's end".into());
+            let cure = cure.unwrap_or_else(|| "check the cable and the peer's end".into());
             return DrillOutcome::failed(format!("{}: {}", link.name, verdict.text), cure);
         }
         let trips = verdict.heard_by.iter().filter_map(|(_, trip)| *trip);
@@ -76,10 +77,10 @@ pub(super) fn links(_: &Drill, report: &Report) -> DrillOutcome {
             loss(report, &link.name)
         ));
     }
-    DrillOutcome::Passed(format!("both ways on {}", works.join(", ")))
+    DrillOutcome::Passed(format!("both directions work on {}", works.join(", ")))
 }
 
-/// The worst that a link has lost lately, if anything.
+/// The link's highest recent packet loss, if any.
 fn loss(report: &Report, link: &str) -> String {
     let links = report.nodes.iter().flat_map(|node| &node.links);
     let lost = links.filter(|one| one.name == link).filter_map(|one| one.loss_ppm).max();
@@ -91,31 +92,39 @@ fn loss(report: &Report, link: &str) -> String {
 
 pub(super) fn health(drill: &Drill, report: &Report) -> DrillOutcome {
     if let Some(why) = report.unfit.first() {
-        return DrillOutcome::failed(why, "a machine that is not fit hands over: docs/hardware.md");
+        return DrillOutcome::failed(
+            why,
+            "groups move off an unhealthy machine: see docs/hardware.md",
+        );
     }
     match &drill.config {
-        Some(config) if config.health.is_none() => DrillOutcome::LeftOut("no [health] here".into()),
-        _ => DrillOutcome::Passed("this machine feels well".into()),
+        Some(config) if config.health.is_none() => {
+            DrillOutcome::LeftOut("[health] is not configured".into())
+        }
+        _ => DrillOutcome::Passed("this machine is healthy".into()),
     }
 }
 
 pub(super) fn watchdog(_: &Drill, report: &Report) -> DrillOutcome {
     let watchdog = &report.watchdog;
     let Some(line) = watchdog.line() else {
-        return DrillOutcome::LeftOut("no [watchdog] here".into());
+        return DrillOutcome::LeftOut("[watchdog] is not configured".into());
     };
     if let Some(error) = &watchdog.error {
-        return DrillOutcome::failed(format!("it cannot be petted: {error}"), "look at its driver");
+        return DrillOutcome::failed(
+            format!("cannot feed the watchdog: {error}"),
+            "check its driver",
+        );
     }
     if watchdog.kind == WatchdogKind::Reboot {
         let cure = watchdog.remarks.first().cloned();
         return DrillOutcome::failed(line, cure.unwrap_or_else(|| "latido watchdog setup".into()));
     }
-    let proven = if watchdog.bitten { "; it did so the last time" } else { "" };
+    let proven = if watchdog.bitten { "; it caused the last reset" } else { "" };
     DrillOutcome::Passed(line + proven)
 }
 
-/// The devices' own tests: they do not switch.
+/// Reports the devices' self-tests, which do not switch power.
 pub(super) fn fence(_: &Drill, report: &Report) -> DrillOutcome {
     let devices = |node: &NodeReport| {
         let name = node.name.clone();
@@ -126,7 +135,7 @@ pub(super) fn fence(_: &Drill, report: &Report) -> DrillOutcome {
         return DrillOutcome::LeftOut("no [[fence]] for the other node".into());
     }
     if let Some((node, device)) = all.iter().find(|(_, device)| device.test != SelfTest::Passed) {
-        let why = device.error.as_deref().unwrap_or("its self-test has not ended yet");
+        let why = device.error.as_deref().unwrap_or("its self-test has not finished");
         return DrillOutcome::failed(format!("{} ({node}): {why}", device.name), "docs/fencing.md");
     }
     let told = all.iter().map(|(node, device)| {
@@ -178,6 +187,6 @@ mod tests {
         assert_eq!(changed(|report| report.groups[0].state = "starting".into()), "web is starting");
         let alone = changed(|report| report.groups[0].candidates.truncate(1));
         assert_eq!(alone, "no other node could take web");
-        assert!(changed(|report| report.ready = false).contains("waits for its peers"));
+        assert!(changed(|report| report.ready = false).contains("waiting for its peers"));
     }
 }

@@ -1,5 +1,4 @@
-//! The explanation of a decision: which rule of docs/protocol.md decided, and what followed from
-//! what was known.
+//! The explanation of a decision: the rule of docs/protocol.md that applied, and the reasoning.
 use super::timeline::{StateAtEvent, Timeline};
 use super::times::RecordClock;
 use latido_api::span;
@@ -22,7 +21,7 @@ const RULES: [(u8, &str); 10] = [
     (3, "A grant names the frame that set its end"),
 ];
 
-/// Whose silence an event is about, if it is about that.
+/// The peer that an event concerns, if any.
 pub(super) fn whom(event: Event) -> Option<NodeId> {
     match event {
         Event::Claim(_, _, Reason::OwnerDead(node))
@@ -34,7 +33,7 @@ pub(super) fn whom(event: Event) -> Option<NodeId> {
     }
 }
 
-/// The rules that decided, the most important one first.
+/// The rules that applied, most important first.
 fn numbers(event: Event, rule: Rule) -> &'static [u8] {
     match (event, rule) {
         (Event::Claim(..), Rule::AssumeDead) | (Event::HeldBack(..), _) => &[14],
@@ -51,14 +50,14 @@ fn numbers(event: Event, rule: Rule) -> &'static [u8] {
     }
 }
 
-/// `Rule 14: Who speaks is not dead`.
+/// The rules that applied, each as `Rule NUMBER: NAME`.
 pub(super) fn cited(known: &StateAtEvent) -> Vec<String> {
     let name = |number: &u8| RULES.iter().find(|rule| rule.0 == *number);
     let numbers = numbers(known.event, known.settings.rule).iter();
     numbers.filter_map(name).map(|(number, name)| format!("Rule {number}: {name}")).collect()
 }
 
-/// What followed from what was known, in sentences.
+/// The reasoning behind the decision, as sentences.
 pub(super) fn because(
     story: &Timeline,
     known: &StateAtEvent,
@@ -71,8 +70,8 @@ pub(super) fn because(
                 Rule::AssumeDead => presumed_dead(story, known, (group, node), times),
                 Rule::Fencing => vec![proven(story, known, node)],
                 Rule::Majority => vec![format!(
-                    "The votes that {} had are free when its lease has ended. From then on this \
-                     node needs {} of the other voters.",
+                    "The votes held by {} become free when its lease expires. This node then \
+                     needs {} of the other voters.",
                     story.names.node(node),
                     (settings.nodes + settings.witnesses.len()) / 2
                 )],
@@ -81,30 +80,35 @@ pub(super) fn because(
             text
         }
         Event::Stopping(_, StopReason::LeaseOver) => vec![
-            "This node keeps a group only while more than half of the voters go on granting it; \
-             their answers stopped coming. It stops early enough to have ended when the lease does."
+            "This node keeps a group only while a majority of voters keep granting it, and their \
+             replies stopped. It stops the group early enough to finish before the lease expires."
                 .to_owned(),
         ],
         Event::HeldBack(group, node, doubt) => {
             let name = story.names.node(node);
             let so = match doubt {
                 Doubt::Answers | Doubt::Beats => {
-                    format!("So {name} may still be there, and only its heartbeats are lost.")
+                    format!("So {name} may still be up, with only its heartbeats being lost.")
                 }
                 Doubt::References(..) => {
-                    format!("So this node may be the one that is cut off, and {name} may serve.")
+                    format!(
+                        "So this node may be the isolated one, and {name} may still be serving."
+                    )
                 }
             };
             asked(story, known, group, times).into_iter().chain([so]).collect()
         }
         Event::Rival(..) => {
-            vec!["Of two owners the one with the higher term goes on, the other one stops.".into()]
+            vec![
+                "With two owners, the one with the higher term continues and the other stops."
+                    .into(),
+            ]
         }
         _ => Vec::new(),
     }
 }
 
-/// Under `assume-dead`: the silence, and what could have spoken against it.
+/// Under `assume-dead`: the missing heartbeats, and any evidence that the node was still up.
 fn presumed_dead(
     story: &Timeline,
     known: &StateAtEvent,
@@ -114,19 +118,19 @@ fn presumed_dead(
     let (settings, name) = (&known.settings, story.names.node(node));
     let Some(silence) = known.silence(node) else {
         return vec![format!(
-            "{name} was not heard in all these minutes, and `initial_dead` ({}) was over.",
+            "No heartbeat from {name} is in this record, and `initial_dead` ({}) had expired.",
             span(settings.initial_dead)
         )];
     };
     let mut text = vec![if silence >= settings.dead {
         format!(
-            "Nothing was heard for `dead`, {}: then a node is presumed dead.",
+            "No heartbeat arrived for `dead` ({}), so the node was presumed dead.",
             span(settings.dead)
         )
     } else {
         format!(
-            "A cable to {name} had gone dark, and it did not answer on any other link: then a \
-             silence of `warn` ({}) is enough.",
+            "A cable to {name} lost its carrier, and the node did not answer on any other link, \
+             so the shorter `warn` timeout ({}) applied.",
             span(settings.warn)
         )
     }];
@@ -134,14 +138,14 @@ fn presumed_dead(
     if settings.references > 0 {
         let (ours, theirs) = (known.status.references, known.status.nodes[node.index()].references);
         text.push(format!(
-            "This node reached {ours} of {} references, and {name} had reached {theirs}.",
+            "This node reached {ours} of {} reference hosts, and {name} had reached {theirs}.",
             settings.references
         ));
     }
     text
 }
 
-/// What the LAN was asked, and what it answered.
+/// Describes the address probes on the LAN and their result.
 fn asked(
     story: &Timeline,
     known: &StateAtEvent,
@@ -150,26 +154,26 @@ fn asked(
 ) -> Option<String> {
     let asked = known.asked.filter(|asked| asked.groups.contains(group))?;
     let answer = match known.answered.filter(|at| *at >= asked.since) {
-        Some(at) => format!("an answer came at {}", times.clock(at)),
-        None => "nobody answered".to_owned(),
+        Some(at) => format!("a reply arrived at {}", times.clock(at)),
+        None => "no reply".to_owned(),
     };
     let (group, since) = (story.names.group(group), times.clock(asked.since));
-    Some(format!("The LAN was asked for the addresses of {group} since {since}: {answer}."))
+    Some(format!("The LAN was probed for the addresses of {group} from {since}: {answer}."))
 }
 
-/// Under `fencing`: how it is certain.
+/// Under `fencing`: the proof that the node was down.
 fn proven(story: &Timeline, known: &StateAtEvent, node: NodeId) -> String {
     let name = story.names.node(node);
     let how = match known.status.nodes[node.index()].proof {
         Some(Proof::Fence) => "its power was switched off",
-        Some(Proof::Goodbye) => "it had said goodbye",
-        Some(Proof::Word) => "an operator vouched for it",
-        None => "nothing of it was left",
+        Some(Proof::Goodbye) => "it had announced its shutdown",
+        Some(Proof::Word) => "an administrator confirmed it was off",
+        None => "it held nothing any more",
     };
-    format!("It was certain that {name} ran nothing: {how}.")
+    format!("{name} was known to be running nothing: {how}.")
 }
 
-/// What it waited for after the claim.
+/// Describes how long the group took to start after the claim.
 fn started(
     story: &Timeline,
     known: &StateAtEvent,
@@ -195,9 +199,10 @@ fn started(
     };
     let name = story.names.group(group);
     match (begun, runs) {
-        (None, _) => format!("{name} had not been started when this record ends."),
+        (None, _) => format!("{name} had not been started by the end of this record."),
         (Some(begun), None) => format!(
-            "After the claim {name} was started {}, at {}; it was not up when this record ends.",
+            "After the claim {name} was started {}, at {}; it was not up by the end of this \
+             record.",
             took(known.at, begun),
             times.clock(begun)
         ),

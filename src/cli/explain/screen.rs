@@ -1,4 +1,4 @@
-//! The output of `latido explain`, for people and for programs.
+//! The text and JSON output of `latido explain`.
 use super::rules;
 use super::timeline::{HeartbeatStats, StateAtEvent, Timeline};
 use super::times::RecordClock;
@@ -12,18 +12,18 @@ use latido_recorder::{Dump, ReplayMismatch};
 use serde::Serialize;
 use std::fmt::Write as _;
 
-/// Events that are shown before the one that is explained, and after it.
+/// The number of events shown before and after the one being explained.
 const SHOWN: (usize, usize) = (12, 20);
 
-/// What is known of a record that cannot be replayed here.
+/// Summarises a record that cannot be replayed here.
 pub(super) fn known(record: &Dump) -> String {
     let times = RecordClock::of(&record.head);
     let reasons = record.head.reasons.iter();
     let lines = reasons.map(|reason| format!("{}  {}\n", times.full(reason.at), reason.text));
-    lines.collect::<String>() + "it is not replayed: "
+    lines.collect::<String>() + "cannot replay the record: "
 }
 
-/// One screen.
+/// The default, one-screen explanation.
 pub(super) fn screen(record: &Dump, number: Option<u32>, story: &Timeline) -> String {
     let (head, times) = (&record.head, RecordClock::of(&record.head));
     let mut text = String::new();
@@ -60,7 +60,7 @@ pub(super) fn screen(record: &Dump, number: Option<u32>, story: &Timeline) -> St
     text + &verdict(record, story)
 }
 
-/// Of whom this node had heard last, on which link, and when.
+/// The last heartbeat received from each peer, per link.
 fn last_heard(story: &Timeline, known: &StateAtEvent, times: RecordClock<'_>) -> String {
     let about = rules::whom(known.event);
     let nodes = NodeId::all().filter(|node| *node != known.settings.me);
@@ -70,7 +70,7 @@ fn last_heard(story: &Timeline, known: &StateAtEvent, times: RecordClock<'_>) ->
         let Some(silence) = known.silence(node) else { continue };
         let name = story.names.node(node);
         let last = times.clock(known.at - silence);
-        let _ = writeln!(text, "  {name} was last heard at {last}, {} before:", span(silence));
+        let _ = writeln!(text, "  {name} was last heard at {last}, {} earlier:", span(silence));
         let links = paths(known, node).map(|(link, heard)| (story.names.link(link), heard));
         let width = links.clone().map(|(link, _)| link.chars().count()).max().unwrap_or_default();
         for (link, heard) in links {
@@ -78,7 +78,7 @@ fn last_heard(story: &Timeline, known: &StateAtEvent, times: RecordClock<'_>) ->
                 1 => "1 heartbeat".to_owned(),
                 count => format!("{count} heartbeats"),
             };
-            let every = heard.every().map_or(String::new(), |it| format!(", each {}", span(it)));
+            let every = heard.every().map_or(String::new(), |it| format!(", every {}", span(it)));
             let last = times.clock(heard.last());
             let _ = writeln!(text, "    {link:width$}  {count}{every}, the last at {last}");
         }
@@ -94,7 +94,7 @@ fn paths(
     of.filter_map(|((_, link), heard)| Some((LinkId::try_from(*link).ok()?, heard)))
 }
 
-/// Whether the replay came to the same decisions.
+/// States whether the replay made the same decisions.
 pub(super) fn verdict(record: &Dump, story: &Timeline) -> String {
     let done = &story.replayed;
     let span = span(record.span());
@@ -107,8 +107,8 @@ pub(super) fn verdict(record: &Dump, story: &Timeline) -> String {
             "",
             "  ",
             &format!(
-                "NOT THE SAME: after {} inputs and {} outputs {}. This is a fault of Latido: \
-                 please report it with `latido explain --export FILE`",
+                "MISMATCH: after {} inputs and {} outputs {}. This is a bug in Latido: please \
+                 report it with `latido explain --export FILE`",
                 done.inputs,
                 done.outputs,
                 parted(difference, RecordClock::of(&record.head))
@@ -120,11 +120,11 @@ pub(super) fn verdict(record: &Dump, story: &Timeline) -> String {
 fn parted(difference: ReplayMismatch, times: RecordClock<'_>) -> String {
     match difference {
         ReplayMismatch::Said { at, recorded, replayed } => format!(
-            "the node said {recorded:?} at {}, and the replay says {replayed:?}",
+            "the node produced {recorded:?} at {}, but the replay produced {replayed:?}",
             times.clock(at)
         ),
         ReplayMismatch::State { at } => {
-            format!("the replay is in another state at {} than the node was", times.clock(at))
+            format!("the replay's state at {} differs from the node's", times.clock(at))
         }
     }
 }
@@ -138,7 +138,7 @@ struct Explanation<'a> {
     version: &'a str,
     boot: &'a str,
     reasons: Vec<EventLine>,
-    /// Who was heard last before the first of them.
+    /// The last heartbeats received before the first reason.
     heard: Vec<HeardLine<'a>>,
     rules: Vec<String>,
     events: Vec<EventLine>,
@@ -147,7 +147,7 @@ struct Explanation<'a> {
 
 #[derive(Serialize)]
 struct EventLine {
-    /// µs since the machine's start.
+    /// µs since boot.
     at_us: u64,
     /// µs since 1970, UTC.
     wall_us: u64,
@@ -175,7 +175,7 @@ struct ReplaySummary {
     difference: Option<String>,
 }
 
-/// One line for programs.
+/// One line of JSON.
 pub(super) fn json(record: &Dump, number: Option<u32>, story: &Timeline) -> String {
     let head = &record.head;
     let line = |at: Instant, level: Option<&'static str>, text: String| EventLine {

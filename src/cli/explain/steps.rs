@@ -11,7 +11,7 @@ use latido_platform::sort::SharedSort;
 use latido_recorder::{Dump, ReplayStep, StepKind, Unreadable};
 use std::fmt::Write as _;
 
-/// Shows all steps; what they come to.
+/// Prints all steps and returns the resulting timeline.
 pub(super) fn show(record: &Dump) -> Result<Timeline, Unreadable> {
     let mut story = Timeline::begin(record);
     let mut lines =
@@ -39,7 +39,7 @@ pub(super) fn show(record: &Dump) -> Result<Timeline, Unreadable> {
     Ok(story)
 }
 
-/// Lines with their times. The same one again only counts.
+/// Timestamped lines. Repeated lines are collapsed into a count.
 struct StepLines<'a> {
     times: RecordClock<'a>,
     text: String,
@@ -65,7 +65,7 @@ impl StepLines<'_> {
     }
 }
 
-/// What goes on all the time.
+/// Routine heartbeats, which are summarised instead of listed.
 #[derive(Default)]
 struct RoutineTraffic {
     heard: HeardPaths,
@@ -82,7 +82,7 @@ impl RoutineTraffic {
         true
     }
 
-    /// Sums up what went on until now.
+    /// Summarises the traffic so far.
     fn end(&mut self, lines: &mut StepLines<'_>, names: &Names) {
         let mut sums = Vec::new();
         for node in NodeId::all() {
@@ -92,7 +92,7 @@ impl RoutineTraffic {
             let first = paths.clone().map(|(_, heard)| heard.first).min();
             let most = paths.map(|(_, heard)| heard).max_by_key(|heard| heard.count);
             if let (Some(first), Some(most)) = (first, most) {
-                let what = format!("of {} on {}", names.node(node), links.join(", "));
+                let what = format!("from {} on {}", names.node(node), links.join(", "));
                 sums.push((first, sum("<-", &what, most, lines.times)));
             }
         }
@@ -105,13 +105,13 @@ impl RoutineTraffic {
     }
 }
 
-/// `heartbeats of pi on eth0, ttyUSB0, each 100 ms, the last at 03:12:04.120`.
+/// `heartbeats from pi on eth0, ttyUSB0, every 100 ms, the last at 03:12:04.120`.
 fn sum(arrow: &str, what: &str, heard: &HeartbeatStats, times: RecordClock<'_>) -> String {
     match heard.every() {
         None => format!("{arrow} heartbeat {what}"),
         Some(every) => {
             let (every, last) = (span(every), times.clock(heard.last()));
-            format!("{arrow} heartbeats {what}, each {every}, the last at {last}")
+            format!("{arrow} heartbeats {what}, every {every}, the last at {last}")
         }
     }
 }
@@ -122,18 +122,18 @@ fn groups(set: GroupSet, names: &Names) -> String {
     if known.is_empty() { "no group".to_owned() } else { known.join(", ") }
 }
 
-/// An input in words.
+/// Describes an input.
 fn told(input: Input<'_>, names: &Names) -> String {
     let (node, link, group) =
         (|id| names.node(id), |id| names.link(id), |id: GroupId| names.group(id));
     let yes = |on: bool, yes: &'static str, no: &'static str| if on { yes } else { no };
     match input {
-        Input::Tick => "time has passed".into(),
+        Input::Tick => "timer tick".into(),
         Input::Frame { link: on, bytes } => {
-            format!("{} bytes on {} that prove nothing", bytes.len(), link(on))
+            format!("{} bytes on {}, not counted as a heartbeat", bytes.len(), link(on))
         }
         Input::Link { link: id, up } => {
-            format!("link {} {}", link(id), yes(up, "works", "is lost"))
+            format!("link {} {}", link(id), yes(up, "is up", "is down"))
         }
         Input::HungUp { link: id } => format!("link {}: the modem lines have dropped", link(id)),
         Input::CarrierLost { link: id } => format!("link {}: no carrier", link(id)),
@@ -141,7 +141,7 @@ fn told(input: Input<'_>, names: &Names) -> String {
             format!("{} {} served from here", group(id), yes(able, "can be", "cannot be"))
         }
         Input::Failing { group: id, failing } => {
-            let how = yes(failing.is_some(), "fails again and again", "no longer fails");
+            let how = yes(failing.is_some(), "keeps failing", "no longer fails");
             format!("a resource of {} {how}", group(id))
         }
         Input::Suits { group: id, suits } => {
@@ -155,34 +155,34 @@ fn told(input: Input<'_>, names: &Names) -> String {
                 "job {}: the files of {} {}",
                 job.0,
                 group(id),
-                yes(all, "are copied", "are not")
+                yes(all, "were copied", "were not copied")
             )
         }
         Input::Health { group: id, health } => format!("{} here: {health:?}", group(id)),
         Input::Disk { step } => format!("DRBD: {step:?}"),
         Input::Maintained { on } => format!("maintenance is {}", yes(on, "on", "off")),
         Input::Report { group: id, job, outcome } => {
-            format!("job {} for {} has ended: {outcome:?}", job.0, group(id))
+            format!("job {} for {} finished: {outcome:?}", job.0, group(id))
         }
         Input::Fenced { node: id, request, outcome } => {
-            format!("fence {} of {} has ended: {outcome:?}", request.0, node(id))
+            format!("fence {} of {} finished: {outcome:?}", request.0, node(id))
         }
-        Input::References { reached } => format!("references reached: {reached}"),
+        Input::References { reached } => format!("reference hosts reached: {reached}"),
         Input::Apart { reached, of } => {
-            format!("references that are no node: {reached} of {of} reached")
+            format!("reference hosts other than nodes: {reached} of {of} reached")
         }
-        Input::Confirmed { references } => format!("{references} references have answered"),
+        Input::Confirmed { references } => format!("{references} reference hosts replied"),
         Input::Answered { group: id } => {
-            format!("somebody answers for an address of {}", group(id))
+            format!("a host answers on an address of {}", group(id))
         }
         Input::Contested { group: id } => {
             format!("another machine has an address of {}", group(id))
         }
-        Input::Power { request } => format!("a witness is to be asked: {request:?}"),
-        Input::Beat { node: id } => format!("the heartbeat wire of {} beats", node(id)),
-        Input::NotRemembered => "the memory could not be written".into(),
-        Input::Noted { number } => format!("note {} is written", number.0),
-        Input::Keys { keys } => format!("other keys; number {} seals", keys.sealing()),
+        Input::Power { request } => format!("request for a witness: {request:?}"),
+        Input::Beat { node: id } => format!("pulse on the heartbeat wire of {}", node(id)),
+        Input::NotRemembered => "cannot save the state".into(),
+        Input::Noted { number } => format!("lease note {} saved", number.0),
+        Input::Keys { keys } => format!("keys changed; key {} is active", keys.sealing()),
         Input::Command { command, .. } => format!("command: {}", asked(command, names)),
     }
 }
@@ -190,52 +190,55 @@ fn told(input: Input<'_>, names: &Names) -> String {
 fn asked(command: Command, names: &Names) -> String {
     match command {
         Command::Standby => "standby".into(),
-        Command::HandOver(set) => format!("hand over {}", groups(set, names)),
+        Command::HandOver(set) => format!("switchover of {}", groups(set, names)),
         Command::Takeover(set) => format!("take over {}", groups(set, names)),
         Command::Failback(set) => format!("failback of {}", groups(set, names)),
         Command::Fence(node) => format!("fence {}", names.node(node)),
-        Command::ConfirmDead(node) => format!("{} is off, says an operator", names.node(node)),
+        Command::ConfirmDead(node) => format!("confirm that {} is off", names.node(node)),
         Command::KeepStopped(set) => format!("stop {} everywhere", groups(set, names)),
         Command::Start(set) => format!("let {} run again", groups(set, names)),
         Command::Force(set) => format!("move {} without its files", groups(set, names)),
         Command::Everywhere(order) => format!("on all nodes: {order:?}"),
-        Command::CallOff(set) => format!("do not move {}", groups(set, names)),
+        Command::CallOff(set) => format!("cancel the move of {}", groups(set, names)),
         Command::TryKey(number) => format!("try key {number}"),
-        Command::Shutdown => "end".into(),
+        Command::Shutdown => "shutdown".into(),
     }
 }
 
-/// A decision in words.
+/// Describes a decision.
 fn said(output: Output, names: &Names) -> String {
     let group = |id: GroupId| names.group(id);
     match output {
-        Output::Remember => "write the memory".into(),
+        Output::Remember => "save the state".into(),
         Output::Stop { group: id, job } => format!("job {}: stop {}", job.0, group(id)),
         Output::Probe { group: id, job } => {
-            format!("job {}: look what runs of {}", job.0, group(id))
+            format!("job {}: probe {}", job.0, group(id))
         }
         Output::Transmit { len, .. } => format!("send {len} bytes"),
         Output::Start { group: id, job } => format!("job {}: start {}", job.0, group(id)),
-        Output::Obey(order) => format!("as ordered for all nodes: {order:?}"),
+        Output::Obey(order) => format!("apply cluster-wide command: {order:?}"),
         Output::Copy { group: id, to, job } => {
             format!("job {}: copy the files of {} to {}", job.0, group(id), names.node(to))
         }
-        Output::Ask { on: false, .. } => "ask the LAN and the references no more".into(),
+        Output::Ask { on: false, .. } => "stop probing the LAN and reference hosts".into(),
         Output::Ask { groups: set, every, .. } => {
             let every = span(every);
-            format!("ask the LAN for {} and the references, each {every}", groups(set, names))
+            format!(
+                "probe the LAN for {} and the reference hosts, every {every}",
+                groups(set, names)
+            )
         }
         Output::Fence { node, request } => format!("fence {}: {}", request.0, names.node(node)),
-        Output::Power { outcome, .. } => format!("the witness says: {outcome:?}"),
-        Output::Watchdog(Watchdog::Pet) => "pet the watchdog".into(),
+        Output::Power { outcome, .. } => format!("witness reply: {outcome:?}"),
+        Output::Watchdog(Watchdog::Pet) => "feed the watchdog".into(),
         Output::Watchdog(Watchdog::Reset(id)) => format!("reset this machine: {}", group(id)),
-        Output::InForce => "note that the list of voters is in force".into(),
-        Output::Note { number } => format!("note {}: the longest leases", number.0),
+        Output::InForce => "record that the voter list is in effect".into(),
+        Output::Note { number } => format!("lease note {}: save the longest leases", number.0),
         Output::Announce { group: id } => format!("announce the addresses of {}", group(id)),
-        Output::Reply { reply: Ok(()), .. } => "the command is carried out".into(),
-        Output::Reply { reply: Err(refusal), .. } => format!("the command is refused: {refusal:?}"),
+        Output::Reply { reply: Ok(()), .. } => "command accepted".into(),
+        Output::Reply { reply: Err(refusal), .. } => format!("command refused: {refusal:?}"),
         Output::Event(event) => logging::event(event, names).text,
-        Output::Restart | Output::Renew => "start anew under another incarnation".into(),
-        Output::Exit => "end".into(),
+        Output::Restart | Output::Renew => "restart with a new incarnation".into(),
+        Output::Exit => "exit".into(),
     }
 }

@@ -10,15 +10,15 @@ use std::time::{Duration, SystemTime};
 const USAGE: &str = "\
 Usage: cl_status <sub-command> [<options>] [<parameters>]
 
-Sub-commands (-m: in a sentence, for people):
-hbstatus [-v]                               whether the daemon runs here
-listnodes [-n|-p|-v]                        nodes and references (`ping` nodes)
+Sub-commands (-m: human-readable output):
+hbstatus [-v]                               whether the daemon is running here
+listnodes [-n|-p|-v]                        nodes and reference hosts (`ping` nodes)
 nodestatus|nodetype|nodeweight|nodesite <node-name>
-listhblinks [-v] <node-name>                the links to it
+listhblinks [-v] <node-name>                the links to a node
 hblinkstatus <node-name> <link-name>
 clientstatus <node-name> <client-id> [<timeout>]
 rscstatus                                   none, local, foreign, all or transition
-hbparameter -p <parameter-name>             a value of ha.cf
+hbparameter -p <parameter-name>             a value from ha.cf
 ";
 
 const COMMANDS: [&str; 11] = [
@@ -35,12 +35,12 @@ const COMMANDS: [&str; 11] = [
     "hbparameter",
 ];
 
-/// Too little was said, or of a node that there is not.
+/// Exit code for missing arguments or an unknown node.
 const WRONG: u8 = 11;
-/// It cannot be told.
+/// Exit code if the status cannot be determined.
 const UNKNOWN: u8 = 13;
 
-/// The words behind the sub-command.
+/// The arguments after the sub-command.
 #[derive(Default)]
 struct ClStatusArgs<'a> {
     /// Letters: `m`, `v`, `n`, `p`.
@@ -64,7 +64,7 @@ impl<'a> ClStatusArgs<'a> {
         self.options.contains(option)
     }
 
-    /// For scripts, or with `-m` for people.
+    /// The bare value, or a sentence with `-m`.
     fn say(&self, code: u8, bare: &str, sentence: &str) -> CommandOutput {
         CommandOutput::out(code, format!("{}\n", if self.has('m') { sentence } else { bare }))
     }
@@ -120,12 +120,12 @@ fn answer(report: &Report, command: &str, words: &ClStatusArgs<'_>) -> CommandOu
     }
 }
 
-/// What Heartbeat knew of a node, or of a reference, which was one to it.
+/// A node in Heartbeat's sense, which includes reference hosts.
 struct ClNode {
     name: String,
     ping: bool,
     state: &'static str,
-    /// Each with whether it works.
+    /// Each link's name, and whether it is up.
     links: Vec<(String, bool)>,
 }
 
@@ -153,7 +153,7 @@ impl ClNode {
 
     fn all(report: &Report) -> Vec<ClNode> {
         let references = report.references.iter().filter(|one| !one.node).map(|one| {
-            // A group of them has one name there.
+            // In Heartbeat, a ping group has a single name.
             let name = one.name.split(' ').next().unwrap_or_default().to_owned();
             let reached = one.reached == Some(true);
             let state = if reached { "ping" } else { "dead" };
@@ -231,14 +231,14 @@ fn about(name: &str, report: &Report, command: &str, words: &ClStatusArgs<'_>) -
             let sentence = format!("The node {name}'s heartbeat link {link} is {state}");
             words.say(u8::from(!up), state, &sentence)
         }
-        // Nobody signs on here as ipfail and others did there: what they did is built in.
+        // No clients sign on: the functions of ipfail and the others are built in.
         _ if words.rest.len() < 2 => CommandOutput::err(WRONG, "No enough parameter.\n"),
         _ => CommandOutput::out(1, "offline\n"),
     }
 }
 
-/// Which groups this node holds. To Heartbeat each half of them had one holder: those that prefer
-/// this node, and the others; also a half that is empty.
+/// The groups this node holds. Heartbeat had two sets, those that prefer this node and the rest.
+/// Each set had one holder, even when empty.
 fn held(report: &Report) -> &'static str {
     let under_way = |phase: Option<Phase>| {
         !matches!(phase, Some(Phase::Running | Phase::Stopped | Phase::Blocked))
@@ -280,9 +280,9 @@ fn parameter(report: &Report, words: &ClStatusArgs<'_>) -> CommandOutput {
     }
 }
 
-/// As it is written there; of several the last.
+/// The value as written in ha.cf; the last occurrence wins.
 fn in_ha_cf(dir: &str, name: &str) -> Option<String> {
-    // Those are no values to Heartbeat, but things.
+    // Heartbeat does not treat these directives as parameters.
     if ["node", "bcast", "ucast", "mcast", "serial", "ping", "respawn"].contains(&name) {
         return None;
     }
@@ -296,7 +296,7 @@ fn in_ha_cf(dir: &str, name: &str) -> Option<String> {
     text.lines().filter_map(value).next_back()
 }
 
-/// What holds where nothing is written, by Heartbeat's names.
+/// The effective value of a Heartbeat parameter that ha.cf does not set.
 fn in_force(config: &NodeConfig, name: &str) -> Option<String> {
     let path = |path: &Option<std::path::PathBuf>| Some(path.as_ref()?.display().to_string());
     let timing = &config.timing;
@@ -315,7 +315,7 @@ fn in_force(config: &NodeConfig, name: &str) -> Option<String> {
     }
 }
 
-/// As ha.cf has it: whole seconds without a unit.
+/// Formats a time as in ha.cf: whole seconds have no unit.
 fn time(span: Duration) -> String {
     match span.subsec_nanos() {
         0 => span.as_secs().to_string(),
@@ -329,7 +329,7 @@ mod tests {
     use latido_api::report::{LinkReport, PeerLinkReport};
     use latido_testing::TempDir;
 
-    /// `alice` asks; `bob` is its peer. One group, which prefers alice.
+    /// A report from `alice`, whose peer is `bob`. One group, which prefers alice.
     fn report(owner: &str, peer: &str) -> Report {
         let node = |name: &str, me, state: &str| NodeReport {
             name: name.into(),
@@ -408,7 +408,7 @@ mod tests {
         assert!(err.ends_with("ERROR: Cannot get heartbeat link status\n") && code == 13, "{err}");
     }
 
-    /// Measured, too: a half without groups has one holder as well.
+    /// Also observed with Heartbeat: even an empty set of groups has a holder.
     #[test]
     fn each_half_of_the_groups_has_one_holder() {
         let seen_by_bob = |mut report: Report| {

@@ -1,4 +1,4 @@
-//! `send_arp`: announces an address, as scripts of old do after they have added one.
+//! `send_arp`: gratuitous ARP, for legacy scripts that announce an address after adding it.
 use super::CommandOutput;
 use latido_platform::{netlink, packet};
 use rustix::process::{Pid, Signal, kill_process};
@@ -10,8 +10,8 @@ const USAGE: &str = "\
 usage: send_arp [-i repeatinterval-ms] [-r repeatcount] [-p pidfile] \\
                 device src_ip_addr src_hw_addr broadcast_ip_addr netmask
 
-Tells the neighbours, by ARP requests and replies, that src_ip_addr lives on this device.
-src_hw_addr: 12 hexadecimal digits, or `auto` for the device's own. The last two are not used.
+Announces src_ip_addr on the device with gratuitous ARP requests and replies.
+src_hw_addr: 12 hex digits, or `auto` for the device's own. The last two arguments are ignored.
 ";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,11 +105,11 @@ fn send(request: &SendArpArgs) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Whoever announces by the same file stops: its address may have gone elsewhere.
+/// Stops another `send_arp` that uses the same PID file: its address may have moved.
 fn end_other(file: &Path) {
     let text = std::fs::read_to_string(file).unwrap_or_default();
     let Some(pid) = text.trim().parse().ok().and_then(Pid::from_raw) else { return };
-    // The number may be another program's by now.
+    // The PID may have been reused.
     let command = std::fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero()));
     let command = command.unwrap_or_default();
     let program = command.split(|byte| *byte == 0).next().unwrap_or_default();

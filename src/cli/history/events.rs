@@ -9,43 +9,43 @@ use latido_platform::calendar::Calendar;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
-/// Shown unless something else is asked for.
+/// The number of events shown by default.
 const USUAL: usize = 40;
 
 const AFTER: &str = "\
-The daemon keeps what happens on disk, bounded, also while nobody looks. Where nodes have a page
-([page]), [metrics] or [[notify]], each knows the other's events, too: they stand here together.
+The daemon always keeps a size-limited event history on disk. Nodes with [page], [metrics] or
+[[notify]] also exchange their events, which are then shown together.
 
 Examples:
-  latido events                        the last 40
+  latido events                        show the last 40 events
   latido events --since 2h --group www
-  latido events --follow               and each one that comes
+  latido events --follow               also show new events as they happen
 
---json prints one line of JSON for each event; docs/history.md has the fields.
+--json prints one line of JSON per event; docs/history.md lists the fields.
 
-Exit codes: 0 shown, 1 failed";
+Exit codes: 0 success, 1 failed";
 
 /// Arguments of `latido events`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(in crate::cli) struct EventsArgs {
-    /// Only what has happened within this time: 2h, 30m, 7d.
+    /// Show only events newer than this: 2h, 30m, 7d.
     #[arg(long, value_name = "TIME", value_parser = long_time)]
     since: Option<Duration>,
-    /// Only what concerns this group.
+    /// Show only events of this group.
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
-    /// Go on with each new event of this node.
+    /// Keep printing this node's events as they happen.
     #[arg(long, short)]
     follow: bool,
-    /// For programs.
+    /// Print one line of JSON per event.
     #[arg(long)]
     json: bool,
     #[command(flatten)]
     whose: HistoryArgs,
 }
 
-/// As everywhere, and in days.
+/// Parses a duration, also accepting days.
 fn long_time(text: &str) -> Result<Duration, String> {
     match text.strip_suffix('d').and_then(|days| days.parse::<u32>().ok()) {
         Some(days) => Ok(Duration::from_secs(86_400) * days),
@@ -83,12 +83,12 @@ fn show(args: &EventsArgs) -> Result<bool, CommandError> {
         return Ok(!args.follow || client.is_some());
     }
     let Some(mut client) = client else {
-        return Err(CommandError::Failed("no daemon runs here: there is nothing to follow".into()));
+        return Err(CommandError::Failed("cannot follow events: no daemon is running".into()));
     };
     let mut news = client.events(last, true)?;
     loop {
         for record in &news.events {
-            // Some were shown before it was asked to go on.
+            // Skip events that were already printed.
             let news = record.number > last;
             last = last.max(record.number);
             if news && wanted(&record) && !super::super::show(&line(record, args.json, language)) {
@@ -109,7 +109,7 @@ fn line(record: &Record, json: bool, language: Language) -> String {
     format!("{number:>6}  {:<19}  {node:<10} {}\n", time.render(language), text.render(language))
 }
 
-/// [`moment_message`] in English, always equally wide.
+/// [`moment_message`] in English, padded to a fixed width.
 pub(in crate::cli) fn moment(seconds: f64) -> String {
     format!("{:<19}", moment_message(seconds))
 }
@@ -122,10 +122,10 @@ pub(super) fn moment_message(seconds: f64) -> Message {
     format!("{date} {:02}:{:02}:{:02}", at.hour, at.minute, at.second).into()
 }
 
-/// What an event says, and what it has cost the clients.
+/// An event's text, with the downtime it caused.
 fn with_cost(record: &Record) -> Message {
     let event = record.says();
-    // The event `health` has its duration in its own words.
+    // The text of a `health` event already includes its duration.
     let lost = record.lost_ms.filter(|lost| *lost >= 0.1 && record.event != HEALTH_EVENT);
     let lost = lost.map(|ms| latido_core::time::Duration::from_micros((ms * 1e3) as u64));
     match lost.map(span_message) {

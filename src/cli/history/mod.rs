@@ -8,31 +8,31 @@ use latido_api::Client;
 use latido_api::history::{self, Record};
 use std::path::{Path, PathBuf};
 
-/// Whose history is meant.
+/// The location of the history.
 #[derive(clap::Args, Clone, Debug)]
 pub(super) struct HistoryArgs {
     /// Runtime directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::DEFAULT_DIR)]
     runtime_dir: PathBuf,
-    /// Where the daemon keeps its history, if it does not run.
+    /// State directory to read the history from if no daemon is running.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
 }
 
-/// What was found.
+/// The history, as read from disk and from the daemon.
 pub(super) struct LoadedHistory {
-    /// Of all nodes whose records are here, oldest first.
+    /// The events of all nodes that are stored here, oldest first.
     pub(super) records: Vec<Record>,
-    /// The number of the last one of this node.
+    /// The number of this node's last event.
     pub(super) last: u64,
-    /// Where they are kept.
+    /// The history directories.
     pub(super) places: Vec<PathBuf>,
     /// The running daemon.
     pub(super) client: Option<Client>,
 }
 
 impl HistoryArgs {
-    /// Everything that is kept here, and what the running daemon has not written yet.
+    /// Reads all stored events, and those that the running daemon has not written yet.
     pub(super) fn read(&self) -> Result<LoadedHistory, CommandError> {
         let mut client = match Client::connect(&self.runtime_dir) {
             Ok(client) => Some(client),
@@ -40,13 +40,13 @@ impl HistoryArgs {
             Err(error) => return Err(error.into()),
         };
         let places = match &mut client {
-            // Numbers begin at 1: none is asked for.
+            // Request no events, only the directory.
             Some(client) => vec![client.events(u64::MAX - 1, false)?.place],
             None => history::places(&self.state_dir),
         };
         if places.is_empty() {
             return Err(CommandError::Failed(format!(
-                "no daemon runs here, and there is no history in {}: name its --state-dir",
+                "no daemon is running, and there is no history in {}: pass its --state-dir",
                 self.state_dir.display()
             )));
         }

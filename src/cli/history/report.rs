@@ -1,4 +1,4 @@
-//! `latido report`: how much of a month each group was served, and each watched service well.
+//! `latido report`: the monthly availability of each group and watched service.
 use super::super::command::{CommandError, conclude};
 use super::{HistoryArgs, now, render};
 use latido_api::Order;
@@ -13,33 +13,33 @@ use std::process::ExitCode;
 const DAY: f64 = 86_400.0;
 
 const AFTER: &str = "\
-Planned outages are those that somebody wanted: a switchover, a stop. They count, too: clients do
-not ask why. The objective of a group stands in its [[group]]: objective = \"99.9%\".
+Planned outages, such as a switchover or a stop, count as downtime too, because they affect clients.
+Set a group's availability objective in its [[group]]: objective = \"99.9%\".
 
 Examples:
   latido report                         this month
   latido report --month 2026-11 --html > november.html
   latido report --days 365 --csv
 
-Exit codes: 0 shown, 1 failed";
+Exit codes: 0 success, 1 failed";
 
 /// Arguments of `latido report`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(in crate::cli) struct ReportArgs {
-    /// Which month.
+    /// Month to report on [default: this month].
     #[arg(long, value_name = "YEAR-MONTH", value_parser = month, conflicts_with = "days")]
     month: Option<(i32, u32)>,
-    /// The last so many days instead.
+    /// Report on the last N days instead.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=3660))]
     days: Option<u32>,
-    /// A page for a browser.
+    /// Print an HTML page.
     #[arg(long, conflicts_with_all = ["csv", "json"])]
     html: bool,
-    /// For a spreadsheet: a line for each group, and for each watched service.
+    /// Print CSV, with one line per group and watched service.
     #[arg(long, conflicts_with = "json")]
     csv: bool,
-    /// For programs.
+    /// Print JSON.
     #[arg(long)]
     json: bool,
     #[command(flatten)]
@@ -59,7 +59,7 @@ fn month(text: &str) -> Result<(i32, u32), String> {
     let month = parts.and_then(|(year, month)| Some((year.parse().ok()?, month.parse().ok()?)));
     let valid =
         |(year, month): &(i32, u32)| (1970..10_000).contains(year) && (1..=12).contains(month);
-    month.filter(valid).ok_or_else(|| "write it as 2026-12".to_owned())
+    month.filter(valid).ok_or_else(|| "expected a month such as 2026-12".to_owned())
 }
 
 pub(in crate::cli) fn run(args: &ReportArgs) -> ExitCode {
@@ -78,7 +78,7 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
     for group in status.iter().flat_map(|status| &status.groups) {
         objectives.insert(group.name.clone(), group.objective.map(Objective));
     }
-    // Groups that are gone were served, too.
+    // Include groups that have since been removed.
     let noted = found.records.iter().filter(|record| record.event == "group-running");
     for group in noted.filter_map(|record: &Record| record.group.clone()) {
         objectives.entry(group).or_insert(None);
@@ -116,7 +116,7 @@ fn services(_history: &Path, _span: Span) -> Vec<ReportRow> {
     Vec::new()
 }
 
-/// The title of a report, and its time.
+/// The title and period of a report.
 fn wanted(args: &ReportArgs, now: f64) -> (Message, Span) {
     if let Some(days) = args.days {
         let from = now - f64::from(days) * DAY;

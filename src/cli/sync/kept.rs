@@ -13,35 +13,35 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const AFTER: &str = "\
-Before a node overwrites or deletes a file that the owner of the group never had, it saves it as a
-conflict copy. That is a problem in `latido status` until somebody restores, acknowledges or removes
-it, or runs `latido sync resolve`. Only acknowledged copies expire (`kept_for`, `kept_mib`).
+Before a node overwrites or deletes a file that the group's owner never had, it saves a conflict
+copy. `latido status` reports a problem until you restore, acknowledge or remove the copy, or run
+`latido sync resolve`. Only acknowledged copies expire (`kept_for`, `kept_mib`).
 
 Examples:
-  latido sync kept --all-nodes                what there is, the oldest first
-  latido sync kept --restore /var/www/photos  back to its place; what is there now is saved
-  latido sync kept --acknowledge              I have seen them
-  latido sync kept --remove /var/www/cache    nobody needs it
+  latido sync kept --all-nodes                list conflict copies, oldest first
+  latido sync kept --restore /var/www/photos  restore them, saving the current files first
+  latido sync kept --acknowledge              mark them as reviewed
+  latido sync kept --remove /var/www/cache    delete them
 
-PATH is where a file was, or where it is now, or a directory above it. Of several versions the last
-one is restored. --restore works on any node, and takes the copies of the node that has the newest.
+PATH is a file's original path, the path of its copy, or a parent directory. --restore works on any
+node. It uses the node with the newest copies, and restores the latest version of each file.
 
-Exit codes: 0 done, 1 refused or failed";
+Exit codes: 0 success, 1 refused or failed";
 
 /// Arguments of `latido sync kept`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct SyncKeptArgs {
-    /// Print an object on a line for each file.
+    /// Print one line of JSON per file.
     #[arg(long, conflicts_with_all = ["restore", "remove", "remove_all"])]
     json: bool,
-    /// List or acknowledge those of all nodes, not only of this one.
+    /// List or acknowledge the conflict copies on all nodes.
     #[arg(long, conflicts_with_all = ["remove", "remove_all"])]
     all_nodes: bool,
-    /// They are no problem any more, and expire.
+    /// Mark the copies as reviewed: they are no longer reported as a problem, and can expire.
     #[arg(long, conflicts_with_all = ["json", "restore", "remove", "remove_all"])]
     acknowledge: bool,
-    /// Put this file, or all below this directory, back where it was.
+    /// Restore this file, or all files under this directory.
     #[arg(long, value_name = "PATH", conflicts_with_all = ["remove", "remove_all"])]
     restore: Option<PathBuf>,
     /// Remove this node's conflict copies of this path.
@@ -50,7 +50,7 @@ pub(super) struct SyncKeptArgs {
     /// Remove all conflict copies of this node.
     #[arg(long)]
     remove_all: bool,
-    /// Where the daemon keeps what outlives a reboot.
+    /// State directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
 }
@@ -58,8 +58,8 @@ pub(super) struct SyncKeptArgs {
 pub(super) fn run(args: &SyncKeptArgs, runtime_dir: &Path) -> ExitCode {
     const WORD: &str = "sync kept";
     if let Err(error) = std::fs::read_dir(&args.state_dir) {
-        let why = format!("{} cannot be read: {error}", args.state_dir.display());
-        return conclude_as(WORD, Err(CommandError::Failed(format!("{why}; ask as root"))));
+        let why = format!("cannot read {}: {error}", args.state_dir.display());
+        return conclude_as(WORD, Err(CommandError::Failed(format!("{why}; run as root"))));
     }
     if let Some(path) = &args.restore {
         return conclude_as(WORD, restore(args, path, runtime_dir));
@@ -105,7 +105,7 @@ fn each_of_all(runtime_dir: &Path, each: &mut dyn FnMut(ConflictCopy)) -> Result
         }
         if let Some(node) = files.group.prefer.iter().find(|node| !nodes.contains(&node.as_str())) {
             return Err(CommandError::Failed(format!(
-                "{node} is not heard: its copies are not listed"
+                "{node} is unreachable: its copies are not listed"
             )));
         }
     }
@@ -128,14 +128,14 @@ fn acknowledge(args: &SyncKeptArgs, runtime_dir: &Path) -> Result<String, Comman
             .try_for_each(|node| files.review(node))
             .map_err(CommandError::Failed)?;
     }
-    Ok("acknowledged on all nodes that are heard".to_owned())
+    Ok("acknowledged on all reachable nodes".to_owned())
 }
 
 fn object(file: &ConflictCopy) -> String {
     serde_json::to_string(file).unwrap_or_default() + "\n"
 }
 
-/// A file, after a line for those that were saved with it.
+/// A file's line, preceded by a heading if it starts a new batch.
 fn lines(file: &ConflictCopy, batch: &mut String) -> String {
     let mut text = String::new();
     let node = file.node.as_ref().map_or(String::new(), |node| format!(" on {node}"));
@@ -149,7 +149,7 @@ fn lines(file: &ConflictCopy, batch: &mut String) -> String {
     text
 }
 
-/// A name cannot move the cursor of whoever reads it.
+/// Escapes control characters, so that a file name cannot manipulate the terminal.
 pub(super) fn plain(path: &Path) -> String {
     let escape = |c: char| if c.is_control() { c.escape_default().to_string() } else { c.into() };
     path.to_string_lossy().chars().map(escape).collect()
@@ -181,7 +181,7 @@ fn restore(args: &SyncKeptArgs, path: &Path, runtime_dir: &Path) -> Result<Strin
     };
     let all = cluster.as_ref().and_then(|cluster| cluster.files(None).ok()).unwrap_or_default();
     let (mut restored, mut blocked) = (0, Vec::new());
-    // Through the owner: on another node it would be a change by hand, and be undone.
+    // Restore through the owner: on another node it would count as a local change and be undone.
     for files in all.iter().filter(|files| files.group.owner.is_some()) {
         let mut sources = Vec::new();
         for node in files.nodes() {
@@ -190,7 +190,8 @@ fn restore(args: &SyncKeptArgs, path: &Path, runtime_dir: &Path) -> Result<Strin
             let newest = saved.iter().map(|file| (!file.reviewed, file.at as u64)).max();
             sources.extend(newest.map(|newest| (newest, node)));
         }
-        // What one restoration displaces is saved on the owner, and must not come back by the next.
+        // Use one source only: files displaced by a restore are saved on the owner, and a second
+        // restore would bring them back.
         sources.sort_unstable();
         let Some((_, node)) = sources.pop() else { continue };
         let mut step = |step, path: &Path| {
@@ -207,8 +208,8 @@ fn restore(args: &SyncKeptArgs, path: &Path, runtime_dir: &Path) -> Result<Strin
     }
     if let Some(first) = blocked.first() {
         return Err(CommandError::Failed(format!(
-            "{} not restored, such as {first}: a file or a link is in the place of a directory, or \
-             the reverse. Move it away on the owner, then run the command again",
+            "{} not restored, such as {first}: found a file or link instead of a directory, or \
+             vice versa. Move it away on the owner, then run the command again",
             count(blocked.len() as u64)
         )));
     }
@@ -219,7 +220,7 @@ fn restore(args: &SyncKeptArgs, path: &Path, runtime_dir: &Path) -> Result<Strin
         files.retain(|file| !owned(&file.group));
         restore_kept(&files).map_err(|(path, error)| {
             CommandError::Failed(format!(
-                "{} is not restored: {error}; look what is there",
+                "cannot restore {}: {error}; check that path",
                 plain(&path)
             ))
         })?;
@@ -227,14 +228,14 @@ fn restore(args: &SyncKeptArgs, path: &Path, runtime_dir: &Path) -> Result<Strin
     }
     match restored {
         0 => Err(none(path)),
-        _ => Ok(format!("{} restored; any file that was in the way is saved", count(restored))),
+        _ => Ok(format!("{} restored; any replaced files were saved", count(restored))),
     }
 }
 
 fn remove(args: &SyncKeptArgs) -> Result<String, CommandError> {
     let path = args.remove.as_deref();
     let (files, bytes) = remove_kept(&args.state_dir, path)
-        .map_err(|error| CommandError::Failed(format!("not everything is removed: {error}")))?;
+        .map_err(|error| CommandError::Failed(format!("cannot remove all copies: {error}")))?;
     match path {
         Some(path) if files == 0 => Err(none(path)),
         _ => Ok(format!("{} removed, {}", count(files), size(bytes))),

@@ -1,4 +1,4 @@
-//! The preview that `latido sync setup` shows before the first copy: whose files replace whose.
+//! The preview of the initial copy, shown by `latido sync setup`.
 use super::SyncContext;
 use super::kept::{count, size};
 use crate::cli::command::CommandError;
@@ -9,7 +9,7 @@ use latido_core::replica::Integrity;
 use latido_sync::GroupFiles;
 use std::io::IsTerminal;
 
-/// Shows what the first copy will do. Whether it replaces files on some node.
+/// Shows what the first copy will do. Returns whether it replaces files on any node.
 pub(super) fn show_plan(cluster: &SyncContext) -> bool {
     let all = cluster.files(None).unwrap_or_default();
     all.iter().map(plan).fold(false, |any, replaces| any | replaces)
@@ -18,7 +18,9 @@ pub(super) fn show_plan(cluster: &SyncContext) -> bool {
 fn plan(files: &GroupFiles<'_>) -> bool {
     let (name, me) = (&files.group.name, &files.report.node);
     let Some(owner) = &files.group.owner else {
-        show(&format!("{name} runs nowhere: its files will come from the node that starts it\n"));
+        show(&format!(
+            "{name} is not running on any node: its files will come from the node that starts it\n"
+        ));
         return false;
     };
     let (here, bytes) = files.count_here();
@@ -40,8 +42,8 @@ fn plan(files: &GroupFiles<'_>) -> bool {
         };
         if is_own {
             show(&format!(
-                "  {node} has files of its own, which are replaced; those that differ are saved \
-                 there as conflict copies. If they are the right ones, run this first: latido sync \
+                "  {node} has files of its own, which will be replaced; those that differ are \
+                 saved there as conflict copies. To keep them instead, first run: latido sync \
                  resolve --group {name} --keep {node} (on {node})\n"
             ));
         }
@@ -50,17 +52,17 @@ fn plan(files: &GroupFiles<'_>) -> bool {
     replaces
 }
 
-/// Whether a person can be asked.
+/// Whether the session is interactive.
 pub(super) fn is_terminal() -> bool {
     std::io::stdin().is_terminal() && std::io::stdout().is_terminal()
 }
 
-/// Asks a person at a terminal. A script goes on: nothing is lost by it.
+/// Asks for confirmation on a terminal. Scripts continue without it, since no data is lost.
 pub(super) fn confirm() -> Result<(), CommandError> {
     if !is_terminal() {
         return Ok(());
     }
-    show("Go on? [y/N] ");
+    show("Continue? [y/N] ");
     let mut answer = String::new();
     let _ = std::io::stdin().read_line(&mut answer);
     match answer.trim().to_lowercase().as_str() {

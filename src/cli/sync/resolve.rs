@@ -1,4 +1,4 @@
-//! `latido sync resolve`: a person decides whose files count.
+//! `latido sync resolve`: manual resolution of file conflicts.
 use super::SyncContext;
 use super::kept::{count, plain};
 use super::preview::{confirm, is_terminal};
@@ -10,43 +10,44 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 const AFTER: &str = "\
-Run it on any node. Without an option it shows what needs a decision, and changes nothing.
+Run this on any node. Without options, it shows what needs a decision and changes nothing.
 
---keep NODE  NODE's side of the conflict counts, wherever the group runs now. If NODE has conflict
-             copies, they are restored and the other side's changes are undone. It also starts a
-             group that waits for a lost node.
---merge      Each file that only one side changed is taken from that side. Where both changed a
-             file, the one that is served stays, and the other one remains a conflict copy.
+--keep NODE  Keep NODE's side of the conflict, wherever the group is running. If NODE has conflict
+             copies, they are restored and the other side's changes are undone. This also starts a
+             group that is waiting for a lost node.
+--merge      Take each file that only one side changed from that side. If both changed a file, the
+             version being served is kept, and the other remains a conflict copy.
 
-Whatever either option overwrites or deletes is saved first: see `latido sync kept`. At a terminal
-they show their changes and ask. To keep what is served: latido sync kept --acknowledge --all-nodes
+Both options save files before overwriting or deleting them: see `latido sync kept`. On a terminal,
+they show the changes and ask for confirmation. To keep the files being served, run
+`latido sync kept --acknowledge --all-nodes`.
 
 Examples:
   latido sync resolve --merge --dry-run
   latido sync resolve --keep pi
 
-Exit codes: 0 done, 1 refused or failed, 3 no daemon runs here";
+Exit codes: 0 success, 1 refused or failed, 3 no daemon is running";
 
-/// So many names are shown of what needs a decision.
+/// Maximum number of file names shown per list.
 const NAMES: usize = 10;
 
 /// Arguments of `latido sync resolve`.
 #[derive(clap::Args, Clone, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct SyncResolveArgs {
-    /// The files of this group; needed if several groups have files.
+    /// Group to resolve; required if several groups sync files.
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
-    /// The files of this node count.
+    /// Keep the files of this node.
     #[arg(long, value_name = "NODE", conflicts_with = "merge")]
     keep: Option<String>,
-    /// Take the changes of both sides.
+    /// Merge the changes of both sides.
     #[arg(long)]
     merge: bool,
     /// Show what would be done, and change nothing.
     #[arg(long)]
     dry_run: bool,
-    /// Do not ask.
+    /// Do not ask for confirmation.
     #[arg(long)]
     yes: bool,
 }
@@ -86,7 +87,7 @@ fn conflicts(files: &GroupFiles<'_>) -> Result<Vec<Conflicts>, CommandError> {
     if let Some(copy) = away.find(|copy| copy.conflicts).filter(|_| is_sure) {
         let node = &copy.node;
         return Err(CommandError::Failed(format!(
-            "{node} has the conflict copies, and is not heard: start it"
+            "{node} has the conflict copies but is unreachable: start it"
         )));
     }
     let all = nodes.into_iter().map(|node| files.conflicts(node));
@@ -100,7 +101,7 @@ fn list<'a>(paths: impl Iterator<Item = &'a Path>, all: usize) {
     }
 }
 
-/// Whether the files that are served, or would be here, need a person's word.
+/// Whether the owner's files (this node's, if there is no owner) need an administrator's approval.
 fn is_doubted(files: &GroupFiles<'_>) -> bool {
     let own = files.group.copy_on(files.group.owner.as_ref().unwrap_or(&files.report.node));
     let is_harmed = |state| matches!(state, Some(Integrity::Damaged | Integrity::Altered));
@@ -121,7 +122,7 @@ fn effect(files: &GroupFiles<'_>, node: &Conflicts) -> String {
     }
 }
 
-/// Shows what needs a decision. Whether anything does.
+/// Shows what needs a decision, and returns whether anything does.
 fn describe(files: &GroupFiles<'_>, nodes: &[Conflicts]) -> bool {
     let (name, owner) = (&files.group.name, files.group.owner.as_deref());
     let has_lost = |node: &&Conflicts| node.unreviewed() > 0 || node.held > 0;
@@ -142,18 +143,18 @@ fn describe(files: &GroupFiles<'_>, nodes: &[Conflicts]) -> bool {
         }
         if !node.undeleted.is_empty() {
             let back = node.undeleted.len();
-            show(&format!("  {of} had deleted {}, now back:\n", count(back as u64)));
+            show(&format!("  {of} had deleted {}, since restored:\n", count(back as u64)));
             list(node.undeleted.iter().map(AsRef::as_ref), back);
         }
         if node.held > 0 {
-            show(&format!("  {of} does not overwrite or delete {} yet:\n", count(node.held)));
+            show(&format!("  {of} is waiting to overwrite or delete {}:\n", count(node.held)));
             list(node.held_names.iter().map(AsRef::as_ref), node.held as usize);
         }
     }
     let command = format!("latido sync resolve --group {name}");
-    show("Choose one; add --dry-run to see first what it does:\n");
+    show("Choose one; add --dry-run to preview it:\n");
     if owner.is_some() && nodes.iter().any(|node| has_lost(&node)) {
-        show(&format!("  {command} --merge\n      takes the changes of both sides\n"));
+        show(&format!("  {command} --merge\n      merges the changes of both sides\n"));
     }
     for node in nodes {
         show(&format!("  {command} --keep {}\n      {}\n", node.node, effect(files, node)));
@@ -161,7 +162,7 @@ fn describe(files: &GroupFiles<'_>, nodes: &[Conflicts]) -> bool {
     true
 }
 
-/// One decision that is being carried out.
+/// A conflict resolution in progress.
 struct Resolution<'a> {
     files: &'a GroupFiles<'a>,
     nodes: Vec<Conflicts>,
@@ -176,8 +177,8 @@ impl Resolution<'_> {
         let Some(kept) = self.nodes.iter().find(|known| known.node == node).cloned() else {
             let heard = files.nodes().join(", ");
             return Err(format!(
-                "{node} is not heard, not set up, or no node of {name}: run this on {node}, or \
-                 name one of {heard}"
+                "{node} is unreachable, not set up, or not a node of {name}: run this on {node}, \
+                 or choose one of {heard}"
             ));
         };
         let must_choose = files.must_choose(&kept);
@@ -185,16 +186,16 @@ impl Resolution<'_> {
         let is_empty = state == Some(Integrity::Empty);
         if must_choose && is_empty && files.group.copies.iter().any(|copy| copy.replicated) {
             return Err(format!(
-                "{node} has no files of {name}, and another node has had them: restore a backup \
-                 on {node} first, or start the node that has them"
+                "{node} has no files of {name}, but another node had them: restore a backup on \
+                 {node} first, or start the node that has them"
             ));
         }
         if must_choose {
             let others = files.group.prefer.iter().filter(|other| *other != node);
             let others = others.map(String::as_str).collect::<Vec<_>>().join(", ");
             show(&format!(
-                "{name} runs with the files on {node}; what differs on {others} is saved there, \
-                 or waits for another decision if it is most of its files\n"
+                "{name} will use the files on {node}; files that differ on {others} are saved \
+                 there, or need another decision if most files differ\n"
             ));
             if !self.dry {
                 files.choose(node)?;
@@ -202,11 +203,11 @@ impl Resolution<'_> {
         } else if kept.held > 0 || kept.unreviewed() > 0 {
             self.bring_back(&kept, false)?;
         }
-        // What the others lose by a choice is news, and has to be reviewed.
+        // Files that other nodes lose through this choice are new conflicts, and need review.
         for other in self.nodes.iter().filter(|other| other.node != node) {
             if other.held > 0 {
                 let (of, held) = (&other.node, count(other.held));
-                show(&format!("{of} saves {held} as conflict copies, and follows {node}\n"));
+                show(&format!("{of} saves {held} as conflict copies, and syncs from {node}\n"));
                 list(other.held_names.iter().map(AsRef::as_ref), other.held as usize);
             }
             if other.held > 0 && !self.dry {
@@ -219,7 +220,7 @@ impl Resolution<'_> {
         if self.nodes.iter().flat_map(|node| &node.saved).any(|file| file.reviewed) {
             show("To undo an earlier decision, use `latido sync kept --restore PATH`\n");
         }
-        self.conclude(&format!("the files of {name} stay as they are served"))
+        self.conclude(&format!("the served files of {name} are unchanged"))
     }
 
     fn merge(&mut self) -> Result<String, String> {
@@ -230,7 +231,7 @@ impl Resolution<'_> {
         self.conclude(&format!("the files of {} are merged", self.files.group.name))
     }
 
-    /// Brings back what a node has lost, or is about to lose.
+    /// Restores the files that a node has lost, or is about to lose.
     fn bring_back(&mut self, node: &Conflicts, merge: bool) -> Result<(), String> {
         let from = &node.node;
         if node.held > 0 && self.dry {
@@ -262,7 +263,7 @@ impl Resolution<'_> {
     }
 }
 
-/// What is done with a file, of which `from` has another version.
+/// Describes the action taken on a file that differs on `from`.
 pub(super) fn step_line(step: RestoreStep, path: &Path, from: &str) -> String {
     let path = plain(path);
     match step {
@@ -270,7 +271,7 @@ pub(super) fn step_line(step: RestoreStep, path: &Path, from: &str) -> String {
         RestoreStep::Delete => format!("delete   {path}  (not on {from})\n"),
         RestoreStep::Both => format!("keep     {path}  (changed on both sides)\n"),
         RestoreStep::Unsaved => {
-            format!("keep     {path}  ({from} had no room to save its version)\n")
+            format!("keep     {path}  ({from} had no space to save its version)\n")
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `latido witness provision` and `identify`: a witness board on a cable.
+//! `latido witness provision` and `identify`: setup of a witness board over a serial cable.
 use latido_config::{Medium, WitnessConfig, name_hash, tag_of};
 use latido_core::provision::{BoardAnswer, BoardIdentity, BoardRequest, BoardSettings, Known};
 use latido_core::wire::NameHash;
@@ -9,38 +9,37 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 const AFTER: &str = "\
-The board gets the witness's name, the cluster's name and the keys, keeps them in its flash, and
-starts to vote ten seconds later. They go over the cable in the clear, so connect it to this
-machine itself; no request makes the board say a key again. A board that has keys takes no others
-before it was erased (--erase, or its button held for three seconds while it starts): so keys are
-changed, too.
+Stores the witness name, cluster name and keys in the board's flash. The board starts voting ten
+seconds later. The keys are sent unencrypted, so connect the board directly to this machine. No
+request can read a key back. To change the keys, first erase the board: use --erase, or hold its
+button for three seconds while it starts.
 
 Examples:
   latido witness provision /dev/ttyACM0 --name pico --cluster ftp=/etc/latido/keys
   latido witness provision /dev/serial0:115200 --name pico --cluster ftp=/etc/latido/keys --erase
   latido witness identify /dev/ttyACM0
 
-Exit codes: 0 done, 1 refused or nobody there, 2 usage";
+Exit codes: 0 success, 1 refused or no response, 2 usage error";
 
-/// Give a witness board its name and its keys.
+/// Store a name and keys on a witness board.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct ProvisionArgs {
     /// The board's serial device [baud: 115200].
     #[arg(value_name = "DEV[:BAUD]", value_parser = super::serial)]
     device: Medium,
-    /// The witness's name, as the nodes have it under [[witness]].
+    /// Witness name, as in the nodes' [[witness]] table.
     #[arg(long, value_name = "NAME")]
     name: String,
-    /// Its cluster: name, and the nodes' key file.
+    /// Cluster name and key file.
     #[arg(long, value_name = "NAME=KEYFILE", value_parser = super::cluster)]
     cluster: (String, PathBuf),
-    /// First forget what it is now.
+    /// Erase the board's current settings first.
     #[arg(long)]
     erase: bool,
 }
 
-/// Ask a witness board who it is and how it does.
+/// Show a witness board's identity and status.
 #[derive(clap::Args, Debug)]
 pub(super) struct IdentifyArgs {
     /// The board's serial device [baud: 115200].
@@ -77,7 +76,9 @@ fn finish(result: Result<String, String>) -> ExitCode {
 }
 
 fn open(medium: &Medium) -> Result<BoardCable, String> {
-    let Medium::Serial { device, baud, .. } = medium else { return Err("no serial device".into()) };
+    let Medium::Serial { device, baud, .. } = medium else {
+        return Err("not a serial device".into());
+    };
     BoardCable::open(device, *baud)
 }
 
@@ -87,9 +88,11 @@ fn provision(config: &WitnessConfig, device: &Medium, erase: bool) -> Result<Str
     let before = cable.identity(|_| true)?;
     if before.settings.is_some() {
         if !erase {
-            return Err("the board has keys already, which nobody can read: add --erase to make \
-                        it forget them first"
-                .into());
+            return Err(
+                "the board already has keys, which cannot be read back: add --erase to replace \
+                 them"
+                    .into(),
+            );
         }
         cable.ask(&BoardRequest::Erase, WRITTEN)?;
         cable.identity(|who| who.settings.is_none() && who.starts != before.starts)?;
@@ -101,31 +104,37 @@ fn provision(config: &WitnessConfig, device: &Medium, erase: bool) -> Result<Str
     };
     match cable.ask(&BoardRequest::Provision(settings), WRITTEN)? {
         Some(BoardAnswer::Flash) => {
-            return Err("the board's flash does not keep what is written: it is worn out".into());
+            return Err("cannot write the board's flash: it is worn out".into());
         }
         Some(BoardAnswer::What) => {
-            return Err("the board does not understand: flash a firmware of this version".into());
+            return Err(
+                "the board does not support the request: flash this version's firmware".into()
+            );
         }
-        // The answer may be lost; what the board says after its start is what counts.
+        // The reply may be lost, so rely on what the board reports after restarting.
         _ => {}
     }
     let who = cable
         .identity(|who| who.settings.as_ref() == Some(&wanted) && who.starts != before.starts)?;
-    Ok(format!("{}it votes in ten seconds, as witness {}\n", text(&who), config.name))
+    Ok(format!(
+        "{}the board starts voting in ten seconds, as witness {}\n",
+        text(&who),
+        config.name
+    ))
 }
 
 fn settings(config: &WitnessConfig) -> Result<BoardSettings, String> {
     let [ward] = config.clusters.as_slice() else {
-        return Err("a board serves one cluster".into());
+        return Err("a board can serve only one cluster".into());
     };
     if !ward.keys.authenticated {
-        return Err("this cluster has no keys: `latido keygen` makes them".into());
+        return Err("this cluster has no keys: run `latido keygen`".into());
     }
     let keys = ward.keys.keys.iter().copied().collect();
     Ok(BoardSettings { name: NameHash(name_hash(&config.name)), tag: tag_of(&ward.cluster), keys })
 }
 
-/// What a board says of itself.
+/// Formats a board's identity and status.
 fn text(who: &BoardIdentity) -> String {
     let name = who.board.iter().take_while(|byte| **byte != 0);
     let name: String =
@@ -142,7 +151,7 @@ fn text(who: &BoardIdentity) -> String {
     }
     let _ = write!(text, "memory     {} bytes", who.memory);
     if let Some(stack) = who.stack {
-        let _ = write!(text, ", stack at most {stack} bytes so far");
+        let _ = write!(text, ", peak stack {stack} bytes");
     }
     let _ = writeln!(text, "\ndamaged    {} frames", who.damaged);
     let _ = match &who.settings {
@@ -152,7 +161,7 @@ fn text(who: &BoardIdentity) -> String {
             let keys = keys.join(", ");
             writeln!(text, "witness    {name:08x} of cluster {tag:08x}, keys {keys}")
         }
-        None => writeln!(text, "witness    of nothing yet: `latido witness provision`"),
+        None => writeln!(text, "witness    not set up: run `latido witness provision`"),
     };
     text
 }
