@@ -1,4 +1,4 @@
-//! `latido check`: everything that is wrong with a configuration, and what it means if nothing is.
+//! `latido check`: the errors and warnings of a configuration, and a summary if it is valid.
 mod direct_links;
 mod drbd;
 mod duplicate_addresses;
@@ -38,45 +38,44 @@ use std::process::ExitCode;
 
 const AFTER: &str = "\
 Exit codes:
-  0  a node starts by it; there may be warnings, and groups that no node can serve
-  1  no node starts by it, or the configurations of the nodes differ; with --now: a check has
-     failed
-  2  usage";
+  0  a node can start with it; there may be warnings, or groups that no node can serve
+  1  no node can start with it, or the nodes' configurations differ; with --now: a check failed
+  2  usage error";
 
-/// Said where the dead time is shorter than that.
+/// Shown if the dead time is shorter than the kernel's address lifetime.
 const SHORT_DEAD: &str =
-    "          without the lease gate (docs/gate.md) the address of a frozen or killed owner stays
-          up to about 1.3 s (its lifetime in the kernel), while the peer takes over after dead
+    "          without the lease gate (docs/gate.md) a frozen or killed owner keeps the address for
+          up to about 1.3 s (its kernel lifetime), although the peer takes over after `dead`
 ";
 
-/// Check configurations: every error and warning, with its line and the cure.
+/// Check configurations and show each error and warning with its line and a fix.
 ///
-/// Given several (one of each node), it compares them too.
+/// Several configurations (one per node) are also compared with each other.
 #[derive(clap::Args, Debug, Default)]
 #[command(after_help = AFTER)]
 pub struct CheckArgs {
-    /// A latido.toml, which may be given once for each node; or a witness.toml
+    /// A latido.toml (repeatable, one per node) or a witness.toml
     #[arg(long, value_name = "FILE")]
     pub config: Vec<PathBuf>,
-    /// A Heartbeat directory (ha.cf, haresources, authkeys); may be given once for each node
+    /// A Heartbeat directory with ha.cf, haresources and authkeys (repeatable, one per node)
     #[arg(long, value_name = "DIR")]
     pub ha_dir: Vec<PathBuf>,
-    /// Instead: an incrontab that copies files; what of it `[[sync]]` does
+    /// Check an incrontab that copies files instead, and show what `[[sync]]` can replace
     #[arg(long, value_name = "FILE")]
     pub incron: Vec<PathBuf>,
-    /// The same for lsyncd's configuration
+    /// Like --incron, for an lsyncd configuration
     #[arg(long, value_name = "FILE")]
     pub lsyncd: Vec<PathBuf>,
-    /// Instead: mon's mon.cf, with the auth.cf that belongs to it
+    /// Check a mon.cf and its auth.cf instead
     #[arg(long, value_name = "FILE", conflicts_with_all = ["config", "ha_dir", "incron", "lsyncd"])]
     pub mon: Option<PathBuf>,
-    /// With --ha-dir: as `latido run --prefer-scripts` does
+    /// With --ha-dir: check as for `latido run --prefer-scripts`
     #[arg(long, requires = "ha_dir")]
     pub prefer_scripts: bool,
-    /// Make sure that this is a node of it; default: warn if this machine is none
+    /// Fail unless NAME is a configured node; by default, warn if this machine is not one
     #[arg(long, value_name = "NAME")]
     pub node: Option<String>,
-    /// Ask every check of the resources once, now, and show the answers
+    /// Run every resource check once and show the results
     #[arg(long)]
     pub now: bool,
     /// Print JSON
@@ -84,24 +83,25 @@ pub struct CheckArgs {
     pub json: bool,
 }
 
-/// What came of a check.
+/// The result of `latido check`.
 #[derive(Debug)]
 pub struct ConfigCheck {
-    /// Each configuration and what was said about it.
+    /// Each configuration and its diagnostics.
     pub checked: Vec<(ConfigSource, Loaded)>,
-    /// What differs between them.
+    /// The differences between them.
     pub differences: Vec<String>,
-    /// What to do about each of them.
+    /// The fix for each difference.
     pub cures: Vec<String>,
-    /// Whether the lease gate is to be had here.
+    /// Whether the lease gate is available here.
     pub gate: Tried,
-    /// What is as it may be on this machine, and worth knowing.
+    /// Informational notes about this machine.
     pub notes: Vec<String>,
 }
 
 impl ConfigCheck {
-    /// Whether a node would not start, or not find its peer. What stops one group alone does not
-    /// count: the service manager asks this before each start, and the others are to be served.
+    /// Whether a node would fail to start or to find its peer. Errors that stop only one group do
+    /// not count: the service manager runs this before each start, and the other groups must be
+    /// served.
     pub fn failed(&self) -> bool {
         let stops = |found: &Diagnostic| found.is_error() && !found.stops_group;
         !self.differences.is_empty()
@@ -111,22 +111,22 @@ impl ConfigCheck {
                 .any(|(_, loaded)| loaded.config.is_none() || loaded.diagnostics.iter().any(stops))
     }
 
-    /// Looks for this machine among the nodes: an error if its `name` was given and is none of
-    /// them, else a warning, since the files may have been brought here from another machine.
+    /// Checks that this machine is a node. An unknown explicit `name` is an error; an unknown host
+    /// name is only a warning, since the files may have been copied from another machine.
     pub fn find_node(&mut self, name: Option<&str>) {
         let severity = if name.is_some() { Severity::Error } else { Severity::Warning };
         for (source, loaded) in &mut self.checked {
             let Some(config) = &loaded.config else { continue };
             let Err(who) = config.find_node(name) else { continue };
             let message = match name {
-                Some(name) => format!("there is no node {name}"),
-                None => format!("this machine is called {who} and is not in the list"),
+                Some(name) => format!("unknown node {name}"),
+                None => format!("this machine ({who}) is not in the list of nodes"),
             };
             let nodes = preferred_order(config).join(", ");
             let cure = match name {
                 Some(_) => format!("the nodes are {nodes}"),
                 None => format!(
-                    "the nodes are {nodes}: on one of them correct the list, or run it with --node"
+                    "the nodes are {nodes}: if this is one of them, correct the list or use --node"
                 ),
             };
             let found = Diagnostic::whole(severity, source.path(), &message, &cure);
@@ -136,8 +136,7 @@ impl ConfigCheck {
         }
     }
 
-    /// Warns of slow takeovers, and looks at this machine, if it is one of the nodes: what is
-    /// missing here, what must not be.
+    /// Warns about slow takeovers and, if this machine is a node, checks its prerequisites.
     fn look_here(&mut self, name: Option<&str>) {
         for (_, loaded) in &mut self.checked {
             let Some(config) = &loaded.config else { continue };
@@ -154,7 +153,7 @@ impl ConfigCheck {
         }
     }
 
-    /// For programs.
+    /// The JSON output.
     pub fn json(&self) -> serde_json::Value {
         let checked =
             self.checked.iter().map(|(source, loaded)| json_of(source, loaded, &self.gate));
@@ -167,7 +166,7 @@ impl ConfigCheck {
         })
     }
 
-    /// For people; with colours if `styled`.
+    /// The text output, in colour if `styled`.
     pub fn text(&self, styled: bool) -> String {
         let mut text = String::new();
         for (source, loaded) in &self.checked {
@@ -209,8 +208,8 @@ impl ConfigCheck {
     }
 }
 
-/// Reads a configuration. A group that no node can ever serve keeps a daemon from nothing else, but
-/// whoever asks whether it works must not be told yes.
+/// Reads a configuration. A group that no node can serve does not stop the daemon, but is reported
+/// as an error here.
 fn read(source: &ConfigSource) -> Loaded {
     let mut loaded = load(source);
     for found in loaded.diagnostics.iter_mut().filter(|found| found.stops_group) {
@@ -236,7 +235,7 @@ pub fn check(sources: Vec<ConfigSource>) -> ConfigCheck {
                     differing.push(difference);
                     continue;
                 }
-                // The nodes hear each other, though not on every path that they were given.
+                // The nodes can communicate, but not over every configured link.
                 let message = format!("the nodes differ in {}", difference.what);
                 let found = about(source, &word, Severity::Warning, &message, &difference.cure);
                 diagnostics.push(found);
@@ -280,7 +279,7 @@ pub fn run(args: CheckArgs) -> ExitCode {
     }
     let alone = sources.len() == 1;
     let mut outcome = check(sources);
-    // Of several at most one is this machine's.
+    // Of several configurations, at most one belongs to this machine.
     if alone || args.node.is_some() {
         outcome.find_node(args.node.as_deref());
     }
@@ -350,7 +349,7 @@ fn names<'a>(config: &'a NodeConfig, indices: &[usize]) -> Vec<&'a str> {
     indices.iter().filter_map(|index| config.nodes.get(*index)).map(String::as_str).collect()
 }
 
-/// The nodes as people think of them: the first group's preference, then the others.
+/// The nodes in display order: the first group's preference, then the others.
 fn preferred_order(config: &NodeConfig) -> Vec<&str> {
     let prefer = config.groups.first().map_or(&[][..], |group| &group.prefer);
     let mut order = names(config, prefer);
@@ -362,7 +361,7 @@ fn preferred_order(config: &NodeConfig) -> Vec<&str> {
     order
 }
 
-/// What the configuration means.
+/// A summary of the configuration.
 fn summary(config: &NodeConfig, tried: &Tried) -> String {
     let timing = &config.timing;
     let show = format_duration;
@@ -388,11 +387,11 @@ fn summary(config: &NodeConfig, tried: &Tried) -> String {
         let head = if index == 0 { "groups   " } else { "         " };
         let failback = match group.failback {
             Failback::Auto => format!(
-                "returns to {} when that has been stable for {}",
+                "fails back to {} once it has been stable for {}",
                 names(config, &group.prefer).first().unwrap_or(&""),
                 show(timing.failback_delay)
             ),
-            Failback::Manual => "stays where it is".to_string(),
+            Failback::Manual => "no automatic failback".to_string(),
         };
         let nodes = names(config, &group.prefer).join(", then ");
         let _ = writeln!(text, "{head} {}: {nodes}; {failback}", group.name);
@@ -416,13 +415,13 @@ fn summary(config: &NodeConfig, tried: &Tried) -> String {
         let ids: Vec<String> = config.keys.keys.iter().map(|key| key.0.to_string()).collect();
         let _ = writeln!(
             text,
-            "frames    sealed with key {}; accepted: {}",
+            "frames    encrypted with key {}; accepted: {}",
             config.keys.active,
             ids.join(", ")
         );
     } else {
         text.push_str(
-            "frames    unauthenticated: anybody who can send to a link can take the cluster over\n",
+            "frames    unauthenticated: anyone who can send to a link can take over the cluster\n",
         );
     }
     if config.rule != Rule::AssumeDead {
@@ -434,23 +433,23 @@ fn summary(config: &NodeConfig, tried: &Tried) -> String {
 fn rule_cost(rule: Rule) -> &'static str {
     match rule {
         Rule::AssumeDead => {
-            "rule      assume-dead: NOT SAFE in a partition. With every path cut, both nodes will \
-             own every group\n          until a path is back; then one of them lets go\n"
+            "rule      assume-dead: NOT SAFE in a partition. If all links fail, both nodes own \
+             every group\n          until a link is restored; then one node releases them\n"
         }
         Rule::Fencing => {
-            "rule      fencing: one owner in every partition: nobody takes over from a silent \
-             node before its power\n          is proven to be off. While no device answers, nobody \
-             takes over: `latido status` says so\n"
+            "rule      fencing: one owner even in a partition; a takeover waits until the silent \
+             node is confirmed\n          powered off. If no fence device responds there is no \
+             takeover, as `latido status` reports\n"
         }
         Rule::Majority => {
-            "rule      majority: one owner in every partition; who is not with more than half of \
-             the nodes lets go\n"
+            "rule      majority: one owner even in a partition; a node outside the majority \
+             releases its groups\n"
         }
     }
 }
 
 fn describe_link(config: &NodeConfig, link: &Link) -> String {
-    let cable = if link.direct { "; a cable from machine to machine" } else { "" };
+    let cable = if link.direct { "; direct cable" } else { "" };
     format!("{}{cable}", describe_medium(config, link))
 }
 

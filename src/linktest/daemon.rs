@@ -1,11 +1,10 @@
-//! Queries to the running daemon about a link that it uses itself: a test of its own would take
-//! bytes away from it.
+//! Queries to the running daemon about a link that it uses; a separate test would steal its input.
 use super::{LinkFault, LinkVerdict};
 use latido_api::report::{LinkReport, NodeReport, Report};
 use latido_core::io::LinkState;
 
-/// The verdict on a link of this daemon's; `None`: it has no such link. `means` says whether a
-/// link's name is that of the one that is tested.
+/// The daemon's verdict on a link; `None` if it has no such link. `means` matches the name of the
+/// link under test.
 pub fn asked(report: &Report, means: impl Fn(&str) -> bool) -> Option<LinkVerdict> {
     let link = report.links.iter().find(|link| means(&link.name))?;
     Some(judge(link, report))
@@ -39,14 +38,18 @@ fn judge(link: &LinkReport, report: &Report) -> LinkVerdict {
     let up: Vec<_> = all().filter(|node| state(node).0 == LinkState::Up).collect();
     if !up.is_empty() {
         let names: Vec<&str> = up.iter().map(|node| node.name.as_str()).collect();
-        let text = format!("works both ways with {}, says the running daemon", names.join(" and "));
+        let text = format!(
+            "the running daemon reports that it works both ways with {}",
+            names.join(" and ")
+        );
         let heard_by = up.iter().map(|node| (node.name.clone(), state(node).1)).collect();
         return LinkVerdict { heard_by, ..verdict(LinkFault::None, text, &[]) };
     }
-    const STOP: &str = "more can be told when Latido is stopped here: latido stop, this test again";
+    const STOP: &str = "for more detail, run `latido stop` here and repeat this test";
     if let Some(node) = all().find(|node| state(node).0 == LinkState::OneWay) {
-        let text = format!("one direction only, to or from {}, says the running daemon", node.name);
-        let hints = ["the wire, or the firewall, of the other direction", STOP];
+        let text =
+            format!("the running daemon reports one direction only, to or from {}", node.name);
+        let hints = ["check the wiring and firewall for the other direction", STOP];
         return verdict(LinkFault::OneWay, text, &hints);
     }
     let missing = |node: &NodeReport| !node.is_accounted_for();
@@ -55,12 +58,13 @@ fn judge(link: &LinkReport, report: &Report) -> LinkVerdict {
             return verdict(LinkFault::OtherCluster, stranger.clone(), &[]);
         }
         if report.counters.unsealed > 0 {
-            let text = "frames come on some link that our key does not open".to_owned();
-            let hints = ["the key file must be the same on both: latido key list", STOP];
+            let text = "frames on some link fail authentication with our key".to_owned();
+            let hints = ["both nodes need the same key file: run `latido key list`", STOP];
             return verdict(LinkFault::WrongKey, text, &hints);
         }
     }
-    let text = "nothing is received on it, says the running daemon".to_owned();
-    let hints = ["does Latido run at the other end, on this link?", "the cable, a firewall", STOP];
+    let text = "the running daemon receives nothing on it".to_owned();
+    let hints =
+        ["is Latido running on this link at the other end?", "check the cable and firewalls", STOP];
     verdict(LinkFault::Silence, text, &hints)
 }

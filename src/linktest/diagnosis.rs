@@ -8,13 +8,13 @@ use latido_core::time::Duration;
 use latido_node::link::OpenError;
 use serde::Serialize;
 
-/// What is wrong, for programs; their names do not change.
+/// The machine-readable fault. The names are stable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LinkFault {
-    /// Nothing: both directions work.
+    /// No fault: both directions work.
     None,
-    /// Nothing: a loopback plug, or something like it, returns what is sent.
+    /// No fault: a loopback plug or similar returns what is sent.
     Loopback,
     /// Another program has the port.
     Held,
@@ -22,31 +22,31 @@ pub enum LinkFault {
     NotOpened,
     /// It was lost during the test.
     Lost,
-    /// Nothing comes.
+    /// Nothing is received.
     Silence,
     /// The interface has no carrier.
     NoCarrier,
-    /// Bytes come that are no frames.
+    /// The received bytes are not frames.
     Noise,
-    /// They come at another speed.
+    /// Frames arrive at a different speed.
     WrongSpeed,
-    /// The peer is heard, and does not hear us.
+    /// We receive the peer's frames, but it does not receive ours.
     NotHeard,
     /// Only what this end sends comes back.
     OwnEcho,
-    /// One direction of the two, nobody can tell from here which.
+    /// Only one direction works; which one is unknown.
     OneWay,
-    /// Frames come that our key does not open.
+    /// Frames fail authentication.
     WrongKey,
-    /// Frames of another cluster come.
+    /// Frames arrive from another cluster.
     OtherCluster,
-    /// Frames of another version of Latido come.
+    /// Frames arrive from another version of Latido.
     OtherVersion,
-    /// Frames come, but without a configuration none of them can be opened.
+    /// Frames arrive, but cannot be decrypted without a configuration.
     NoKey,
 }
 
-/// What came of a test.
+/// The result of a test.
 #[derive(Clone, Debug, Serialize)]
 pub struct LinkVerdict {
     /// The link works.
@@ -55,19 +55,19 @@ pub struct LinkVerdict {
     pub link: String,
     /// What is wrong.
     pub fault: LinkFault,
-    /// The same in words.
+    /// A description of the result.
     pub text: String,
-    /// What to look at, most likely first.
+    /// Possible causes, most likely first.
     pub hints: Vec<String>,
-    /// A serial line: the speed at which frames come, if it is another one.
+    /// The speed at which serial frames arrive, if it is not the configured one.
     pub works_at: Option<u32>,
-    /// Who hears us, and the round trip in microseconds.
+    /// The peers that receive our frames, with round-trip times in microseconds.
     pub heard_by: Vec<(String, Option<u64>)>,
-    /// The running daemon was asked; nothing was sent.
+    /// The result comes from the running daemon; nothing was sent.
     pub by_daemon: bool,
 }
 
-/// What is known before and beside the findings.
+/// The context needed to interpret the findings.
 #[derive(Clone, Debug)]
 pub(super) struct TestContext {
     link: String,
@@ -141,21 +141,21 @@ impl TestContext {
         }
     }
 
-    /// What the modem lines say, in words.
+    /// Describes the state of the modem lines.
     fn lines_say(&self) -> Option<String> {
         let lines = self.lines?;
         let all = [("CTS", lines.cts), ("DSR", lines.dsr), ("DCD", lines.dcd)];
         let on: Vec<&str> = all.iter().filter(|(_, on)| *on).map(|(name, _)| *name).collect();
         Some(if on.is_empty() {
-            "no modem line (CTS, DSR, DCD) is on: they are not wired (a cable of three wires), or \
-             nobody has the other end open"
+            "no modem line (CTS, DSR, DCD) is on: they are not wired (three-wire cable), or the \
+             other end is not open"
                 .to_owned()
         } else {
             format!("{} on: the other end is connected, and a program has it open", on.join(", "))
         })
     }
 
-    /// Where a firewall would stand.
+    /// The firewall hint for a UDP link.
     fn firewall(&self, whose: &str) -> Option<String> {
         let port = match &self.medium {
             Medium::Broadcast { port, .. }
@@ -165,8 +165,9 @@ impl TestContext {
         };
         let interface = self.medium.interface().unwrap_or("the interface");
         Some(format!(
-            "{whose} firewall: UDP port {port} must be let in (nft list ruleset; with firewalld: \
-             firewall-cmd --add-port={port}/udp), there on its interface, here on {interface}"
+            "{whose} firewall may block UDP port {port}: allow it on the peer's interface and \
+             here on {interface} (nft list ruleset; with firewalld: firewall-cmd \
+             --add-port={port}/udp)"
         ))
     }
 }
@@ -179,15 +180,17 @@ pub(super) fn held(scene: &TestContext, holder: &DeviceHolder) -> LinkVerdict {
         "agetty" | "getty" | "login" => {
             format!("a login console: systemctl disable --now serial-getty@{tty}.service")
         }
-        "latido" => "Latido itself: name its --runtime-dir, so that it can be asked, or latido \
-                     stop (a witness: end it)"
-            .to_owned(),
+        "latido" => {
+            "Latido itself: pass its --runtime-dir to query it, or run `latido stop` (for a \
+             witness, stop the process)"
+                .to_owned()
+        }
         "ModemManager" => "systemctl disable --now ModemManager, or have udev ignore this \
                            adapter (ID_MM_DEVICE_IGNORE)"
             .to_owned(),
-        _ => format!("end it, or see what starts it: systemctl status {pid}"),
+        _ => format!("stop it, or see what starts it: systemctl status {pid}"),
     };
-    let text = format!("{device} is held by {name} (process {pid}), which would take our bytes");
+    let text = format!("{device} is held by {name} (process {pid}), which would consume the input");
     scene.verdict(LinkFault::Held, text, vec![cure])
 }
 
@@ -195,15 +198,15 @@ pub(super) fn not_opened(scene: &TestContext, error: &OpenError) -> LinkVerdict 
     scene.verdict(LinkFault::NotOpened, error.why.clone(), vec![error.cure.clone()])
 }
 
-/// The most that can be said.
+/// The most specific diagnosis that the findings allow.
 pub(super) fn judge(scene: &TestContext, found: &Findings) -> LinkVerdict {
     let mut verdict = first(scene, found);
     if !verdict.ok {
         verdict.hints.extend(scene.lines_say());
         if scene.console {
             verdict.hints.push(format!(
-                "{} is a console of the kernel, whose messages are noise: take `console={}` off \
-                 the kernel's command line (/proc/consoles)",
+                "{} is a kernel console, which causes noise: remove `console={}` from the kernel \
+                 command line (/proc/consoles)",
                 scene.link,
                 scene.link.rsplit('/').next().unwrap_or(&scene.link)
             ));
@@ -214,7 +217,7 @@ pub(super) fn judge(scene: &TestContext, found: &Findings) -> LinkVerdict {
 
 fn first(scene: &TestContext, found: &Findings) -> LinkVerdict {
     if let Some(why) = &found.lost {
-        let hint = "look at the plug, and at `dmesg`".to_owned();
+        let hint = "check the connector and `dmesg`".to_owned();
         return scene.verdict(LinkFault::Lost, format!("lost during the test: {why}"), vec![hint]);
     }
     let places = 0..found.heard.len();
@@ -225,11 +228,12 @@ fn first(scene: &TestContext, found: &Findings) -> LinkVerdict {
     }
     if !heard.is_empty() {
         let names = join(scene, &heard);
-        let text =
-            format!("one direction only: {names} is heard, and says that it does not hear us");
+        let text = format!(
+            "one direction only: frames from {names} arrive, but ours are not received there"
+        );
         let mut hints: Vec<String> = scene.firewall(&format!("{names}'s")).into_iter().collect();
         if scene.serial() {
-            hints.push("the wire from our TX to its RX: broken, not wired, or at our TX".into());
+            hints.push("the wire from our TX to its RX is broken, missing or miswired".into());
         }
         return scene.verdict(LinkFault::NotHeard, text, hints);
     }
@@ -237,9 +241,9 @@ fn first(scene: &TestContext, found: &Findings) -> LinkVerdict {
         return strange(scene, found);
     }
     if found.namesakes > 0 {
-        let text = "frames in this node's own name come that this test did not send";
-        let hint = "Latido runs here without being found (name its --runtime-dir), or another \
-                    machine runs under this name (--node, `uname -n`)";
+        let text = "received frames with this node's name that this test did not send";
+        let hint = "a daemon runs here but was not found (pass its --runtime-dir), or another \
+                    machine uses this name (--node, `uname -n`)";
         return scene.verdict(LinkFault::OtherCluster, text, vec![hint.to_owned()]);
     }
     if found.own > 0 {
@@ -252,7 +256,7 @@ fn first(scene: &TestContext, found: &Findings) -> LinkVerdict {
 }
 
 fn works(scene: &TestContext, found: &Findings, by: &[usize]) -> LinkVerdict {
-    let text = format!("works both ways: {} hears us", join(scene, by));
+    let text = format!("works both ways with {}", join(scene, by));
     let mut verdict = scene.verdict(LinkFault::None, text, Vec::new());
     let micros = |at: &usize| found.hears_us[*at].and_then(|span| span.as_micros().try_into().ok());
     verdict.heard_by = by.iter().map(|at| (scene.nodes[*at].clone(), micros(at))).collect();
@@ -263,35 +267,32 @@ fn works(scene: &TestContext, found: &Findings, by: &[usize]) -> LinkVerdict {
         }
     }
     if scene.serial() && found.own > 0 {
-        verdict.hints.push(
-            "our own frames come back as well: an RS-485 adapter that hears itself; harmless"
-                .into(),
-        );
+        verdict.hints.push("our own frames also come back: a harmless RS-485 adapter echo".into());
     }
     if found.damaged > 0 {
         verdict.hints.push(format!(
-            "{} pieces of noise came too: look at the ground wire and at the cable's length",
+            "also received {} bursts of noise: check the ground wire and the cable length",
             found.damaged
         ));
     }
     verdict
 }
 
-/// Frames of Latido that are not ours.
+/// Diagnoses Latido frames with a different key, cluster or version.
 fn strange(scene: &TestContext, found: &Findings) -> LinkVerdict {
     let Some(cluster) = &scene.cluster else {
-        let text = "frames of Latido come: this direction works; without a configuration here none \
-                    of them can be opened";
-        let hint = "name it: --config FILE or --ha-dir DIR; it has the key".to_owned();
+        let text = "Latido frames arrive, so this direction works; they cannot be decrypted \
+                    without a configuration";
+        let hint = "pass --config FILE or --ha-dir DIR to supply the key".to_owned();
         return scene.verdict(LinkFault::NoKey, text, vec![hint]);
     };
     if let Some((number, known)) = found.unopened {
         let text = if known {
-            format!("frames of this cluster come, sealed with a key {number} that is not ours")
+            format!("frames of this cluster arrive, but their key {number} differs from ours")
         } else {
-            format!("frames of this cluster come, sealed with key {number}, which is not here")
+            format!("frames of this cluster arrive, but their key {number} is missing here")
         };
-        let hint = "the key file must be the same on both: latido key list".to_owned();
+        let hint = "both nodes need the same key file: run `latido key list`".to_owned();
         return scene.verdict(LinkFault::WrongKey, text, vec![hint]);
     }
     match found.other_cluster {
@@ -301,21 +302,20 @@ fn strange(scene: &TestContext, found: &Findings) -> LinkVerdict {
             let text = format!(
                 "the peer has the right key, but calls its cluster {theirs}, not \"{cluster}\""
             );
-            let hint = "write the same [cluster] name on both".to_owned();
+            let hint = "set the same [cluster] name on both nodes".to_owned();
             scene.verdict(LinkFault::OtherCluster, text, vec![hint])
         }
         Some((tag, false)) => {
             let text = format!(
-                "only frames of another cluster come (hash {tag:08x}), sealed with a key that is \
-                 not ours"
+                "only frames of another cluster arrive (hash {tag:08x}), with a different key"
             );
-            let hint = "is the cable in the right machine? Or cluster name and key are both \
-                        others there"
-                .to_owned();
+            let hint =
+                "the cable goes to the wrong machine, or both cluster name and key differ there"
+                    .to_owned();
             scene.verdict(LinkFault::OtherCluster, text, vec![hint])
         }
         None => {
-            let text = "frames of another version of Latido come";
+            let text = "frames of another version of Latido arrive";
             let hint = "install the same version on both nodes".to_owned();
             scene.verdict(LinkFault::OtherVersion, text, vec![hint])
         }
@@ -325,33 +325,32 @@ fn strange(scene: &TestContext, found: &Findings) -> LinkVerdict {
 fn own(scene: &TestContext, found: &Findings) -> LinkVerdict {
     if scene.serial() {
         let text = format!(
-            "own echo: {} of {} frames come back, and nothing else: a loopback plug, or an RS-485 \
-             adapter that hears itself with nobody at the other end. The port itself works",
+            "own echo: {} of {} frames come back, and nothing else: a loopback plug, or an \
+             echoing RS-485 adapter with no peer. The port itself works",
             found.own, found.sent
         );
         return scene.verdict(LinkFault::Loopback, text, Vec::new());
     }
-    let text = "only our own frames come back: something on the network returns them, and no peer \
-                is heard";
-    let hint = "a loop between two switch ports; and does Latido, or this test, run on the peer?";
+    let text = "only our own frames come back: the network reflects them, and no peer responds";
+    let hint = "check for a switch loop, and that Latido or this test is running on the peer";
     scene.verdict(LinkFault::OwnEcho, text, vec![hint.to_owned()])
 }
 
 fn noise(scene: &TestContext) -> LinkVerdict {
     let baud = scene.baud.unwrap_or_default();
     if let Some(speed) = scene.works_at {
-        let text =
-            format!("wrong speed: at {baud} baud only noise comes, at {speed} baud frames do");
-        let hint = format!("set the same on both ends: `baud = {speed}` here, or {baud} there");
+        let text = format!("wrong speed: only noise at {baud} baud, but frames at {speed} baud");
+        let hint =
+            format!("use the same speed at both ends: `baud = {speed}` here, or {baud} there");
         return scene.verdict(LinkFault::WrongSpeed, text, vec![hint]);
     }
-    let mut text = format!("noise: bytes come at {baud} baud, but no whole frame");
+    let mut text = format!("noise: bytes arrive at {baud} baud, but no complete frame");
     if !scene.tried.is_empty() {
         text.push_str(&format!(", nor at any of {} other speeds", scene.tried.len()));
     }
     let hints = [
-        "the other end speaks something else: a login console (getty), a kernel console, a modem",
-        "the ground wire (GND to GND); 3.3 V wired to RS-232 without a level shifter",
+        "the other end may be a login console (getty), a kernel console or a modem",
+        "a missing ground wire (GND to GND), or 3.3 V wired to RS-232 without a level shifter",
         "two RS-485 nodes that send at the same time, or A and B swapped",
     ];
     scene.verdict(LinkFault::Noise, text, hints.map(str::to_owned).to_vec())
@@ -361,30 +360,33 @@ fn silence(scene: &TestContext, found: &Findings) -> LinkVerdict {
     if scene.carrier == Some(false) {
         let interface = scene.medium.interface().unwrap_or_default();
         let text = format!("{interface} has no carrier");
-        let hint = format!("its cable, the switch, `ip link set {interface} up`");
+        let hint = format!("check the cable and the switch; run `ip link set {interface} up`");
         return scene.verdict(LinkFault::NoCarrier, text, vec![hint]);
     }
-    let runs = "does Latido, or this test, run at the other end, on this link?".to_owned();
+    let runs = "is Latido or this test running on this link at the other end?".to_owned();
     let mut hints = vec![runs];
     let mut text = format!("nothing received, not even noise ({} frames sent)", found.sent);
     if scene.serial() {
         hints.push("TX must go to RX and RX to TX: a null-modem cable, not a straight one".into());
         hints.push("is it the right port? dmesg | grep tty".into());
-        hints.push("to test this end alone: join its TX and RX (pins 2 and 3 of a DB9)".into());
+        hints.push(
+            "to test this end alone, connect its TX to its RX (pins 2 and 3 of a DB9)".into(),
+        );
     } else {
         if let Some(refusal) = found.refusal {
             text = format!("nothing received, and the kernel refuses to send: {refusal}");
-            hints.insert(0, "our own firewall drops what we send, or there is no route".into());
+            hints
+                .insert(0, "the local firewall drops outgoing frames, or there is no route".into());
         }
         hints.extend(scene.firewall("a"));
         if scene.is_udp() {
             hints.push(
-                "is the link there of the same kind? With --peer only one with `udp = \"unicast\"` \
-                 answers, without it only one with \"broadcast\""
+                "is the peer's link of the same type? With --peer it must be `udp = \
+                 \"unicast\"`, otherwise \"broadcast\""
                     .into(),
             );
         }
-        hints.push("the same interface, network and VLAN on both ends?".into());
+        hints.push("do both ends use the same interface, network and VLAN?".into());
     }
     scene.verdict(LinkFault::Silence, text, hints)
 }

@@ -11,42 +11,43 @@ use latido_platform::clock;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::time::{Duration, Instant};
 
-/// After both directions are proven: whatever else comes.
+/// How long to keep listening after both directions are confirmed.
 const AFTERWARDS: Duration = Duration::from_millis(300);
-/// Damaged runs that are more than a start in the middle of a frame.
+/// The noise threshold: more damaged runs than a start in mid-frame can explain.
 const NOISE: u64 = 3;
 
-/// What came.
+/// The observations of a test.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Findings {
     /// Frames that went out.
     pub(super) sent: u64,
-    /// The kernel's last refusal to send.
+    /// The last send error.
     pub(super) refusal: Option<rustix::io::Errno>,
     /// The device went away.
     pub(super) lost: Option<String>,
     /// Whole frames of whatever kind.
     pub(super) frames: u64,
-    /// Bytes that were no frame, in runs.
+    /// Runs of bytes that were not frames.
     pub(super) damaged: u64,
-    /// Our own, come back.
+    /// Echoes of our own frames.
     pub(super) own: u64,
-    /// By each other voter: frames that our key opens.
+    /// Authenticated frames from each other voter.
     pub(super) heard: [u64; VOTERS_MAX],
-    /// Who has said that it hears us, the round trip of its first word.
+    /// For each voter that acknowledged us, the first round-trip time.
     pub(super) hears_us: [Option<Duration>; VOTERS_MAX],
-    /// Of this node's name, but not ours: our own daemon, or a namesake.
+    /// Frames with this node's name from another sender: the local daemon, or a duplicate name.
     pub(super) namesakes: u64,
-    /// Of our cluster, not opened: the number of its key and whether we have one of that number.
+    /// A frame of our cluster that failed authentication: its key number, and whether we have that
+    /// number.
     pub(super) unopened: Option<(u8, bool)>,
-    /// Of another cluster: its tag, and whether our key opens it.
+    /// A frame of another cluster: its tag, and whether our key decrypts it.
     pub(super) other_cluster: Option<(u32, bool)>,
-    /// Of another version of the format.
+    /// Frames in another format version.
     pub(super) other_version: u64,
 }
 
 impl Findings {
-    /// Something comes, and nothing of it is a frame.
+    /// Whether data arrived, but no frames.
     pub(super) fn is_noise(&self) -> bool {
         self.frames == 0 && self.damaged >= NOISE
     }
@@ -67,14 +68,14 @@ pub(super) struct LinkProbe {
     every: Duration,
     /// Other tests, to be echoed.
     tests: Vec<Heard>,
-    /// Without a configuration nothing can be opened.
+    /// False without a configuration: nothing can be decrypted.
     keyed: bool,
 }
 
 impl LinkProbe {
     pub(super) fn new(plan: &LinkTestPlan) -> Result<LinkProbe, String> {
         let incarnation =
-            draw_incarnation().map_err(|error| format!("no random numbers: {error}"))?;
+            draw_incarnation().map_err(|error| format!("cannot get random numbers: {error}"))?;
         let config = plan.config.as_ref();
         let public = [(UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY)];
         let keys = match config {
@@ -88,7 +89,7 @@ impl LinkProbe {
         let every =
             every.clamp(Duration::from_millis(least), slow.max(Duration::from_millis(least)));
         Ok(LinkProbe {
-            keys: keys.ok_or("the key that seals is not among the keys: latido check")?,
+            keys: keys.ok_or("the active key is missing: run `latido check`")?,
             tag: config.map_or(0, |(config, _)| config.cluster_tag()),
             me: config.and_then(|(_, me)| NodeId::new(*me)).unwrap_or_default(),
             incarnation,
@@ -100,7 +101,7 @@ impl LinkProbe {
         })
     }
 
-    /// Sends and listens until both directions are proven, or patience ends.
+    /// Sends and listens until both directions are confirmed or the timeout expires.
     pub(super) fn exchange(
         &mut self,
         port: &mut Port,
@@ -118,7 +119,7 @@ impl LinkProbe {
             self.take(port, &mut found, next.min(end))?;
             if found.both_ways() && !proven {
                 proven = true;
-                // The other test, if it is one, needs our echo as we needed its.
+                // A test at the other end still needs our acknowledgement.
                 end = end.min(Instant::now() + AFTERWARDS.max(self.every * 3));
             }
         }
@@ -148,7 +149,7 @@ impl LinkProbe {
         let flags = NodeFlags::default().with_testing(true);
         let now = clock::now().micros();
         let heard = self.tests.iter().map(|heard| Heard {
-            // `age` holds the moment when it came, until now.
+            // Up to this point, `age` holds the arrival time.
             age: now.saturating_sub(heard.age),
             ..*heard
         });
@@ -163,7 +164,7 @@ impl LinkProbe {
         found.refusal = port.tally().refusal;
     }
 
-    /// Takes what comes until `end`, or at least one look.
+    /// Waits for input until `end` and reads it; polls at least once.
     fn take(&mut self, port: &mut Port, found: &mut Findings, end: Instant) -> Result<(), String> {
         let left = end.saturating_duration_since(Instant::now());
         let fd = port.fd();
@@ -177,7 +178,7 @@ impl LinkProbe {
             match port.receive(&mut buffer) {
                 Received::Frame(len) => self.note(buffer.get(..len).unwrap_or_default(), found),
                 Received::Nothing => break,
-                // Looked at for itself, before anything is sent.
+                // Modem lines are read separately, before sending.
                 Received::Lines(_) => {}
                 Received::Lost(loss) => {
                     found.lost = Some(loss.to_string());

@@ -1,7 +1,7 @@
 //! Traps: reports of a service's state, in one UDP datagram of `key=value` lines.
 //!
-//! mon's senders put their password into it in the clear. Latido's seal the whole trap with it
-//! instead, together with the time: nobody on the way can read it, change it or send it again.
+//! mon's senders include the password in clear text. Latido instead uses it to encrypt the whole
+//! trap with a timestamp, so that it cannot be read, modified or replayed.
 use super::escape::{escape, unescape};
 use super::now::MonTime;
 use super::scheduler::{RunResult, Scheduler, ServiceAction};
@@ -13,33 +13,33 @@ use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-/// The oldest version of the format that mon takes.
+/// The oldest format version that mon accepts.
 const VERSION: f64 = 0.3807;
-/// By so many seconds the clock of who seals a trap may differ from this one.
+/// The allowed clock skew for encrypted traps, in seconds.
 const CLOCKS: u64 = 300;
-/// So many sealed traps of that time are told apart.
+/// The maximum number of traps remembered for replay detection.
 const SEEN_MAX: usize = 1 << 18;
-/// So many bytes of its summary and detail are kept: thousands may wait for another node.
+/// The limit for summary and detail, in bytes: thousands of traps may be queued for another node.
 const TEXT_MAX: usize = 4 << 10;
 
-/// What a trap says.
+/// The contents of a trap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Trap {
     /// The watch that it is for.
     pub watch: String,
     /// The service.
     pub service: String,
-    /// As a monitor's exit code: 0 is well.
+    /// Like a monitor's exit code: 0 is healthy.
     pub status: i32,
     /// One line.
     pub summary: String,
-    /// More.
+    /// Further lines.
     pub detail: String,
 }
 
 impl Trap {
-    /// The datagram, sent at this time (seconds since 1970). With a user and the password that
-    /// `auth.cf` has for him it is sealed.
+    /// The datagram for this Unix time. It is encrypted if a user and their `auth.cf` password are
+    /// given.
     pub fn datagram(&self, time: u64, user: Option<(&str, &str)>) -> String {
         let Trap { watch, service, status, summary, detail } = self;
         let [watch, service, summary, detail] =
@@ -54,12 +54,12 @@ impl Trap {
         format!("usr='{}'\nsealed='{sealed}'\n", escape(user))
     }
 
-    /// The command by which the companion on this machine takes it.
+    /// The command that delivers it to the local companion.
     pub fn command(&self) -> String {
         format!("trap {}", escape(&self.datagram(0, None)))
     }
 
-    /// The error says what is wrong with it.
+    /// Parses a datagram.
     pub(super) fn read(text: &str) -> Result<Trap, String> {
         let field = |key: &str| field(text, key).unwrap_or_default();
         if !field("pro").parse().is_ok_and(|version: f64| version >= VERSION) {
@@ -76,7 +76,7 @@ impl Trap {
         })
     }
 
-    /// Gives it to its service; if there is none, to `default` of the watch `default`.
+    /// Delivers the trap to its service, falling back to the watch `default`.
     pub(super) fn deliver(
         &self,
         from: &str,
@@ -88,7 +88,7 @@ impl Trap {
             [format!("{watch} {service}"), format!("default {service}"), "default default".into()];
         let meant = super::service_state::one_line(&format!("{watch}:{service}"));
         let Some(found) = names.iter().position(|name| board.find(name).is_some()) else {
-            return Err(format!("there is no service {meant}"));
+            return Err(format!("unknown service {meant}"));
         };
         let mut output = format!("{summary}\n{detail}");
         output.truncate(output.floor_char_boundary(TEXT_MAX));
@@ -114,22 +114,22 @@ fn key(password: &str) -> [(u8, [u8; 32]); 1] {
     [(1, Sha256::digest(format!("latido trap key v1 {password}")).into())]
 }
 
-/// Lets in the traps that `auth.cf` allows.
+/// Accepts the traps that `auth.cf` allows.
 pub(super) struct TrapFilter {
     /// The rules by the addresses of their hosts; `None`: for every host.
     rules: Vec<(Option<IpAddr>, String, String)>,
-    /// Passwords in the clear are taken.
+    /// Whether clear-text passwords are accepted.
     clear: bool,
-    /// Those that were right, by what `auth.cf` has of them: crypt(3) is slow on purpose.
+    /// Verified passwords, cached by their `auth.cf` entry because crypt(3) is deliberately slow.
     right: BTreeMap<String, String>,
-    /// The sealed traps that were taken lately: the time of each, and a part of its nonce.
+    /// Recently accepted encrypted traps: timestamp and part of the nonce.
     seen: BTreeSet<(u64, [u8; 8])>,
 }
 
 impl TrapFilter {
-    /// Looks the hosts' names up, which may take a while.
+    /// Resolves the host names, which may block.
     pub(super) fn new(auth: &Auth, clear: bool, before: Option<TrapFilter>) -> TrapFilter {
-        // As with mon: where there are rules for every host, those for single ones do not count.
+        // As in mon, rules for `*` override all per-host rules.
         let for_all = auth.traps.iter().any(|[host, ..]| host == "*");
         let mut rules = Vec::new();
         for [host, user, password] in
@@ -168,14 +168,12 @@ impl TrapFilter {
             return self.unseal(&sealed, (&user, &known), now);
         }
         if !self.clear {
-            return Err(
-                "its password travels in the clear, which takes `clear_passwords`".to_owned()
-            );
+            return Err("clear-text passwords require `clear_passwords`".to_owned());
         }
         let given = field(text, "pas").unwrap_or_default();
         let was_right = self.right.get(&known).is_some_and(|it| password::is_same(it, &given));
         if !(was_right || password::is_same(&known, &given) || password::fits(&given, &known)) {
-            return Err("its password is wrong".to_owned());
+            return Err("wrong password".to_owned());
         }
         self.right.insert(known, given);
         Trap::read(text)
@@ -188,18 +186,18 @@ impl TrapFilter {
         now: &MonTime,
     ) -> Result<Trap, String> {
         let sealed = from_hex(sealed).unwrap_or_default();
-        let text = open(&key(known), user.as_bytes(), &sealed).ok_or("its password is wrong")?;
+        let text = open(&key(known), user.as_bytes(), &sealed).ok_or("wrong password")?;
         let text = String::from_utf8_lossy(&text);
         let time: u64 = field(&text, "tsp").and_then(|time| time.parse().ok()).unwrap_or(0);
         if time.abs_diff(now.wall) > CLOCKS {
-            return Err("its time is not ours: set the clocks of both machines".to_owned());
+            return Err("timestamp out of range: synchronise both clocks".to_owned());
         }
         while self.seen.first().is_some_and(|(oldest, _)| now.since(*oldest) > CLOCKS) {
             self.seen.pop_first();
         }
         let nonce = sealed.get(1..9).and_then(|part| part.try_into().ok()).unwrap_or_default();
         if self.seen.len() >= SEEN_MAX || !self.seen.insert((time, nonce)) {
-            return Err("it has come before".to_owned());
+            return Err("it is a duplicate".to_owned());
         }
         Trap::read(&text)
     }
@@ -212,7 +210,7 @@ mod tests {
     #[test]
     fn only_what_auth_cf_allows_comes_in() {
         let rule = |host: &str, user: &str, word: &str| [host, user, word].map(str::to_owned);
-        // What crypt(3) makes of `secret`.
+        // The crypt(3) hash of `secret`.
         let traps = vec![rule("127.0.0.1", "*", "*"), rule("192.0.2.7", "cron", "abNANd1rDfiNc")];
         let auth = Auth { traps, ..Auth::default() };
         let trap = Trap { status: 2, summary: "it's\tfull".into(), ..Trap::default() };

@@ -8,9 +8,9 @@ use std::{fs, io};
 const UNIT: &str = include_str!("../../packaging/systemd/latido.service");
 const SYSUSERS: &str = include_str!("../../packaging/sysusers.d/latido.conf");
 const TMPFILES: &str = include_str!("../../packaging/tmpfiles.d/latido.conf");
-/// Where the unit is wanted when it is enabled.
+/// The directory for the symlink that enables the unit.
 const WANTS: &str = "etc/systemd/system/multi-user.target.wants";
-/// Machines of ELF programs (`e_machine`).
+/// ELF architectures (`e_machine`).
 const AARCH64: u16 = 183;
 const ARM: u16 = 40;
 const X86_64: u16 = 62;
@@ -24,18 +24,17 @@ pub struct CardContents<'a> {
     pub config: Option<&'a Path>,
     /// Key file to put there.
     pub keys: Option<&'a Path>,
-    /// Whether the daemon starts with the machine.
+    /// Whether the daemon starts at boot.
     pub enable: bool,
 }
 
 /// What was done, line by line.
 pub type CardSteps = Vec<String>;
 
-/// Puts `cargo` onto the card whose boot partition is mounted at `boot` and whose file system
-/// is at `root`. Repeating it changes nothing more.
+/// Installs `cargo` on the card whose partitions are mounted at `boot` and `root`. Idempotent.
 ///
 /// # Errors
-/// What does not fit, before anything was written, or what could not be written.
+/// Invalid input, detected before anything is written, or a failed write.
 pub fn add(
     profile: &Profile,
     boot: &Path,
@@ -52,7 +51,7 @@ pub fn add(
     put(UNIT.as_bytes(), "etc/systemd/system/latido.service", 0o644)?;
     put(SYSUSERS.as_bytes(), "etc/sysusers.d/latido.conf", 0o644)?;
     put(TMPFILES.as_bytes(), "etc/tmpfiles.d/latido.conf", 0o644)?;
-    // With this stamp systemd would not make the users at the next boot (ConditionNeedsUpdate=).
+    // This stamp would stop systemd creating the users at the next boot (ConditionNeedsUpdate=).
     let _ = fs::remove_file(root.join("etc/.updated"));
     if let Some(config) = cargo.config {
         put(&read(config)?, "etc/latido/latido.toml", 0o644)?;
@@ -67,7 +66,7 @@ pub fn add(
     Ok(done)
 }
 
-/// Everything that can be wrong, before the first byte is written.
+/// Validates everything before anything is written.
 fn look(
     profile: &Profile,
     boot: &Path,
@@ -76,15 +75,15 @@ fn look(
 ) -> Result<(), String> {
     if !root.join("etc").is_dir() || !root.join("usr").is_dir() {
         return Err(format!(
-            "{} is no Linux system: mount the card's second partition there, and \
-                            name that directory with --root",
+            "{} is not a Linux system: mount the card's second partition and pass its mount \
+             point to --root",
             root.display()
         ));
     }
     if !profile.uart.boot.is_empty() && !boot.join("config.txt").is_file() {
         return Err(format!(
-            "{} has no config.txt: mount the card's first partition there, and \
-                            name that directory with --boot",
+            "{} has no config.txt: mount the card's first partition and pass its mount point to \
+             --boot",
             boot.display()
         ));
     }
@@ -104,7 +103,8 @@ fn look(
                 _ => format!("packaging/build-all {target}"),
             };
             return Err(format!(
-                "{} is no program for {}: `{build}` builds one in the sources (target/{target})",
+                "{} is not a binary for {}: run `{build}` in the source tree to build one \
+                 (target/{target})",
                 cargo.program.display(),
                 profile.title,
             ));
@@ -121,9 +121,8 @@ fn look(
     let wants = |given: bool, file: &str| given || root.join(file).exists();
     let keys = wants(cargo.keys.is_some(), "etc/latido/keys");
     if cargo.enable && !(keys && wants(cargo.config.is_some(), "etc/latido/latido.toml")) {
-        let why =
-            "it would start with the machine, and fail: the card has no configuration or no key";
-        return Err(format!("{why}; name them (--config, --keys), or leave --enable away"));
+        let why = "Latido would fail at boot: the card has no configuration or no key";
+        return Err(format!("{why}; pass --config and --keys, or omit --enable"));
     }
     Ok(())
 }
@@ -132,17 +131,17 @@ fn read(path: &Path) -> Result<Vec<u8>, String> {
     fs::read(path).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// Complete or not at all, and not at all if it is there already. `None`: a file system without
-/// modes.
+/// Writes atomically, unless the content is unchanged. `mode` is `None` on a file system without
+/// permissions.
 fn write(bytes: &[u8], place: &Path, mode: Option<u32>) -> Result<String, String> {
     let say = |error: io::Error| format!("{}: {error}", place.display());
     if fs::read(place).is_ok_and(|there| there == bytes) {
         let now = fs::metadata(place).map_err(say)?.permissions().mode() & 0o777;
         let Some(mode) = mode.filter(|mode| *mode != now) else {
-            return Ok(format!("{} was there already", place.display()));
+            return Ok(format!("{} is already up to date", place.display()));
         };
         fs::set_permissions(place, fs::Permissions::from_mode(mode)).map_err(say)?;
-        return Ok(format!("{} was there already; its mode is {mode:o} now", place.display()));
+        return Ok(format!("{} already exists; mode changed to {mode:o}", place.display()));
     }
     if let Some(dir) = place.parent() {
         fs::create_dir_all(dir).map_err(say)?;
@@ -158,22 +157,22 @@ fn write(bytes: &[u8], place: &Path, mode: Option<u32>) -> Result<String, String
 fn enable(root: &Path) -> Result<String, String> {
     let link = root.join(WANTS).join("latido.service");
     if link.symlink_metadata().is_ok() {
-        return Ok("latido.service was enabled already".into());
+        return Ok("latido.service is already enabled".into());
     }
     let say = |error: io::Error| format!("{}: {error}", link.display());
     fs::create_dir_all(root.join(WANTS)).map_err(say)?;
     symlink("/etc/systemd/system/latido.service", &link).map_err(say)?;
-    Ok("latido.service enabled: it starts with the machine".into())
+    Ok("latido.service enabled: it starts at boot".into())
 }
 
-/// Whether the boot loader's `config.txt` says `wanted` for every board: not in a section such as
-/// `[pi4]`, and not called off further down.
+/// Whether `config.txt` sets `wanted` for every board: outside sections such as `[pi4]`, and not
+/// overridden later.
 pub(super) fn holds_for_all(text: &str, wanted: &str) -> bool {
     let (mut for_all, mut holds) = (true, false);
     let key = wanted.split_once('=').map_or(wanted, |(key, _)| key);
     for line in text.lines() {
-        // A comment takes a whole line. Behind a number it does no harm; behind the name of an
-        // overlay the firmware takes it for part of that, and loads nothing.
+        // Comments need their own line. One after a number is harmless, but after an overlay name
+        // the firmware reads it as part of the name and loads nothing.
         let named = line.trim_start().starts_with("dtoverlay");
         let line = if named { line } else { line.split('#').next().unwrap_or("") }.trim();
         if let Some(section) = line.strip_prefix('[') {
@@ -187,7 +186,7 @@ pub(super) fn holds_for_all(text: &str, wanted: &str) -> bool {
     holds
 }
 
-/// The UART to the pins, and no console on it.
+/// Routes the UART to the pins and removes the console from it.
 fn uart(profile: &Profile, boot: &Path, root: &Path) -> Result<CardSteps, String> {
     let mut done = Vec::new();
     if profile.uart.boot.is_empty() {
@@ -199,14 +198,14 @@ fn uart(profile: &Profile, boot: &Path, root: &Path) -> Result<CardSteps, String
     let missing: Vec<&str> =
         profile.uart.boot.iter().map(String::as_str).filter(|line| !has(line)).collect();
     if missing.is_empty() {
-        done.push(format!("{} has the UART on the pins already", file.display()));
+        done.push(format!("{} already routes the UART to the pins", file.display()));
     } else {
         let mut new = text.clone();
         if !new.ends_with('\n') && !new.is_empty() {
             new.push('\n');
         }
-        // Lines after a section such as [pi4] would count there alone.
-        new += "\n[all]\n# Latido: the good UART on pins 8 and 10.\n";
+        // Without [all], the lines would apply only to a preceding section such as [pi4].
+        new += "\n[all]\n# Latido: the full UART on pins 8 and 10.\n";
         missing.iter().for_each(|line| new += &format!("{line}\n"));
         done.push(write(new.as_bytes(), &file, None)?);
     }
@@ -228,7 +227,7 @@ fn uart(profile: &Profile, boot: &Path, root: &Path) -> Result<CardSteps, String
             let say = |error: io::Error| format!("{}: {error}", link.display());
             fs::create_dir_all(root.join("etc/systemd/system")).map_err(say)?;
             symlink("/dev/null", &link).map_err(say)?;
-            done.push(format!("{unit} masked: it holds the line"));
+            done.push(format!("{unit} masked: it uses the serial port"));
         }
     }
     Ok(done)
@@ -305,8 +304,8 @@ mod tests {
         card.add(AARCH64).expect("it fits");
         let config = card.read("boot/config.txt");
         assert!(config.ends_with(
-            "[all]\n# Latido: the good UART on pins 8 and 10.\nenable_uart=1\n\
-             dtoverlay=disable-bt\n"
+            "[all]\n# Latido: the full UART on pins 8 and \
+             10.\nenable_uart=1\ndtoverlay=disable-bt\n"
         ));
         assert_eq!(card.read("boot/cmdline.txt"), "console=tty1 root=PARTUUID=1\n");
         assert!(card.read("root/etc/sysusers.d/latido.conf").contains("latido-web"));
@@ -321,11 +320,11 @@ mod tests {
         assert!(again.iter().all(|line| line.contains("already")), "{again:?}");
         assert_eq!(card.read("boot/config.txt"), config);
 
-        // What was put there by hand, readable for everybody.
+        // A world-readable key file, as if copied by hand.
         let keys = card.0.join("root/etc/latido/keys");
         fs::set_permissions(&keys, fs::Permissions::from_mode(0o644)).expect("set");
         let again = card.add(AARCH64).expect("it fits still");
-        assert!(again.iter().any(|line| line.contains("its mode is 600 now")), "{again:?}");
+        assert!(again.iter().any(|line| line.contains("mode changed to 600")), "{again:?}");
     }
 
     #[test]
@@ -346,7 +345,7 @@ mod tests {
         let error = card.add(X86_64).expect_err("a PC's program");
         assert!(error.contains("aarch64-unknown-linux-musl"), "{error}");
         let error = card.put(AARCH64, "hello = garbage\n").expect_err("no configuration");
-        assert!(error.contains("not TOML") && error.contains("nothing was written"), "{error}");
+        assert!(error.contains("invalid TOML") && error.contains("nothing was written"), "{error}");
         assert!(!card.0.join("root/usr/bin").exists());
         fs::remove_dir_all(card.0.join("root/usr")).expect("removed");
         let error = card.add(AARCH64).expect_err("no system");

@@ -19,24 +19,24 @@ const PROFILES: [&str; 6] = [
     include_str!("../../boards/x86-laptop.toml"),
     include_str!("../../boards/qemu-virt-arm64.toml"),
 ];
-/// What a PC is taken for.
+/// The profile used for any PC.
 const PC: &str = "x86-laptop";
 
-/// What is known of one kind of machine.
+/// The profile of one kind of machine.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Profile {
-    /// As `--board` names it.
+    /// The name for `--board`.
     pub name: String,
-    /// As people call it.
+    /// The display name.
     pub title: String,
-    /// Beginnings of its model's name in the device tree.
+    /// Prefixes of its model name in the device tree.
     pub models: Vec<String>,
     /// Rust targets to build for it, best first.
     pub targets: Vec<String>,
     /// Names that its network interface has, most likely first.
     pub interfaces: Vec<String>,
-    /// The line for the heartbeat cable.
+    /// The serial port for the heartbeat cable.
     pub uart: Uart,
     /// Its watchdog.
     pub watchdog: BoardWatchdog,
@@ -55,7 +55,7 @@ pub struct Uart {
     pub device: String,
     /// Highest speed, in bit/s.
     pub max: u32,
-    /// What its pins bear.
+    /// The voltage level of its pins.
     pub level: String,
     /// Which pins.
     pub pins: String,
@@ -63,7 +63,7 @@ pub struct Uart {
     pub boot: Vec<String>,
     /// Consoles that must not be on the kernel's command line.
     pub console: Vec<String>,
-    /// Services that hold the line.
+    /// Services that use the port.
     pub services: Vec<String>,
 }
 
@@ -75,11 +75,11 @@ pub struct BoardWatchdog {
     pub device: String,
     /// The kernel's module.
     pub driver: String,
-    /// The longest time it counts.
+    /// The maximum timeout.
     pub max: String,
 }
 
-/// Pins, by what they are for; numbers are line offsets of the chip.
+/// Pins by function; the numbers are line offsets on the chip.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Gpio {
@@ -89,13 +89,13 @@ pub struct Gpio {
     pub owner: u32,
     /// LED: this node is ready to take over.
     pub standby: u32,
-    /// LED: something needs somebody.
+    /// LED: a problem needs attention.
     pub alarm: u32,
     /// Push button.
     pub button: u32,
     /// Relay that cuts the peer's power.
     pub relay: u32,
-    /// Sees the peer's power.
+    /// Senses the peer's power.
     pub sense: u32,
     /// Toggles at each heartbeat.
     pub beat_out: u32,
@@ -126,16 +126,15 @@ pub fn all() -> Vec<Profile> {
 /// The profile of that name.
 ///
 /// # Errors
-/// What names there are.
+/// The name is unknown; the error lists the valid ones.
 pub fn named(name: &str) -> Result<Profile, String> {
     let all = all();
     let names: Vec<&str> = all.iter().map(|profile| profile.name.as_str()).collect();
-    let known = format!("there is no board {name}; there are: {}", names.join(", "));
+    let known = format!("unknown board {name}; available: {}", names.join(", "));
     all.iter().find(|profile| profile.name == name).cloned().ok_or(known)
 }
 
-/// What the machine says it is (of the device tree, or of DMI), and the profile for it. `root` is
-/// where its file system begins.
+/// The model from the device tree or DMI, and its profile. `root` is the machine's root directory.
 pub fn detect(root: &Path) -> (Option<String>, Option<Profile>) {
     let tree = read(root, "proc/device-tree/model").or_else(|| {
         // Some kernels show it only here.
@@ -155,7 +154,7 @@ pub fn detect(root: &Path) -> (Option<String>, Option<Profile>) {
     let product = read(root, "sys/class/dmi/id/product_name");
     let parts: Vec<String> =
         [maker, product].into_iter().flatten().map(|part| part.trim().to_owned()).collect();
-    // A PC may say nothing of itself; neither does a card that is only mounted, whatever it is for.
+    // A running PC may have no DMI data; a mounted card never has any, whatever its board.
     if parts.is_empty() && (root != Path::new("/") || !cfg!(target_arch = "x86_64")) {
         return (None, None);
     }
@@ -163,7 +162,7 @@ pub fn detect(root: &Path) -> (Option<String>, Option<Profile>) {
     (model, named(PC).ok())
 }
 
-/// The text of a file below `root`; `None` if it is not there or cannot be read.
+/// The text of a file under `root`; `None` if it is missing or unreadable.
 fn read(root: &Path, path: &str) -> Option<String> {
     let bytes = fs::read(root.join(path)).ok()?;
     Some(String::from_utf8_lossy(&bytes).into_owned())

@@ -5,12 +5,12 @@ use latido_config::NodeConfig;
 use latido_platform::netlink::Interface;
 use std::net::IpAddr;
 
-/// Interfaces that have the carrier of the one that they stand on.
+/// Interface kinds that inherit the carrier of their parent.
 const ON_ANOTHER: [&str; 5] = ["vlan", "macvlan", "macvtap", "ipvlan", "macsec"];
-/// Interfaces that lose their carrier with the last of their cables.
+/// Interface kinds that lose their carrier when their last port does.
 const SEVERAL_CABLES: [&str; 2] = ["bond", "team"];
 
-/// Interfaces whose carrier does not tell whether the other machine is there.
+/// Warns about interfaces whose carrier does not show whether the peer is up.
 pub(super) fn look(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
     let direct = config.links.iter().filter(|link| link.direct);
     direct.filter_map(|link| doubt(link.medium.interface()?, here)).collect()
@@ -25,8 +25,8 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
         Some(kind) if SEVERAL_CABLES.contains(&kind) => {
             if !watches_cables(&card.name) {
                 let message = format!(
-                    "{} does not watch its cables, so it never loses its carrier: `direct = true` \
-                     does nothing",
+                    "{} has no link monitoring, so it never loses its carrier: `direct = true` \
+                     has no effect",
                     card.name
                 );
                 let cure = format!("`ip link set {} type bond miimon 100`", card.name);
@@ -35,8 +35,8 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
         }
         Some(kind) => {
             let message = format!(
-                "{} is a {kind}: it may have a carrier while the other machine is gone, and \
-                 `direct = true` does nothing then",
+                "{} is a {kind}: it may keep its carrier while the peer is down, and then \
+                 `direct = true` has no effect",
                 card.name
             );
             let cure = "use the network card itself for this link, or remove `direct = true`";
@@ -49,9 +49,8 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
         !local && here.neighbour(**router, Some(link.index)).is_some()
     };
     let router = here.gateways.iter().find(leads)?;
-    let message = format!(
-        "{name} leads to the router {router}, so it is probably no cable from machine to machine"
-    );
+    let message =
+        format!("the router {router} is on {name}, so this is probably not a direct cable");
     Some(HostFinding::warning(
         name,
         message,
@@ -59,12 +58,12 @@ fn doubt(name: &str, here: &LocalNetwork) -> Option<HostFinding> {
     ))
 }
 
-/// The interface whose carrier it is.
+/// The underlying interface that provides the carrier.
 fn below<'a>(link: &'a Interface, here: &'a LocalNetwork) -> &'a Interface {
     let stands =
         |link: &Interface| link.kind.as_deref().is_some_and(|kind| ON_ANOTHER.contains(&kind));
     let mut card = link;
-    // No interface stands on itself; a list that was read while it changed might say so.
+    // Bounded, because a list that changed while it was read could contain a cycle.
     for _ in 0..here.links.len() {
         let parent = card.parent.filter(|_| stands(card)).and_then(|index| here.by_index(index));
         let Some(parent) = parent else { break };
@@ -73,8 +72,8 @@ fn below<'a>(link: &'a Interface, here: &'a LocalNetwork) -> &'a Interface {
     card
 }
 
-/// Whether a bond looks at its ports, by their carriers or by ARP; one that cannot be asked is
-/// believed to.
+/// Whether a bond monitors its ports, by carrier or ARP. Assumed true if the settings are
+/// unreadable.
 fn watches_cables(bond: &str) -> bool {
     let watches = |how: &str| {
         let interval = std::fs::read_to_string(format!("/sys/class/net/{bond}/bonding/{how}"));
@@ -117,7 +116,7 @@ mod tests {
             link(7, "wg0", Some("wireguard"), None),
             link(9, "lan1", Some("dsa"), None),
             link(10, "macsec0", Some("macsec"), Some(2)),
-            // As no kernel has it.
+            // A cycle, which no real kernel reports.
             link(8, "loop", Some("vlan"), Some(8)),
         ];
         let here = LocalNetwork { links, ..LocalNetwork::default() };

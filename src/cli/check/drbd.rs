@@ -1,4 +1,4 @@
-//! A check that DRBD is configured to ask Latido before it writes without its peer.
+//! A check that DRBD is configured to call Latido before it writes without its peer.
 use super::local_machine::HostFinding;
 use latido_config::{NodeConfig, ResourceSpec};
 use latido_platform::process::printed_by;
@@ -21,9 +21,9 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
             "DRBD resource {name} {why}: a node whose disk has missed writes may be promoted"
         );
         let cure = format!(
-            "on every node write `fencing resource-only;` (DRBD 8.4: in `disk`, DRBD 9: in `net`) \
-             and `handlers {{ fence-peer \"{} drbd fence-peer\"; }}` into the resource, then \
-             `drbdadm adjust {name}`: docs/drbd.md",
+            "on every node add `fencing resource-only;` (DRBD 8.4: in `disk`, DRBD 9: in `net`) \
+             and `handlers {{ fence-peer \"{} drbd fence-peer\"; }}` to the resource, then run \
+             `drbdadm adjust {name}`; see docs/drbd.md",
             program.display()
         );
         Some(HostFinding::warning(name, message, cure))
@@ -41,12 +41,12 @@ fn flaw(dump: &str, program: &Path) -> Option<String> {
     let Some(handler) = value(&["fence-peer", "outdate-peer"]) else {
         return Some("has no fence-peer handler".to_owned());
     };
-    // A link by the name of Heartbeat's handler leads here, too.
+    // A symlink to Latido with the name of Heartbeat's handler also works.
     let first = Path::new(handler.split_whitespace().next().unwrap_or_default());
     let linked = first.ends_with("drbd-peer-outdater")
         && first.canonicalize().is_ok_and(|to| to == program || to.ends_with("latido"));
     if !linked && !handler.contains(" drbd fence-peer") {
-        return Some(format!("has the fence-peer handler `{handler}`, which does not ask Latido"));
+        return Some(format!("has the fence-peer handler `{handler}`, which does not call Latido"));
     }
     let off = value(&["fencing"]).is_none_or(|policy| policy == "dont-care");
     off.then(|| "has no `fencing` policy, so DRBD never calls its fence-peer handler".to_owned())
@@ -73,6 +73,6 @@ mod tests {
         assert!(flaw(on, "").contains("no fence-peer"));
         assert!(flaw(on, "fence-peer \"exit 5\";").contains("`exit 5`"));
         let old = "outdate-peer \"/nowhere/drbd-peer-outdater -t 5\";";
-        assert!(flaw(on, old).contains("does not ask Latido"));
+        assert!(flaw(on, old).contains("does not call Latido"));
     }
 }

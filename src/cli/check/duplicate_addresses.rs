@@ -10,13 +10,13 @@ use std::os::fd::AsFd;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Questions for each address, and the time for each. Machines on a LAN answer within milliseconds.
+/// Probes per address, and the timeout of each. Hosts on a LAN reply within milliseconds.
 const QUESTIONS: u32 = 3;
 const PATIENCE: Duration = Duration::from_millis(200);
 const FRAME_MAX: usize = 128;
 
-/// Addresses that somebody else answers for. Nobody is asked while a cluster runs here, which may
-/// own them, nor by who may not open a packet socket.
+/// Addresses that another host uses. Skipped while a cluster runs here, since it may own them, and
+/// without permission to open a packet socket.
 pub(super) fn taken(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Vec<HostFinding> {
     let groups = config.groups.iter().filter(|group| group.prefer.contains(&node));
     let wanted = groups.flat_map(|group| &group.resources).filter_map(|resource| {
@@ -57,13 +57,12 @@ pub(super) fn taken(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Ve
 
 fn say(address: Ipv4Addr, mac: [u8; 6]) -> HostFinding {
     let mac = neighbour::show(mac);
-    let message = format!("another machine has {address} now: {mac} answers for it");
-    let cure = "if that is the other node, which owns the group, all is well; else choose an \
-                address that no machine has";
+    let message = format!("{address} is already in use by {mac}");
+    let cure = "choose an unused address, unless that is the other node and it owns the group";
     HostFinding::warning(&address.to_string(), message, cure)
 }
 
-/// Where an IPv4 address would be asked for: on an Ethernet that is up and has its network.
+/// Where to probe for an IPv4 address: an Ethernet interface that is up and in its network.
 fn place(wanted: &AddressConfig, here: &LocalNetwork) -> Option<(u32, [u8; 6], Ipv4Addr)> {
     let IpAddr::V4(address) = wanted.address else { return None };
     let link = here.home(wanted).filter(|link| link.up && link.carrier && !link.no_arp)?;
@@ -71,7 +70,7 @@ fn place(wanted: &AddressConfig, here: &LocalNetwork) -> Option<(u32, [u8; 6], I
     (!own && !link.loopback).then_some((link.index, link.mac?, address))
 }
 
-/// Addresses of the cluster's nodes, as far as they are written down: in links, or in /etc/hosts.
+/// The node addresses listed in links or in /etc/hosts.
 fn other_nodes(config: &NodeConfig) -> Vec<Ipv4Addr> {
     let peers = config.links.iter().filter_map(|link| match &link.medium {
         Medium::Unicast { peers, .. } => Some(peers),
@@ -93,7 +92,7 @@ fn other_nodes(config: &NodeConfig) -> Vec<Ipv4Addr> {
     nodes
 }
 
-/// Who answers, each address once. Stops early when everybody has answered.
+/// The MAC address that replies for each address. Stops early once all have replied.
 fn ask(
     index: u32,
     mac: [u8; 6],

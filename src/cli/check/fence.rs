@@ -5,7 +5,7 @@ use latido_config::{
 use std::fmt::Write as _;
 use std::time::Duration;
 
-/// The devices of each node in their order, and how long they may take.
+/// Each node's fence devices in order, and their time limit.
 pub(super) fn summary(config: &NodeConfig) -> String {
     let (show, mut text) = (format_duration, String::new());
     for (index, node) in config.nodes.iter().enumerate() {
@@ -21,7 +21,7 @@ pub(super) fn summary(config: &NodeConfig) -> String {
     if config.rule == Rule::Fencing {
         let _ = writeln!(
             text,
-            "          the owner of the first group shoots at once, the other node {} later",
+            "          the owner of the first group fences immediately, the other node {} later",
             show(config.fencing.delay)
         );
     }
@@ -41,34 +41,34 @@ fn describe(device: &FenceDevice, node: usize) -> String {
     };
     let (tries, timeout) = (device.tries, format_duration(device.timeout));
     let test = format_duration(device.test_every);
-    // The nodes are in the order of the alphabet, as the relays are.
+    // Relays are assigned to the nodes in alphabetical order.
     let relay = match device.kind {
         DeviceKind::Witness(_) => format!(", relay {}", node + 1),
         _ => String::new(),
     };
-    let trust = if device.is_taken_on_trust() { "; unknown here: taken at its word" } else { "" };
+    let trust =
+        if device.is_taken_on_trust() { "; unknown program: its result is trusted" } else { "" };
     format!("{}{relay} ({how}, {tries} x {timeout}, tested every {test}{trust})", device.name())
 }
 
-/// What happens with a resource that cannot be stopped.
+/// Describes what happens when a resource cannot be stopped.
 pub(super) fn stop_failure(config: &NodeConfig) -> &'static str {
     match config.stop_failure {
         StopFailure::Release => {
-            "          a resource that cannot be stopped is released all the same: it may run \
-             twice\n"
+            "          a resource that cannot be stopped is released anyway: it may run twice\n"
         }
         StopFailure::Block => {
-            "          a resource that cannot be stopped blocks its group until somebody has \
-             looked\n"
+            "          a resource that cannot be stopped blocks its group until an administrator \
+             acts\n"
         }
         StopFailure::Reset => "          a node that cannot stop a resource resets itself\n",
         StopFailure::Fence => {
-            "          a node that cannot stop a resource is fenced by the other one\n"
+            "          a node that cannot stop a resource is fenced by its peer\n"
         }
     }
 }
 
-/// For programs.
+/// The JSON output.
 pub(super) fn json(config: &NodeConfig) -> serde_json::Value {
     let micros = |span: Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
     let device = |device: &FenceDevice| {

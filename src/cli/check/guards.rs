@@ -1,11 +1,11 @@
-//! The section of `latido check` on references and the probe.
+//! The section of `latido check` on reference hosts and the LAN probe.
 use latido_config::{NodeConfig, Rule, format_duration};
 use latido_platform::local_addresses;
 use std::fmt::Write as _;
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// What is asked before a takeover, and what moves groups.
+/// Describes the checks before a takeover, and when reference hosts move groups.
 pub(super) fn summary(config: &NodeConfig) -> String {
     let (show, mut text) = (format_duration, String::new());
     let references = &config.references;
@@ -16,13 +16,13 @@ pub(super) fn summary(config: &NodeConfig) -> String {
     if !references.hosts.is_empty() {
         let settle = match references.settle {
             Some(settle) => {
-                format!("groups go to a node that reaches more of them for {}", show(settle))
+                format!("groups move to a node that reaches more of them for {}", show(settle))
             }
-            None => "groups do not move for them".to_string(),
+            None => "they never cause a move".to_string(),
         };
         let _ = writeln!(
             text,
-            "          asked every {}, lost after {} without an answer; {settle}",
+            "          checked every {}, unreachable after {} without a reply; {settle}",
             show(references.interval),
             show(references.dead)
         );
@@ -32,21 +32,21 @@ pub(super) fn summary(config: &NodeConfig) -> String {
     }
     if !config.probe {
         text.push_str(
-            "guards    none on the LAN (probe = false): with the heartbeat links cut, both nodes \
-             own every group even if the LAN is whole\n",
+            "guards    none on the LAN (probe = false): if the heartbeat links fail, both nodes \
+             own every group even if the LAN works\n",
         );
         return text;
     }
     text.push_str(
-        "guards    a silent node's addresses are probed on the LAN: while somebody answers, \
-         nothing is taken over\n",
+        "guards    a silent node's addresses are probed on the LAN: no takeover while they \
+         respond\n",
     );
     let late = later(config);
     if !late.is_zero() {
         let _ = writeln!(
             text,
-            "          that takes {} from `warn` on: takeovers begin {} later than `dead`; a \
-             shorter `warn` avoids it",
+            "          probing takes {} from `warn`, so takeovers begin {} after `dead`; shorten \
+             `warn` to avoid this",
             show(window(config)),
             show(late)
         );
@@ -54,7 +54,7 @@ pub(super) fn summary(config: &NodeConfig) -> String {
     text
 }
 
-/// Says so where a reference is a node, as this machine sees it.
+/// A remark if the reference host is itself a node, as far as this machine knows.
 fn node(config: &NodeConfig, index: usize) -> String {
     let hosts = config.references.hosts.get(index).into_iter().flatten();
     let hosts: Vec<IpAddr> = hosts.filter_map(|host| host.parse().ok()).collect();
@@ -62,14 +62,14 @@ fn node(config: &NodeConfig, index: usize) -> String {
     let who = if is(&local_addresses::addresses().unwrap_or_default()) {
         "this machine itself".to_owned()
     } else if let Some(node) = config.nodes.iter().find(|node| is(&local_addresses::listed(node))) {
-        format!("node {node}, by /etc/hosts")
+        format!("node {node}, according to /etc/hosts")
     } else {
         return String::new();
     };
-    format!(": {who}. It does not count when a node is silent; name a router or a switch")
+    format!(": {who}. It is ignored when a node is silent; use a router or a switch")
 }
 
-/// For how long nobody may have answered; the same as the core's `ask_window`.
+/// How long probes must go unanswered; equal to the core's `ask_window`.
 fn window(config: &NodeConfig) -> Duration {
     (config.timing.dead / 4).clamp(Duration::from_millis(5), Duration::from_secs(1))
 }
@@ -79,7 +79,7 @@ fn later(config: &NodeConfig) -> Duration {
     (config.timing.warn + window(config)).saturating_sub(config.timing.dead)
 }
 
-/// For programs.
+/// The JSON output.
 pub(super) fn json(config: &NodeConfig) -> serde_json::Value {
     let micros = |span: Duration| u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
     let references = &config.references;

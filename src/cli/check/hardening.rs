@@ -1,6 +1,6 @@
 //! The comparison of the configured features with what systemd lets `latido.service` do.
 //!
-//! It goes by the settings in force, so it also judges an older or changed copy of hardening.conf.
+//! It uses the effective settings, so it also covers an older or modified hardening.conf.
 use super::local_machine::{HostFinding, written};
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{DeviceKind, Medium, NodeConfig, NotifyMethod, Question, ResourceSpec};
@@ -13,7 +13,7 @@ use std::process::Command;
 use std::time::Duration;
 
 const LIMIT: Duration = Duration::from_secs(5);
-/// Settings that give a unit mounts of its own (systemd.exec(5)).
+/// Settings that give a unit its own mount namespace (systemd.exec(5)).
 const OWN_MOUNTS: [&str; 8] = [
     "PrivateDevices",
     "PrivateTmp",
@@ -32,12 +32,12 @@ const HIDDEN: [(&str, &str); 5] = [
     ("/tmp", "PrivateTmp"),
     ("/var/tmp", "PrivateTmp"),
 ];
-/// Where the `sendmail` of one mail server or another leaves a mail.
+/// The spool directories of common `sendmail` implementations.
 const SPOOLS: [&str; 5] = ["postfix", "exim4", "nullmailer", "dma", "mqueue-client"];
 const GAINS_PRIVILEGES: UnitNeed = UnitNeed::Off("NoNewPrivileges");
 const REMOVE: &str = "remove hardening.conf (`systemctl cat latido` shows where it is)";
 
-/// Something that a feature needs of the unit.
+/// A requirement that a feature places on the unit.
 enum UnitNeed {
     Off(&'static str),
     Capability(&'static str),
@@ -46,7 +46,7 @@ enum UnitNeed {
     Device(PathBuf),
 }
 
-/// What `systemctl show` prints.
+/// The output of `systemctl show`.
 struct UnitSettings(String);
 
 /// A warning for each feature that the unit breaks, with the lines that let it work.
@@ -69,7 +69,9 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
         if !lines.is_empty() {
             let message = format!("the hardening of latido.service breaks {feature}");
             let lines = lines.join("`, `");
-            let fix = format!("`systemctl edit latido`, add under [Service] `{lines}`, restart it");
+            let fix = format!(
+                "run `systemctl edit latido`, add `{lines}` under [Service], and restart it"
+            );
             found.push(HostFinding::warning(&word, message, fix));
         }
     }
@@ -77,7 +79,7 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     found
 }
 
-/// What needs the machine's own mounts, or runs as root and may need anything.
+/// Warns about resources that need the host's mounts, and root programs whose needs are unknown.
 fn confined(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     let mut programs: Vec<String> = Vec::new();
@@ -92,8 +94,8 @@ fn confined(config: &NodeConfig) -> Vec<HostFinding> {
             | ResourceSpec::Ocf(_) => programs.push(name),
             _ => {
                 let message = format!(
-                    "the hardening of latido.service breaks {key} {name}: the unit has mounts of \
-                     its own, and no access to disks"
+                    "the hardening of latido.service breaks {key} {name}: the unit has private \
+                     mounts and no access to disks"
                 );
                 found.push(HostFinding::warning(&name, message, REMOVE));
             }
@@ -114,10 +116,10 @@ fn confined(config: &NodeConfig) -> Vec<HostFinding> {
     programs.extend(others.filter_map(|command| command.first().cloned()));
     found.extend(programs.iter().map(|name| {
         let message = format!(
-            "the hardening of latido.service may break {name}: it inherits read-only file systems \
-             and few capabilities, and so does all that it starts"
+            "the hardening of latido.service may break {name}: it and its child processes \
+             inherit read-only file systems and few capabilities"
         );
-        HostFinding::warning(name, message, format!("try it under this unit, or {REMOVE}"))
+        HostFinding::warning(name, message, format!("test it under this unit, or {REMOVE}"))
     }));
     found
 }
@@ -130,7 +132,7 @@ fn features(config: &NodeConfig) -> Vec<(String, String, Vec<UnitNeed>)> {
         all.push((word.to_owned(), feature.to_owned(), needs));
     };
     if !config.syncs.is_empty() {
-        // sshd locks itself into /run/sshd; rsync sets everybody's owners and modes.
+        // sshd chroots into /run/sshd; rsync sets arbitrary owners and modes.
         let mut needs = vec![Write("/run".into()), Off("RestrictSUIDSGID")];
         let rsync = ["CAP_DAC_OVERRIDE", "CAP_FSETID", "CAP_MKNOD", "CAP_SETFCAP"];
         needs.extend(["CAP_SYS_CHROOT"].into_iter().chain(rsync).map(Capability));
@@ -141,10 +143,10 @@ fn features(config: &NodeConfig) -> Vec<(String, String, Vec<UnitNeed>)> {
     if sends_mail {
         let spools = SPOOLS.iter().map(|name| Path::new("/var/spool").join(name));
         let needs = spools.filter(|spool| spool.exists()).map(Write).chain([GAINS_PRIVILEGES]);
-        add("mail", "mail by `sendmail`", needs.collect());
+        add("mail", "mail via `sendmail`", needs.collect());
     }
     for program in programs {
-        let feature = format!("{program}, if that calls ping, sudo or sendmail");
+        let feature = format!("{program}, if it calls ping, sudo or sendmail");
         add(&program, &feature, vec![GAINS_PRIVILEGES]);
     }
     let logs = [&config.log.file, &config.log.debug_file].into_iter().flatten();
@@ -230,7 +232,7 @@ impl UnitSettings {
             UnitNeed::Read(path) => {
                 let hidden = HIDDEN.iter().filter(|(dir, _)| path.starts_with(dir));
                 let mut needs: Vec<UnitNeed> = hidden.map(|(_, by)| UnitNeed::Off(by)).collect();
-                // Without the capability root has only the rights of an owner, or of others.
+                // Without this capability, normal file permissions apply to root.
                 let is_closed = |it: fs::Metadata| {
                     it.uid() != 0 && it.mode() & if it.is_dir() { 0o001 } else { 0o004 } == 0
                 };
@@ -259,7 +261,7 @@ impl UnitSettings {
             Some("yes") => &["/usr", "/boot"],
             _ => &[],
         };
-        // Names with blanks are quoted, so they are every other part.
+        // Paths with spaces are quoted, so they are the odd-numbered parts.
         let parts = self.values("ReadWritePaths").flat_map(|all| all.split('"').enumerate());
         let open = parts.flat_map(|(at, part)| part.split(move |c| c == ' ' && at % 2 == 0));
         let open = open.map(|dir| dir.trim_start_matches(['-', '+'])).filter(|dir| !dir.is_empty());

@@ -1,5 +1,5 @@
-//! Checks of a configuration against this machine's network: missing interfaces, masks and
-//! addresses that do not fit.
+//! Checks of a configuration against this machine's network: missing interfaces, mismatched
+//! netmasks and addresses.
 use super::local_machine::HostFinding;
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec, suggest};
 use latido_engine::control::own_links::takes_all;
@@ -9,21 +9,21 @@ use std::net::IpAddr;
 /// The index of `lo`.
 const LOOPBACK: u32 = 1;
 
-/// What is known of this machine's network.
+/// This machine's network configuration.
 #[derive(Debug, Default)]
 pub(super) struct LocalNetwork {
     pub(super) links: Vec<Interface>,
     pub(super) addresses: Vec<netlink::IfAddress>,
-    /// Where what is meant for other networks goes.
+    /// The default gateways.
     pub(super) gateways: Vec<IpAddr>,
-    /// Other names of interfaces, which the kernel understands as well, with their index.
+    /// Alternative interface names, with the interface index.
     pub(super) also: Vec<(String, u32)>,
     /// It answers ARP on every interface for the addresses of all others.
     pub(super) answers_for_all: bool,
 }
 
 impl LocalNetwork {
-    /// This machine now; `None` if the kernel does not say.
+    /// Reads the current state; `None` if the netlink query fails.
     pub(super) fn look(config: &NodeConfig) -> Option<LocalNetwork> {
         let mut socket = NetlinkSocket::open().ok()?;
         let mut here = LocalNetwork {
@@ -57,7 +57,7 @@ impl LocalNetwork {
         self.links.iter().find(|link| link.index == index)
     }
 
-    /// Whether an Ethernet address is one of this machine's.
+    /// Whether a MAC address belongs to this machine.
     pub(super) fn has(&self, mac: [u8; 6]) -> bool {
         self.links.iter().any(|link| link.mac == Some(mac))
     }
@@ -70,19 +70,19 @@ impl LocalNetwork {
         }
     }
 
-    /// The bridge or bond that takes what arrives at an interface.
+    /// The bridge or bond that receives this interface's traffic.
     fn above(&self, link: &Interface) -> Option<&Interface> {
         self.by_index(link.master?).filter(|master| takes_all(master))
     }
 
-    /// Interfaces that can be meant, by name.
+    /// The names of the interfaces that a configuration can use.
     fn usable(&self) -> Vec<&str> {
         let usable = self.links.iter().filter(|link| !link.loopback && self.above(link).is_none());
         usable.map(|link| link.name.as_str()).collect()
     }
 
-    /// The machine's own address in whose network `address` is, on this interface or on any: the
-    /// one of the smallest network.
+    /// The local address with the longest prefix that contains `address`, on the given interface or
+    /// any.
     pub(super) fn neighbour(
         &self,
         address: IpAddr,
@@ -122,7 +122,7 @@ fn addresses(config: &NodeConfig) -> impl Iterator<Item = &AddressConfig> {
     })
 }
 
-/// Every interface that is named, once.
+/// The configured interfaces, without duplicates.
 fn named(config: &NodeConfig) -> Vec<&str> {
     let links = config.links.iter().filter_map(|link| link.medium.interface());
     let mut names: Vec<&str> = Vec::new();
@@ -134,7 +134,7 @@ fn named(config: &NodeConfig) -> Vec<&str> {
     names
 }
 
-/// Everything that does not fit.
+/// All mismatches.
 pub(super) fn look(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
     let mut found: Vec<HostFinding> =
         named(config).into_iter().filter_map(|name| interface(name, config, here)).collect();
@@ -147,16 +147,16 @@ pub(super) fn look(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding>
     found
 }
 
-/// An interface that is not there, is off, or hears nothing because another one takes it all.
+/// Warns about an interface that is missing, down, or a port of a bridge or bond.
 fn interface(name: &str, config: &NodeConfig, here: &LocalNetwork) -> Option<HostFinding> {
     let Some(link) = here.find(name) else {
-        let message = format!("there is no interface {name} on this machine");
+        let message = format!("interface {name} does not exist on this machine");
         return Some(HostFinding::warning(name, message, meant(name, config, here)));
     };
     if let Some(master) = here.above(link) {
         let (kind, master) = (master.kind.as_deref().unwrap_or("bridge"), &master.name);
         let message = format!(
-            "{name} is a port of the {kind} {master}, which takes what arrives: links and \
+            "{name} is a port of the {kind} {master}, which receives its traffic: links and \
              addresses do not work on it"
         );
         return Some(HostFinding::warning(
@@ -166,14 +166,13 @@ fn interface(name: &str, config: &NodeConfig, here: &LocalNetwork) -> Option<Hos
         ));
     }
     (!link.up).then(|| {
-        let cure =
-            format!("ip link set {name} up; and see that it is on after a restart of the machine");
-        HostFinding::warning(name, format!("the interface {name} is switched off"), cure)
+        let cure = format!("run `ip link set {name} up`, and make sure it comes up at boot");
+        HostFinding::warning(name, format!("interface {name} is down"), cure)
     })
 }
 
-/// Which interface was probably meant: the one with the network of an address that is to be there,
-/// one with a similar name, or the only one that nobody has named.
+/// Suggests an interface: the one in the configured address's network, one with a similar name, or
+/// the only unused one.
 fn meant(name: &str, config: &NodeConfig, here: &LocalNetwork) -> String {
     let usable = here.usable();
     if usable.is_empty() {
@@ -186,7 +185,7 @@ fn meant(name: &str, config: &NodeConfig, here: &LocalNetwork) -> String {
         .find_map(|own| Some((own, &here.by_index(own.index)?.name)));
     if let Some((own, found)) = network {
         return format!(
-            "did you mean {found}, which has {}/{}? There are: {there}",
+            "did you mean {found}, which has {}/{}? Available: {there}",
             own.address, own.prefix
         );
     }
@@ -194,8 +193,8 @@ fn meant(name: &str, config: &NodeConfig, here: &LocalNetwork) -> String {
     let free: Vec<&str> = usable.iter().copied().filter(|one| !names.contains(one)).collect();
     let only = if let [only] = free[..] { Some(only) } else { None };
     match suggest(name, usable.iter().copied()).or(only) {
-        Some(found) => format!("did you mean {found}? There are: {there}"),
-        None => format!("there are: {there}"),
+        Some(found) => format!("did you mean {found}? Available: {there}"),
+        None => format!("available: {there}"),
     }
 }
 
@@ -209,17 +208,16 @@ fn own_peers(link: &latido_config::Link, here: &LocalNetwork) -> Option<HostFind
     let first = peers.first()?;
     peers.iter().all(|peer| own(peer).is_some()).then(|| {
         let message = format!(
-            "{first} is this machine's own address: over {interface} nobody else is sent a \
-             heartbeat"
+            "{first} is this machine's own address: no heartbeats go to a peer over {interface}"
         );
-        let cure = "add the other node's address; with both the same file serves both nodes";
+        let cure = "add the other node's address; the same file then works on both nodes";
         HostFinding::warning(first, message, cure)
     })
 }
 
-/// References that are this machine: it reaches them whatever happens to its cable.
+/// Reference hosts that are this machine, and so always reachable.
 fn own_references(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> {
-    // Of those that a link names it is said whichever node they are.
+    // Addresses listed in a link are already reported, whichever node they belong to.
     let named = |host: &String| {
         config.links.iter().any(|link| match &link.medium {
             Medium::Unicast { peers, .. } => peers.contains(host),
@@ -233,10 +231,10 @@ fn own_references(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> 
     let hosts = config.references.hosts.iter().flatten().filter(own);
     let say = |host: &String| {
         let message = format!(
-            "the reference {host} is this machine's own address: it answers here even with the \
-             cable out"
+            "reference host {host} is this machine's own address: it replies even with the cable \
+             unplugged"
         );
-        let cure = "name what both nodes should reach on the clients' side: a router, a switch";
+        let cure = "use a router or switch on the client network that both nodes should reach";
         HostFinding::warning(host, message, cure)
     };
     hosts.map(say).collect()
@@ -245,16 +243,14 @@ fn own_references(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding> 
 fn gateway(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
     let address = wanted.address;
     here.gateways.contains(&address).then(|| {
-        let message = format!(
-            "{address} is this machine's default gateway: the router has this address already"
-        );
-        let cure = "choose an address that no machine has; or correct the gateway, if this cluster \
-                    is to be the router";
+        let message =
+            format!("{address} is this machine's default gateway: the router already uses it");
+        let cure = "choose an unused address, or correct the gateway if this cluster is the router";
         HostFinding::warning(&address.to_string(), message, cure)
     })
 }
 
-/// Addresses on `lo` that clients reach through a load balancer (LVS direct routing): they stay.
+/// Notes on addresses that are left on `lo` for a load balancer (LVS direct routing).
 pub(super) fn on_loopback(config: &NodeConfig, here: &LocalNetwork) -> Vec<String> {
     let there = |one: &&AddressConfig| {
         one.interface.as_deref() != Some("lo")
@@ -268,19 +264,19 @@ pub(super) fn on_loopback(config: &NodeConfig, here: &LocalNetwork) -> Vec<Strin
             ""
         };
         format!(
-            "{} stands on lo, too, as behind a load balancer (LVS direct routing): it is left \
-             alone there{exposed}",
+            "{} is also on lo, as for a load balancer (LVS direct routing): it is left \
+             there{exposed}",
             one.address
         )
     };
     addresses(config).filter(there).map(say).collect()
 }
 
-/// A prefix length other than that of the interface itself: with a shorter one the machine looks
-/// for strangers on its own wire, with a longer one it does not find its neighbours.
+/// Warns if the prefix length differs from the interface's. A shorter prefix makes remote hosts
+/// look local; a longer one excludes local hosts.
 fn mask(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
     let (address, prefix) = (wanted.address, wanted.prefix?);
-    // An address alone, without a network, is meant so.
+    // A host prefix (/32 or /128) is intentional.
     if prefix == bits(address) {
         return None;
     }
@@ -300,7 +296,7 @@ fn mask(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
     }
     let name = here.by_index(own.index).map_or("the interface", |link| &link.name);
     let message = format!(
-        "{address}/{prefix} does not fit {name}, which has {}/{}: its owner may not reach all \
+        "{address}/{prefix} does not match {name}, which has {}/{}: its owner may not reach all \
          clients",
         own.address, own.prefix
     );
@@ -322,13 +318,13 @@ fn elsewhere(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding>
     let Some(own) = here.neighbour(address, None) else { return outside(wanted, link, here) };
     let other = &here.by_index(own.index).filter(|other| here.above(other).is_none())?.name;
     let message = format!(
-        "{address} is to be on {name}, but its network is on {other}, which has {}/{}",
+        "{address} is configured on {name}, but its network is on {other}, which has {}/{}",
         own.address, own.prefix
     );
     Some(HostFinding::warning(&address.to_string(), message, format!("did you mean {other}?")))
 }
 
-/// An address on an interface that has others, in a network that this machine is not in.
+/// An address outside all local networks, on an interface that has other addresses.
 fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Option<HostFinding> {
     let address = wanted.address;
     let lasts = |own: &&netlink::IfAddress| {
@@ -337,21 +333,20 @@ fn outside(wanted: &AddressConfig, link: &Interface, here: &LocalNetwork) -> Opt
     };
     let mut own = here.addresses.iter().filter(lasts).filter(|own| own.index == link.index);
     let own = own.find(|own| own.address.is_ipv4() == address.is_ipv4())?;
-    // An address alone is meant so: a router leads to it.
+    // A host prefix is intentional: the address is routed here.
     if wanted.prefix == Some(bits(address)) {
         return None;
     }
     let message = format!(
-        "{address} is outside of the network of {}, which has {}/{}: its clients do not find it \
-         there",
+        "{address} is outside the network of {}, which has {}/{}: clients cannot reach it",
         link.name, own.address, own.prefix
     );
     let cure =
-        format!("correct the address; if a router leads to it, write {address}/{}", bits(address));
+        format!("correct the address; if it is routed here, write {address}/{}", bits(address));
     Some(HostFinding::warning(&address.to_string(), message, cure))
 }
 
-/// An address without an interface, in a network that none has.
+/// An address outside all local networks, with no interface configured.
 fn nowhere(address: IpAddr, here: &LocalNetwork) -> Option<HostFinding> {
     let known = here.addresses.iter().any(|own| own.address == address)
         || here.neighbour(address, None).is_some();
@@ -359,7 +354,7 @@ fn nowhere(address: IpAddr, here: &LocalNetwork) -> Option<HostFinding> {
         let message =
             format!("no interface of this machine has an address in the network of {address}");
         let cure = format!(
-            "correct the address, or name its interface; there are: {}",
+            "correct the address, or set its interface; available: {}",
             here.usable().join(", ")
         );
         HostFinding::warning(&address.to_string(), message, cure)
@@ -402,7 +397,7 @@ mod tests {
         LocalNetwork { links: vec![link], addresses: vec![address], ..LocalNetwork::default() }
     }
 
-    /// What is said of a configuration with this address and this reference.
+    /// The warnings for a configuration with this address and reference host.
     fn said(address: &str, reference: &str) -> Vec<String> {
         let text = format!(
             "[cluster]\nname = \"test\"\nnodes = [\"alfa\", \"beta\"]\n\n\
@@ -425,15 +420,15 @@ mod tests {
         assert_eq!(said("10.0.0.20/24", "10.0.0.254"), [""; 0]);
         let found = said("10.9.0.20/24", "10.0.0.254");
         assert_eq!(found.len(), 1, "{found:?}");
-        assert!(found[0].contains("outside of the network of eth0, which has 10.0.0.1/24"));
-        assert!(found[0].ends_with("if a router leads to it, write 10.9.0.20/32"), "{found:?}");
-        assert_eq!(said("10.9.0.20/32", "10.0.0.254"), [""; 0], "it is meant so");
+        assert!(found[0].contains("outside the network of eth0, which has 10.0.0.1/24"));
+        assert!(found[0].ends_with("if it is routed here, write 10.9.0.20/32"), "{found:?}");
+        assert_eq!(said("10.9.0.20/32", "10.0.0.254"), [""; 0], "a host prefix is intentional");
     }
 
     #[test]
     fn a_reference_that_is_this_machine() {
         let found = said("10.0.0.20/24", "10.0.0.1");
         assert_eq!(found.len(), 1, "{found:?}");
-        assert!(found[0].contains("the reference 10.0.0.1 is this machine's own address"));
+        assert!(found[0].contains("reference host 10.0.0.1 is this machine's own address"));
     }
 }

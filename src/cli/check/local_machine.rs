@@ -8,7 +8,7 @@ use latido_messages::ids;
 use latido_node::resource::Inspection;
 use latido_node::{fence, link, resource};
 
-/// What was found out, and the word of the configuration that it is about.
+/// A finding, and the word in the configuration that it refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct HostFinding {
     severity: Severity,
@@ -23,13 +23,13 @@ impl HostFinding {
         HostFinding { severity: Severity::Warning, word: word.to_owned(), message, cure }
     }
 
-    /// The same with its place in the file.
+    /// Converts it to a diagnostic with a file position.
     pub(super) fn say(self, config: &NodeConfig) -> Diagnostic {
         about(&config.source, &self.word, self.severity, &self.message, &self.cure)
     }
 }
 
-/// The key and the value by which a file names a service or a script.
+/// The configuration key and value that identify a service or script.
 pub(super) fn written(kind: &ResourceSpec) -> Option<(&'static str, String)> {
     match kind {
         ResourceSpec::Service { name, .. } => Some(("service", name.clone())),
@@ -42,7 +42,7 @@ pub(super) fn written(kind: &ResourceSpec) -> Option<(&'static str, String)> {
     }
 }
 
-/// What would make a takeover fail on this node, each with the words that name its resource.
+/// Problems that would make a takeover fail on this node, each located at its resource.
 fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     let text = std::fs::read_to_string(config.source.path()).unwrap_or_default();
     let mut found = Vec::new();
@@ -50,25 +50,25 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
         let look = |how| resource::obstacles(group, &config.groups, how);
         for obstacle in look(Inspection::Files).into_iter().chain(look(Inspection::Programs)) {
             let resource = &group.resources[obstacle.resource];
-            // Heartbeat's scripts were looked for when their lines were read.
+            // Heartbeat scripts were already checked during parsing.
             let unfound = [ids::script_not_found, ids::script_no_service, ids::script_unusable];
             if config.source.is_heartbeat() && unfound.iter().any(|id| obstacle.why.is(*id)) {
                 continue;
             }
             let (key, name) = written(&resource.kind).unwrap_or(("", resource.name.clone()));
-            // A group is often called after its service: its own line is where the key stands.
+            // A group is often named after its service, so include the key to find the right line.
             let pair = format!("{key} = \"{name}\"");
             let word = if text.contains(&pair) { pair } else { name };
             let message = format!("group {}: {}", group.name, obstacle.why);
-            let fix = "fix that, or correct this entry: until then a takeover fails on this node";
+            let fix = "fix that or correct this entry; otherwise a takeover fails on this node";
             found.push(HostFinding::warning(&word, message, fix));
         }
     }
     found
 }
 
-/// An error where it must not run here, warnings about what is missing or does not fit; and what is
-/// worth knowing, a sentence for each. `node`: the index of this machine's.
+/// Returns the errors and warnings for this machine, and informational notes. `node` is this
+/// machine's index.
 pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<String>) {
     let mut found = Vec::new();
     let mut notes = Vec::new();
@@ -99,10 +99,9 @@ pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<St
         found.extend(ocf::look(config));
     }
     for (group, name) in resource::started_at_boot(config) {
-        let message = format!(
-            "{name} of group {group} also starts when this machine boots: it would run on two nodes"
-        );
-        let cure = format!("`systemctl disable {name}` on every node: Latido starts it");
+        let message =
+            format!("{name} of group {group} is also enabled at boot: it would run on two nodes");
+        let cure = format!("run `systemctl disable {name}` on every node: Latido starts it");
         found.push(HostFinding::warning(&name, message, cure));
     }
     for link in &config.links {
@@ -116,11 +115,11 @@ pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<St
         }
     }
     for name in fence::missing(config) {
-        let message = format!("the fence device's program {name} is not on this machine");
-        found.push(HostFinding::warning(name, message, "install it: without it nobody is fenced"));
+        let message = format!("fence program {name} is missing on this machine");
+        found.push(HostFinding::warning(name, message, "install it: fencing fails without it"));
     }
     for (name, why) in fence::rejected(config) {
-        found.push(HostFinding::warning(name, why, "until then it fences nobody"));
+        found.push(HostFinding::warning(name, why, "it cannot fence until this is fixed"));
     }
     (found.into_iter().map(|one| one.say(config)).collect(), notes)
 }

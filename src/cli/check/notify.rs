@@ -1,5 +1,5 @@
-//! Checks of the prerequisites of notifications: programs, passwords and certificates that are
-//! missing on this machine, and secrets that everybody can read.
+//! Checks of the prerequisites of notifications: missing programs, passwords and certificates, and
+//! world-readable secrets.
 use super::local_machine::HostFinding;
 use latido_config::{Login, Mail, NodeConfig, NotifyMethod};
 use std::io::ErrorKind;
@@ -12,7 +12,7 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     for ddns in &config.desk.ddns {
         found.extend(secret_file(&ddns.login.password_file));
         let ca = ddns.ca.as_ref();
-        found.extend(ca.and_then(|ca| missing(&ca.file, "name the certificate of the authority")));
+        found.extend(ca.and_then(|ca| missing(&ca.file, "give the path of the CA certificate")));
     }
     for notify in &config.desk.notify {
         let (login, secret, ca) = match &notify.way {
@@ -31,7 +31,7 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
         let password = |login: &Login| secret_file(&login.password_file);
         found.extend(login.and_then(password));
         found.extend(secret.and_then(|secret| secret_file(&secret.file)));
-        found.extend(ca.and_then(|ca| missing(&ca.file, "name the certificate of the authority")));
+        found.extend(ca.and_then(|ca| missing(&ca.file, "give the path of the CA certificate")));
     }
     found
 }
@@ -39,50 +39,50 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
 fn sendmail() -> Option<HostFinding> {
     let there = Mail::SENDMAIL.iter().any(|path| Path::new(path).exists());
     let message = "this machine has no `sendmail`: this mail cannot be sent";
-    let cure = "install a mail server (such as nullmailer), or name one: `server = \"smtp.…\"`";
+    let cure = "install a mail server (such as nullmailer), or set `server = \"smtp.…\"`";
     (!there).then(|| HostFinding::warning("mail", message, cure))
 }
 
-/// The desk has no rights: what only root may run, it may not.
+/// The web companion is unprivileged, so the program must be world-executable.
 fn runnable(program: &str) -> Option<HostFinding> {
     let mode = match std::fs::metadata(program) {
         Ok(metadata) if metadata.is_file() => metadata.mode(),
         _ => {
-            let message = format!("there is no program {program} on this machine");
+            let message = format!("program {program} does not exist on this machine");
             return Some(HostFinding::warning(program, message, "install it, or correct its name"));
         }
     };
-    let message = format!("{program} cannot be run by the user without rights that tells people");
+    let message = format!("{program} is not executable by the unprivileged notification user");
     (mode & 0o001 == 0)
         .then(|| HostFinding::warning(program, message, format!("`chmod o+rx {program}`")))
 }
 
-/// A file that is not there.
+/// Warns if a file does not exist.
 pub(super) fn missing(path: &Path, cure: &str) -> Option<HostFinding> {
     let error = std::fs::metadata(path).err().filter(|why| why.kind() == ErrorKind::NotFound)?;
     let path = path.display().to_string();
     Some(HostFinding::warning(&path, format!("{path}: {error}"), cure))
 }
 
-/// A secret that is not there, or is none.
+/// Warns if a secret file is missing, empty or accessible to all users.
 pub(super) fn secret_file(path: &Path) -> Option<HostFinding> {
     if let Some(found) = missing(path, "write the secret there, and `chmod 600` it") {
         return Some(found);
     }
     let metadata = std::fs::metadata(path).ok()?;
     let path = path.display().to_string();
-    // With its quotes: another path may begin with the same words.
+    // Quoted, because another path may have this one as a prefix.
     let word = format!("\"{path}\"");
     if !metadata.is_file() || metadata.len() == 0 {
-        let what = if metadata.is_file() { "is empty" } else { "is no file" };
-        let message = format!("{path} {what}: it is to hold a secret");
+        let what = if metadata.is_file() { "is empty" } else { "is not a file" };
+        let message = format!("{path} {what}: it must contain a secret");
         return Some(HostFinding::warning(
             &word,
             message,
-            "write the secret into a file, and name that",
+            "write the secret to a file and give its path",
         ));
     }
     let open = metadata.mode() & 0o007 != 0;
-    let message = format!("everybody on this machine can read or change {path}: it holds a secret");
+    let message = format!("{path} contains a secret, but all local users can read or change it");
     open.then(|| HostFinding::warning(&word, message, format!("`chmod 600 {path}`")))
 }

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
 
-/// A check, and what it was answered after which time.
+/// A check with its result and duration.
 struct TimedCheck {
     /// The group and the resource.
     name: String,
@@ -22,7 +22,7 @@ struct TimedCheck {
     took: Duration,
 }
 
-/// Asks, and prints the answers: exit code 1 if one is bad, or a configuration cannot be read.
+/// Runs the checks and prints the results. Exits with 1 if one fails or a configuration is invalid.
 pub(super) fn run(read: &[(ConfigSource, Loaded)], json: bool) -> ExitCode {
     let mut checks = Vec::new();
     for (source, loaded) in read {
@@ -44,9 +44,9 @@ pub(super) fn run(read: &[(ConfigSource, Loaded)], json: bool) -> ExitCode {
     if fine && printed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// In the order of the configuration.
+/// Returns the results in configuration order.
 fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
-    // Programs that need no rights get none, as when the companion runs them.
+    // Run programs unprivileged by default, as the companion does.
     let is_root = rustix::process::geteuid().is_root();
     let user = if is_root { User::without_rights().ok() } else { None };
     let (sender, answers) = channel();
@@ -73,14 +73,14 @@ fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
 
 fn text(asked: &[TimedCheck]) -> String {
     if asked.is_empty() {
-        return "no resource has a check: docs/checks.md shows some\n".to_owned();
+        return "no resource has a check; see docs/checks.md\n".to_owned();
     }
     let mut text = String::new();
     for TimedCheck { name, check, answer, took } in asked {
         let (word, said) = match answer {
-            Ok(said) => ("well", said.as_str()),
+            Ok(said) => ("OK", said.as_str()),
             Err(CheckError::Bad(why)) => ("BAD", why.as_str()),
-            Err(CheckError::NotAsked(why)) => ("NOT ASKED", why.as_str()),
+            Err(CheckError::NotAsked(why)) => ("NOT RUN", why.as_str()),
         };
         let took = format_duration(Duration::from_millis(took.as_millis().max(1) as u64));
         let _ = writeln!(text, "{word:<9} {name}  {}  {took}  {said}", check.question.text());

@@ -8,12 +8,12 @@ use std::time::Duration;
 /// Parameters that `ocf-shellfuncs` reads for every agent, and what Pacemaker gives to `monitor`.
 const COMMON: [&str; 4] = ["OCF_CHECK_LEVEL", "trace_ra", "trace_dir", "trace_file"];
 
-/// What an agent says of itself.
+/// An agent's metadata.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct AgentMetadata {
-    /// The names of its parameters, and whether it needs each.
+    /// Its parameters, and whether each is required.
     params: Vec<(String, bool)>,
-    /// Its actions, and how long each may take.
+    /// Its actions and their recommended timeouts.
     actions: Vec<(String, Option<Duration>)>,
 }
 
@@ -22,7 +22,7 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
         if let ResourceSpec::Ocf(ocf) = &resource.kind
-            // That one is missing has been said.
+            // A missing agent has already been reported.
             && let Some(text) = resource::described(ocf)
         {
             found.extend(compare(resource, ocf, &AgentMetadata::read(&text)));
@@ -35,20 +35,20 @@ fn compare(resource: &Resource, ocf: &Ocf, agent: &AgentMetadata) -> Vec<HostFin
     let title = ocf.title();
     let mut found = Vec::new();
     let known = || agent.params.iter().map(|(name, _)| name.as_str());
-    // One that describes no parameter at all has not been understood.
+    // No parameters at all means that the metadata could not be parsed.
     for (name, _) in ocf.params.iter().filter(|_| !agent.params.is_empty()) {
         if known().any(|one| one == name) || COMMON.contains(&name.as_str()) {
             continue;
         }
         let cure = match suggest(name, known()) {
             Some(meant) => format!("did you mean `{meant}`?"),
-            None => format!("it has {}", known().collect::<Vec<_>>().join(", ")),
+            None => format!("its parameters are {}", known().collect::<Vec<_>>().join(", ")),
         };
         found.push(HostFinding::warning(name, format!("{title} has no parameter `{name}`"), cure));
     }
     for (name, _) in agent.params.iter().filter(|(_, needed)| *needed) {
         if !ocf.params.iter().any(|(given, value)| given == name && !value.is_empty()) {
-            let message = format!("{title} needs the parameter `{name}`: it will not start");
+            let message = format!("{title} needs the parameter `{name}` to start");
             found.push(HostFinding::warning(
                 &title,
                 message,
@@ -64,7 +64,7 @@ fn compare(resource: &Resource, ocf: &Ocf, agent: &AgentMetadata) -> Vec<HostFin
     found
 }
 
-/// Time limits that are shorter than the agent's authors advise.
+/// Warns about timeouts that are shorter than the agent recommends.
 fn short(resource: &Resource, title: &str, agent: &AgentMetadata) -> Option<HostFinding> {
     let advised = |names: [&str; 2]| names.iter().filter_map(|name| agent.limit(name)?).max();
     let monitoring = &resource.monitoring;
@@ -80,14 +80,14 @@ fn short(resource: &Resource, title: &str, agent: &AgentMetadata) -> Option<Host
     });
     let longer: Vec<String> = longer.collect();
     (!longer.is_empty()).then(|| {
-        let message = format!("{title} may need more time than it is given");
-        let cure = format!("its authors advise `{}`", longer.join(", "));
+        let message = format!("the timeouts of {title} may be too short");
+        let cure = format!("the agent recommends `{}`", longer.join(", "));
         HostFinding::warning(title, message, cure)
     })
 }
 
 impl AgentMetadata {
-    /// Reads `meta-data`. What else was printed, and what is not understood, counts for nothing.
+    /// Parses `meta-data`, ignoring other output and unknown elements.
     fn read(text: &str) -> AgentMetadata {
         let mut all = AgentMetadata::default();
         for XmlTag { name, attributes } in tags(text) {
@@ -100,7 +100,7 @@ impl AgentMetadata {
                     let needed = value("required").is_some_and(|it| ["1", "true"].contains(&it));
                     all.params.push((title.to_owned(), needed));
                 }
-                // The deeper a `monitor` looks, the longer it takes; the plain one comes first.
+                // Deeper `monitor` levels take longer; the basic one comes first.
                 "action" if !all.actions.iter().any(|(known, _)| known == title) => {
                     all.actions.push((title.to_owned(), value("timeout").and_then(span)));
                 }
@@ -110,13 +110,13 @@ impl AgentMetadata {
         all
     }
 
-    /// How long an action may take, if it says so; `None`: there is no such action.
+    /// An action's timeout, if it has one; `None` if the action does not exist.
     fn limit(&self, action: &str) -> Option<Option<Duration>> {
         self.actions.iter().find(|(name, _)| name == action).map(|(_, limit)| *limit)
     }
 }
 
-/// A time as agents write it: a number of seconds, or one with its unit.
+/// Parses an OCF duration: seconds, or a number with a unit.
 fn span(text: &str) -> Option<Duration> {
     let text = text.trim();
     let (number, unit) =
@@ -138,8 +138,8 @@ struct XmlTag<'a> {
     attributes: Vec<(&'a str, &'a str)>,
 }
 
-/// The opening tags of an XML text, in their order; texts, comments and all else are left out. The
-/// names and times that are looked for need no entities.
+/// The opening XML tags in order, without text or comments. Entities are not decoded: names and
+/// timeouts contain none.
 fn tags(mut rest: &str) -> Vec<XmlTag<'_>> {
     let mut tags = Vec::new();
     while let Some(at) = rest.find('<') {
@@ -152,7 +152,7 @@ fn tags(mut rest: &str) -> Vec<XmlTag<'_>> {
                 let (name, after) = rest.split_at(length);
                 let (attributes, after) = attributes(after);
                 rest = after;
-                // Closing tags have none, declarations are nobody's.
+                // Closing tags get an empty name, and declarations match nothing.
                 tags.push(XmlTag { name, attributes });
                 continue;
             }
@@ -162,7 +162,7 @@ fn tags(mut rest: &str) -> Vec<XmlTag<'_>> {
     tags
 }
 
-/// Those of a tag, and what comes after it.
+/// A tag's attributes, and the text after the tag.
 fn attributes(mut rest: &str) -> (Vec<(&str, &str)>, &str) {
     let mut found = Vec::new();
     loop {
@@ -171,7 +171,7 @@ fn attributes(mut rest: &str) -> (Vec<(&str, &str)>, &str) {
             return (found, after);
         }
         let Some((name, after)) = rest.split_once('=') else { return (found, "") };
-        // Something without a value: this is no tag that matters.
+        // An attribute without a value: the tag is irrelevant.
         if let Some(end) = name.find('>') {
             return (found, &rest[end + 1..]);
         }
@@ -239,7 +239,7 @@ mod tests {
         for end in (0..TEXT.len()).filter(|end| TEXT.is_char_boundary(*end)) {
             let half = AgentMetadata::read(&TEXT[..end]);
             assert!(half.params.len() <= 2 && half.actions.len() <= 3, "{half:?}");
-            // Nor is one whose beginning is missing.
+            // Input without its beginning must not panic either.
             AgentMetadata::read(&TEXT[end..]);
         }
     }

@@ -1,5 +1,5 @@
-//! Checks of the prerequisites of the web page: users, passwords and certificates that are missing
-//! on this machine or expired, secrets that everybody can read, and ports that are in use.
+//! Checks of the prerequisites of the status page: missing users, passwords and certificates,
+//! expired certificates, world-readable secrets, and ports in use.
 use super::local_machine::HostFinding;
 use super::notify::{missing, secret_file};
 use latido_config::{NodeConfig, Tls};
@@ -10,13 +10,13 @@ use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 
-/// Warnings about `[page]`, and about all that the companion `desk` does if this program has none.
+/// Warnings about `[page]`, and about features that need the web companion if it is not built in.
 pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     if cfg!(not(feature = "desk")) && config.desk.is_wanted() {
-        let message = "this latido was built without pages, metrics, notifications and dynamic DNS";
-        let cure = "build it with its usual features, or remove [page], [metrics], [[notify]] and \
-                    [[ddns]]";
+        let message = "this build has no status page, metrics, notifications or dynamic DNS";
+        let cure =
+            "build with the default features, or remove [page], [metrics], [[notify]] and [[ddns]]";
         found.push(HostFinding::warning("desk", message, cure));
     }
     let Some(page) = &config.desk.page else { return found };
@@ -24,13 +24,12 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     if page.users.exists() {
         found.extend(secret_file(&page.users));
     } else if page.login {
-        let message =
-            format!("nobody can read the page: it needs a login, and there is no {users}");
-        let cure = "`latido page user add NAME`, and copy that file to the other nodes";
+        let message = format!("the status page requires a login, but {users} does not exist");
+        let cure = "run `latido page user add NAME` and copy that file to the other nodes";
         found.push(HostFinding::warning("login", message, cure));
     }
     if let Some(Tls::Given { certificate, key }) = &page.tls {
-        let cure = "name the certificate of the page, or write `tls = true`: then Latido makes one";
+        let cure = "give the path of the page's certificate, or set `tls = true` to generate one";
         found.extend(missing(certificate, cure));
         found.extend(secret_file(key));
     }
@@ -38,15 +37,15 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     found
 }
 
-/// What keeps browsers from the page now or soon: its certificate, and ports that are in use.
+/// Problems that make the page unreachable now or soon: its certificate, and ports in use.
 fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
     let page = config.desk.page.as_ref();
     let metrics = config.desk.metrics.iter().flat_map(|metrics| &metrics.listen);
     let addresses = page.into_iter().flat_map(|page| &page.listen).chain(metrics);
     let addresses: BTreeSet<&SocketAddr> = addresses.collect();
     let ports = addresses.into_iter().filter(|at| is_taken(**at)).map(|at| {
-        let message = format!("another program listens on {at}: Latido cannot serve there");
-        let cure = "`ss -ltnp` names it: stop it, or choose another port in `listen`";
+        let message = format!("cannot listen on {at}: in use by another program");
+        let cure = "find it with `ss -ltnp` and stop it, or change the port in `listen`";
         HostFinding::warning(&at.to_string(), message, cure)
     });
     ports.chain(page.and_then(|page| bad_certificate(page.tls.as_ref()?))).collect()
@@ -94,7 +93,7 @@ fn is_taken(address: SocketAddr) -> bool {
         for file in files.unwrap_or_else(|error| vec![Err(error)]) {
             match file {
                 Ok(file) => held.push(file),
-                // That needs CAP_SYS_PTRACE; most likely the port is its own.
+                // Reading these needs CAP_SYS_PTRACE; assume that the companion owns the port.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => return false,
                 Err(_) => {}
             }
@@ -103,7 +102,7 @@ fn is_taken(address: SocketAddr) -> bool {
     sockets.iter().any(|socket| !held.contains(socket))
 }
 
-/// Where the page is, and how people are told: a line for each.
+/// One line each for the status page, notification methods and dynamic DNS names.
 pub(super) fn summary(config: &NodeConfig) -> String {
     let mut text = String::new();
     if let Some(page) = &config.desk.page {
@@ -114,11 +113,12 @@ pub(super) fn summary(config: &NodeConfig) -> String {
     }
     #[cfg(feature = "desk")]
     for way in latido_web::way_labels(&config.desk.notify) {
-        let _ = writeln!(text, "told by   {way}");
+        let _ = writeln!(text, "notify    {way}");
     }
     for ddns in &config.desk.ddns {
         let (names, provider) = (ddns.names.join(", "), ddns.provider.word());
-        let _ = writeln!(text, "names     {names} ({provider}): whoever owns {}", ddns.group);
+        let _ =
+            writeln!(text, "names     {names} ({provider}): follow the owner of {}", ddns.group);
     }
     text
 }

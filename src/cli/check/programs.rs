@@ -7,7 +7,7 @@ use latido_platform::user::User;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// What Latido itself runs as root, by its name in `PATH`.
+/// The programs that Latido itself runs as root, found through `PATH`.
 const TOOLS: [&str; 12] = [
     "drbdadm",
     "drbdsetup",
@@ -24,17 +24,18 @@ const TOOLS: [&str; 12] = [
 ];
 /// The accounts of the companions.
 const OWN_USERS: [&str; 4] = ["latido-web", "latido-check", "latido-mon", "latido-uplink"];
-const FIX: &str = "run that command on every node; only root may be able to change what root runs";
+const FIX: &str =
+    "run that command on every node; programs run as root must be writable only by root";
 
-/// What is missing, each with the word of the configuration that names it.
+/// Warns about missing programs and users.
 pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     let named = config.programs.iter().filter_map(|program| program.command.first());
     let hook = config.hooks.iter().filter_map(|hooks| hooks.program.first());
     for program in named.chain(hook) {
-        // Of Heartbeat's files this was said with the line.
+        // For Heartbeat files this was reported during parsing.
         if !config.source.is_heartbeat() && !Path::new(program).is_file() {
-            let message = format!("there is no program {program} on this machine");
+            let message = format!("program {program} does not exist on this machine");
             found.push(HostFinding::warning(program, message, "install it, or correct its name"));
         }
     }
@@ -42,16 +43,15 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
         let user = program.user.as_ref().map(|user| (user, User::find(user, None)));
         if let Some((user, Err(why))) = user {
             let path = program.command.first().map_or("", String::as_str);
-            let cure = "make the user, or name another: it is not started without";
+            let cure = "create the user or choose another, or the program cannot start";
             found.push(HostFinding::warning(user, format!("{path}: {why}"), cure));
         }
     }
     found
 }
 
-/// What fails the permission check, besides resources and fence devices, which have their own
-/// warnings; programs that share a user with a companion; and a configuration that others can
-/// change.
+/// Warns about programs that fail the permission check or share a user with a companion, and about
+/// a configuration that others can change. Resources and fence devices are checked elsewhere.
 pub(super) fn untrusted(config: &NodeConfig) -> Vec<HostFinding> {
     let mut found = Vec::new();
     let tools = TOOLS.iter().map(|tool| vec![(*tool).to_owned()]);
@@ -62,23 +62,23 @@ pub(super) fn untrusted(config: &NodeConfig) -> Vec<HostFinding> {
     }
     // The unit's `PATH` has no private directories, whatever this shell's has.
     for (dir, why) in untrusted_in_path().iter().filter(|(dir, _)| dir.starts_with("/usr")) {
-        let message = format!("{} is left out of PATH; what is in it {why}", dir.display());
+        let message = format!("{} is excluded from PATH; a program in it {why}", dir.display());
         found.push(HostFinding::warning("", message, FIX));
     }
     let text = std::fs::read_to_string(config.source.path()).unwrap_or_default();
     for word in OWN_USERS.map(|name| format!("user = \"{name}\"")) {
         if text.contains(&word) {
-            let message = "a program of this user can read the files of one of Latido's processes";
-            found.push(HostFinding::warning(&word, message, "name latido-exec, or another user"));
+            let message = "a program run as this user can read the files of a Latido process";
+            found.push(HostFinding::warning(&word, message, "use latido-exec or another user"));
         }
     }
-    // A draft elsewhere is its author's.
+    // A draft outside /etc may belong to any user.
     let source = config.source.path();
     let files = [source.to_owned(), source.join("ha.cf"), source.join("haresources")];
     let mut files = files.iter().filter(|file| file.starts_with("/etc"));
     if let Some(why) = files.find_map(|file| reject_untrusted(file).err()) {
         let path = why.part("path").unwrap_or_default();
-        let message = format!("others than root can change {path}, and so what root runs");
+        let message = format!("non-root users can change {path}, which controls what root runs");
         let fix = format!("`chown root {path}; chmod go-w {path}`");
         found.push(HostFinding::warning("", message, fix));
     }

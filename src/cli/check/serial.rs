@@ -9,7 +9,7 @@ use std::time::Duration;
 
 /// Where the kernel lists its terminals, serial ports among them.
 const TERMINALS: &str = "/sys/class/tty";
-/// How the names of serial ports begin.
+/// Name prefixes of serial ports.
 const PORTS: [&str; 5] = ["ttyS", "ttyUSB", "ttyACM", "ttyAMA", "ttymxc"];
 
 /// Serial lines whose port this machine does not have. An adapter may be plugged in later, so they
@@ -22,17 +22,16 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
     let say = |device: &Path| {
         let shown = device.display().to_string();
         let message = match device.canonicalize() {
-            Err(_) => format!("there is no serial port {shown} on this machine"),
+            Err(_) => format!("serial port {shown} does not exist on this machine"),
             Ok(real) if is_empty(&real) => {
-                format!("{shown} has a name on this machine, but no serial port behind it")
+                format!("{shown} exists, but has no serial port behind it")
             }
             Ok(_) => return None,
         };
         let there = ports();
         let cure = match there.is_empty() {
-            true => "this machine has no serial port now: plug the adapter in, or remove the link"
-                .to_owned(),
-            false => format!("plug it in, or name another one; there are: {}", there.join(", ")),
+            true => "no serial ports found: plug in the adapter, or remove the link".to_owned(),
+            false => format!("plug it in, or use another port; available: {}", there.join(", ")),
         };
         Some(HostFinding::warning(&shown, message, cure))
     };
@@ -42,7 +41,7 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
 /// Whether the kernel keeps a name (`/dev/ttyS3`) for a port that the machine does not have.
 fn is_empty(device: &Path) -> bool {
     let Some(name) = device.file_name() else { return false };
-    // 0 is PORT_UNKNOWN of linux/serial_core.h; what is no such port has no such file.
+    // 0 is PORT_UNKNOWN in linux/serial_core.h; other kinds of terminal have no `type` file.
     let kind = std::fs::read_to_string(Path::new(TERMINALS).join(name).join("type"));
     kind.is_ok_and(|kind| kind.trim() == "0")
 }
@@ -71,7 +70,7 @@ pub(super) fn describe(config: &NodeConfig, link: &Link, baud: u32, line: &Seria
     if let Some(bus) = &line.bus {
         let pace = bus.pace(baud);
         text.push_str(&format!(
-            "; RS-485: {} nodes, each has its turn at least once in {}, slots of {}",
+            "; RS-485: {} nodes, each gets a turn at least every {}, slots of {}",
             pace.stations,
             show(pace.turn()),
             show(Duration::from_micros(pace.slot))

@@ -4,7 +4,7 @@ use latido_config::{FileSync, NodeConfig};
 use latido_messages::Message;
 use latido_sync::missing_programs;
 
-/// The programs that copy them and are not on this machine, and `paths` that are no directories.
+/// Warns about missing sync programs, and `paths` that are not directories.
 pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let missing = if config.syncs.is_empty() { Vec::new() } else { missing_programs() };
     let found = |missing: Message| {
@@ -13,23 +13,23 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
             Some(install) => format!("`{install} {package}`"),
             None => format!("install {package}"),
         };
-        let message = format!("no files can be copied: {name} is missing here");
+        let message = format!("cannot sync files: {name} is missing here");
         HostFinding::warning("[[sync]]", message, fix)
     };
     let files = config.syncs.iter().flat_map(|sync| &sync.paths).filter(|path| path.is_file());
     let files = files.map(|path| {
         let path = path.display().to_string();
-        let message = format!("no files can be copied: {path} is no directory");
-        HostFinding::warning(&path, message, "name the directory in which it lies")
+        let message = format!("cannot sync files: {path} is not a directory");
+        HostFinding::warning(&path, message, "use its parent directory")
     });
     missing.into_iter().map(found).chain(files).collect()
 }
 
-/// A line for each group's files; nothing without any.
+/// One line for each group with synced files.
 pub(super) fn summary(config: &NodeConfig) -> String {
     let files = |sync: &FileSync| {
         let paths: Vec<String> = sync.paths.iter().map(|path| path.display().to_string()).collect();
-        format!("{}: the owner's go to the other nodes: {}\n", sync.group, paths.join(", "))
+        format!("{}: copied from the owner to the other nodes: {}\n", sync.group, paths.join(", "))
     };
     let lines: Vec<String> = config.syncs.iter().map(files).collect();
     match lines.is_empty() {

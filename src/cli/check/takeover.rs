@@ -1,4 +1,4 @@
-//! Takeovers that take long, with the resource that makes them so.
+//! Warnings about slow takeovers and the resources that cause them.
 use super::local_machine::{HostFinding, written};
 use latido_config::lease::Silencer;
 use latido_config::{NodeConfig, Rule, format_duration};
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 /// Takeovers that take longer than clients want to wait.
 pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
-    /// From here on it is worth a word.
+    /// The warning threshold.
     const LONG: Duration = Duration::from_secs(10);
     let mut found = Vec::new();
     for group in config.groups.iter().filter(|_| config.rule == Rule::Majority) {
@@ -21,8 +21,8 @@ pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
             continue;
         };
         let message = format!(
-            "after a power cut {} starts elsewhere only after up to {}: {} may take {} to end when \
-             the lease is over, and that is waited for",
+            "after a power cut the takeover of {} takes up to {}: it waits for {}, which may \
+             need {} to stop after the lease expires",
             group.name,
             format_duration(Duration::from_secs(total.as_secs())),
             longest.name,
@@ -30,7 +30,7 @@ pub(super) fn slow(config: &NodeConfig) -> Vec<HostFinding> {
         );
         let Some((key, name)) = written(&longest.kind) else { continue };
         let cure = format!(
-            "say how long that really needs: `{{ {key} = \"{name}\", kill_timeout = \"2s\" }}`"
+            "set the time it really needs: `{{ {key} = \"{name}\", kill_timeout = \"2s\" }}`"
         );
         found.push(HostFinding::warning(&longest.name, message, cure));
     }

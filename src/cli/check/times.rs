@@ -1,4 +1,4 @@
-//! The section of `latido check` on leases, takeovers, and safety: the times, part by part.
+//! The section of `latido check` on leases, takeover times and safety.
 use super::plural;
 use latido_config::lease::{Account, Silencer};
 use latido_config::{GroupConfig, NodeConfig, Resource, Rule, format_duration};
@@ -8,14 +8,14 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::time::Duration;
 
-/// Whether this machine's kernel gives a lease gate.
+/// Whether this machine's kernel supports the lease gate.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Tried {
-    /// It was not asked, for this reason: the gate is taken for granted.
+    /// Not tested, for this reason; support is assumed.
     Not(&'static str),
-    /// It does.
+    /// Supported.
     Works,
-    /// It does not, for this reason.
+    /// Unsupported, for this reason.
     Missing(String),
     /// The configuration may be another machine's.
     #[default]
@@ -23,10 +23,10 @@ pub enum Tried {
 }
 
 impl Tried {
-    /// Asks the kernel, if that is permitted: nothing is attached, nothing remains.
+    /// Tests the kernel if permitted, without attaching anything.
     pub(super) fn here() -> Tried {
         if !rustix::process::geteuid().is_root() {
-            return Tried::Not("that takes root");
+            return Tried::Not("requires root");
         }
         match latido_platform::gate::try_out() {
             Ok(()) => Tried::Works,
@@ -57,8 +57,8 @@ impl Tried {
     }
 }
 
-/// The configuration with the time that this machine's watchdog may take, as far as that is known
-/// without opening it.
+/// The configuration with the local watchdog's effective timeout, as far as it is known without
+/// opening the device.
 fn counted<'a>(config: &'a NodeConfig, tried: &Tried) -> Cow<'a, NodeConfig> {
     let watchdog = config.watchdog.as_ref().filter(|one| one.gpio.is_none());
     let (Some(watchdog), false) = (watchdog, *tried == Tried::Elsewhere) else {
@@ -70,7 +70,7 @@ fn counted<'a>(config: &'a NodeConfig, tried: &Tried) -> Cow<'a, NodeConfig> {
     Cow::Owned(counted)
 }
 
-/// Each group's lease and worst takeover, part by part.
+/// A breakdown of each group's lease and worst-case takeover time.
 pub(super) fn text(config: &NodeConfig, tried: &Tried) -> String {
     let config = &*counted(config, tried);
     let mut text = String::new();
@@ -88,7 +88,7 @@ pub(super) fn text(config: &NodeConfig, tried: &Tried) -> String {
             "takeover  {}: at most {} after a power cut{}",
             group.name,
             show(takeover.total),
-            if services { ", and what its services need to start" } else { "" }
+            if services { ", plus service start-up time" } else { "" }
         );
         text.push_str(&parts(&takeover));
         text.push_str(&other_way(config, group, silencer));
@@ -108,7 +108,7 @@ fn parts(account: &Account) -> String {
     text
 }
 
-/// The times with the gate if there is none here, and the other way round, where that matters.
+/// The times on a node with the opposite gate support, if they differ.
 fn other_way(config: &NodeConfig, group: &GroupConfig, silencer: Silencer) -> String {
     let (other, how) = match silencer {
         Silencer::Gate => (Silencer::Lifetime, "on a node without the lease gate"),
@@ -127,24 +127,25 @@ fn other_way(config: &NodeConfig, group: &GroupConfig, silencer: Silencer) -> St
 
 fn assumed(tried: &Tried) -> String {
     match tried {
-        Tried::Works => "gate      this machine's kernel gives it (tried)\n".into(),
-        Tried::Elsewhere => "gate      taken for granted; it was not tried here\n".into(),
-        Tried::Not(why) => format!("gate      taken for granted; it was not tried: {why}\n"),
-        Tried::Missing(why) => format!("gate      not on this machine: {why}\n"),
+        Tried::Works => "gate      supported by this kernel (tested)\n".into(),
+        Tried::Elsewhere => "gate      assumed available; not tested here\n".into(),
+        Tried::Not(why) => format!("gate      assumed available; not tested: {why}\n"),
+        Tried::Missing(why) => format!("gate      unavailable here: {why}\n"),
     }
 }
 
-/// What the rule is worth with this configuration, if everything works.
+/// Whether the quorum rule is safe with this configuration, assuming that everything works.
 pub(super) fn judge(config: &NodeConfig, tried: &Tried) -> Judgement {
     Basis::of(config, tried.silencer()).as_configured(config, tried.gate())
 }
 
-/// The same for people.
+/// The safety verdict as text.
 pub(super) fn verdict(config: &NodeConfig, tried: &Tried) -> String {
     let judged = judge(config, tried);
     if judged.safe {
-        return "safety    safe as configured, while all voters hear each other and every clock \
-                runs within 1 %:\n          `latido status` says whether that is so\n"
+        return
+            "safety    safe as configured, while all voters reach each other and clock drift is \
+             within 1 %;\n          `latido status` shows whether this holds\n"
             .into();
     }
     let mut text = format!("safety    NOT SAFE: {}\n", plural(judged.warnings.len(), "reason"));
@@ -154,7 +155,7 @@ pub(super) fn verdict(config: &NodeConfig, tried: &Tried) -> String {
     text
 }
 
-/// For programs: a group's lease, its worst takeover and the parts of both.
+/// A group's lease and worst-case takeover time with their breakdowns, as JSON.
 pub(super) fn json(config: &NodeConfig, group: &GroupConfig, tried: &Tried) -> serde_json::Value {
     let config = &*counted(config, tried);
     let silencer = tried.silencer();
@@ -188,7 +189,7 @@ pub(super) fn json(config: &NodeConfig, group: &GroupConfig, tried: &Tried) -> s
     })
 }
 
-/// For programs: what the rule is worth.
+/// The safety verdict as JSON.
 pub(super) fn json_quorum(config: &NodeConfig, tried: &Tried) -> serde_json::Value {
     let judged = judge(config, tried);
     serde_json::json!({
@@ -200,7 +201,7 @@ pub(super) fn json_quorum(config: &NodeConfig, tried: &Tried) -> serde_json::Val
     })
 }
 
-/// The longest of all groups.
+/// The longest takeover time of any group.
 pub(super) fn longest(config: &NodeConfig, tried: &Tried) -> Duration {
     let config = &*counted(config, tried);
     let takeover = |group| config.takeover(group, tried.silencer()).total;
@@ -212,7 +213,7 @@ fn has_address(config: &NodeConfig) -> bool {
     config.groups.iter().flat_map(|group| &group.resources).any(Resource::is_address)
 }
 
-/// Below a second as exactly as it matters, else in milliseconds; rounded up.
+/// Rounds up to microseconds below one second, otherwise to milliseconds.
 fn show(span: Duration) -> String {
     let unit = if span < Duration::from_secs(1) { 1_000 } else { 1_000_000 };
     let units = u64::try_from(span.as_nanos().div_ceil(unit)).unwrap_or(u64::MAX);

@@ -5,7 +5,7 @@ use latido_config::{NodeConfig, Uplink};
 use latido_platform::netlink::{NetlinkSocket, TableRoute};
 use std::net::IpAddr;
 
-/// Where the ways of this node do not begin on this machine as it is now. `node`: its index.
+/// Warns about uplinks that do not match this machine's network. `node` is this machine's index.
 pub(super) fn look(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Vec<HostFinding> {
     let routes = NetlinkSocket::open().ok().and_then(|mut socket| socket.routes(true).ok());
     let routes = routes.unwrap_or_default();
@@ -17,7 +17,7 @@ pub(super) fn look(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Vec
     missing.chain(overridden(&ways, &routes)).collect()
 }
 
-/// The machine's own default route leads by an interface that is neither an uplink nor a VPN's.
+/// Warns if the default route uses an interface that is neither an uplink nor a VPN.
 fn overridden(ways: &[&Uplink], routes: &[TableRoute]) -> Option<HostFinding> {
     let word = format!("\"{}\"", ways.first()?.interface);
     let best = routes.iter().find(|route| route.is_main_default())?;
@@ -27,7 +27,7 @@ fn overridden(ways: &[&Uplink], routes: &[TableRoute]) -> Option<HostFinding> {
     }
     let name = link.name;
     let message = format!(
-        "this machine's default route leads by {name}, which no [[uplink]] names: it is used only \
+        "this machine's default route is via {name}, which is not an [[uplink]]: it is used only \
          while no uplink works"
     );
     let cure = format!("to use it, add an [[uplink]] with `interface = \"{name}\"`");
@@ -38,8 +38,8 @@ fn missing(way: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Option<H
     let interface = &way.interface;
     let word = format!("\"{interface}\"");
     let Some(link) = here.find(interface) else {
-        let message = format!("way out {}: there is no interface {interface} here", way.name);
-        let cure = "correct its name, or say `nodes`: the nodes that have this way";
+        let message = format!("uplink {}: interface {interface} does not exist here", way.name);
+        let cure = "correct the name, or list the nodes with this uplink in `nodes`";
         return Some(HostFinding::warning(&word, message, cure));
     };
     let leads = |route: &TableRoute, by: Option<IpAddr>| {
@@ -53,16 +53,18 @@ fn missing(way: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Option<H
         return None;
     }
     let Some(router) = router else {
-        let message =
-            format!("way out {}: {interface} has no default route that tells its router", way.name);
+        let message = format!(
+            "uplink {}: gateway unknown, because {interface} has no default route",
+            way.name
+        );
         return Some(HostFinding::warning(
             &word,
             message,
-            "add `gateway = \"…\"`: the router's address",
+            "add `gateway = \"…\"` with the router's address",
         ));
     };
     let message = format!(
-        "way out {}: {interface} has no address in the network of the router {router}",
+        "uplink {}: {interface} has no address in the network of the router {router}",
         way.name
     );
     let cure = "correct `gateway` or `interface`, or give the interface such an address";
@@ -70,7 +72,7 @@ fn missing(way: &Uplink, here: &LocalNetwork, routes: &[TableRoute]) -> Option<H
     (!near).then(|| HostFinding::warning(&format!("\"{router}\""), message, cure))
 }
 
-/// A line for all of them, best first; nothing without any.
+/// One line that lists the uplinks, best first; empty if there are none.
 pub(super) fn summary(config: &NodeConfig) -> String {
     let way = |way: &latido_config::Uplink| {
         let on = match way.nodes.is_empty() {
@@ -82,6 +84,6 @@ pub(super) fn summary(config: &NodeConfig) -> String {
     let ways: Vec<String> = config.uplinks.iter().map(way).collect();
     match ways.is_empty() {
         true => String::new(),
-        false => format!("internet  by the best way that works: {}\n", ways.join(", ")),
+        false => format!("internet  via the best working uplink: {}\n", ways.join(", ")),
     }
 }

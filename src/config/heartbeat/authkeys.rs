@@ -1,4 +1,4 @@
-//! `authkeys`: numbered secrets, of which one sends and all are accepted.
+//! `authkeys`: numbered secrets. One is used for sending, and all are accepted.
 //!
 //! Secrets are bytes, and never shown: diagnostics print stars in their place.
 use super::super::diagnostic::{At, Diagnostics};
@@ -11,8 +11,8 @@ use std::path::Path;
 const METHODS: [&str; 3] = ["sha1", "md5", "crc"];
 /// Secrets below this length, in bytes, can be guessed.
 const SECRET_MIN: usize = 16;
-/// The longest word that is shown, in bytes. A number or a method forgotten, a secret stands in its
-/// place; what people call methods (`sha512`) is no longer than this.
+/// The longest word that is shown, in bytes. If the number or method is omitted, the secret takes
+/// its position; method names (`sha512`) are no longer than this.
 const SHOWN_MAX: usize = 6;
 /// Shown instead of a secret.
 const STARS: &str = "********";
@@ -57,8 +57,8 @@ pub(crate) fn read(path: &Path, cluster: &str, report: &mut Diagnostics) -> Opti
     choose(active, keys, At::file(file), cluster, report)
 }
 
-/// The bytes with real blanks for what only looks like one (pasted from a web page) between number,
-/// method and secret. The secret itself is its bytes.
+/// Replaces Unicode spaces (pasted from a web page) between number, method and secret with ASCII
+/// spaces. The secret is left unchanged.
 fn plain_heads(bytes: &[u8]) -> Vec<u8> {
     let mut plain = bytes.to_vec();
     for line in plain.split_mut(|byte| *byte == b'\n') {
@@ -100,12 +100,12 @@ fn blank_out(bytes: &[u8]) -> String {
     shown
 }
 
-/// A word that should be no secret.
+/// Masks a word that is long enough to be a misplaced secret.
 fn blank_out_long(word: &[u8]) -> Cow<'_, str> {
     if word.len() > SHOWN_MAX { Cow::Borrowed(STARS) } else { String::from_utf8_lossy(word) }
 }
 
-/// Pairs of blanks and the word that follows; the last word may be empty.
+/// Pairs of whitespace and the following word; the last word may be empty.
 fn words(line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
     let mut rest = line;
     std::iter::from_fn(move || {
@@ -144,7 +144,7 @@ fn parse(bytes: &[u8], file: usize, report: &mut Diagnostics) -> ParsedKeys {
         } else if let Some(key) = read_key(&texts, &words, at, report) {
             if let Some(first) = keys.iter().find(|other| other.id == key.id) {
                 let message =
-                    format!("key {} is in line {} already", key.id, report.line(first.at));
+                    format!("key {} is already defined on line {}", key.id, report.line(first.at));
                 report.error(at, message, "number them differently, or remove one");
             }
             keys.push(key);
@@ -155,18 +155,18 @@ fn parse(bytes: &[u8], file: usize, report: &mut Diagnostics) -> ParsedKeys {
 
 fn read_auth(words: &[String], at: At, active: &mut Option<(u8, At)>, report: &mut Diagnostics) {
     if words[0] != "auth" {
-        report.warning(at, format!("`{}` is taken for `auth`", words[0]), "write `auth`");
+        report.warning(at, format!("`{}` is treated as `auth`", words[0]), "write `auth`");
     }
     match words.get(1).map(|number| number.parse::<u8>()) {
         Some(Ok(id @ 0..=15)) => {
             if let Some((_, first)) = active {
                 let line = report.line(*first);
-                let message = format!("line {line} has `auth` already; the last one counts");
+                let message = format!("`auth` is already set on line {line}; the last one is used");
                 report.warning(at, message, "remove one of the two lines");
             }
             *active = Some((id, at));
         }
-        _ => report.error(at, "`auth` needs the number of a key, from 0 to 15", "such as `auth 1`"),
+        _ => report.error(at, "`auth` requires a key number from 0 to 15", "such as `auth 1`"),
     }
 }
 
@@ -181,7 +181,7 @@ fn read_key(
     let id = match texts[0].parse::<u8>() {
         Ok(id @ 0..=15) => id,
         _ => {
-            report.error(at, format!("`{}` is no key number", texts[0]), FORM);
+            report.error(at, format!("invalid key number `{}`", texts[0]), FORM);
             return None;
         }
     };
@@ -196,8 +196,7 @@ fn read_key(
     match (method.as_str(), secret) {
         ("crc", None) => Some(AuthKey { id, at, method: AuthMethod::Crc }),
         ("crc", Some(_)) => {
-            let message =
-                format!("key {id}: crc uses no secret, so that this one would protect nothing");
+            let message = format!("key {id}: crc ignores the secret, so it protects nothing");
             report.error(at, message, format!("write `{id} sha1 SECRET` to use it"));
             None
         }
@@ -209,7 +208,7 @@ fn read_key(
             None
         }
         _ => {
-            let message = format!("key {id}: there is no method `{method}`");
+            let message = format!("key {id}: unknown method `{method}`");
             let cure = did_you_mean(method, &METHODS, "the methods are sha1, md5 and crc");
             report.error(at, message, cure);
             None
@@ -219,14 +218,13 @@ fn read_key(
 
 fn check_secret(id: u8, secret: &[u8], more: bool, at: At, report: &mut Diagnostics) {
     if more {
-        let message =
-            format!("key {id}: the secret ends at the first blank; what follows is not used");
-        report.warning(at, message, "write the secret without blanks");
+        let message = format!("key {id}: the secret ends at the first space; the rest is ignored");
+        report.warning(at, message, "write the secret without spaces");
     }
     if !secret.is_ascii() {
-        let message = format!("key {id}: the secret has letters outside ASCII; its bytes count");
-        let cure = "copy the file from node to node instead of typing it: another encoding is \
-                    another secret";
+        let message = format!("key {id}: the secret is not ASCII; its raw bytes are used");
+        let cure = "copy the file between nodes instead of typing it: a different encoding \
+                    changes the secret";
         let hidden = String::from_utf8_lossy(secret).chars().find_map(characters::hidden);
         let message = match hidden {
             Some(name) => format!("{message}; {name} is hidden in it"),
@@ -239,12 +237,12 @@ fn check_secret(id: u8, secret: &[u8], more: bool, at: At, report: &mut Diagnost
         report.warning(
             at,
             message,
-            format!("{SECRET_MIN} or more: `openssl rand -hex 32` prints one"),
+            format!("use {SECRET_MIN} or more: run `openssl rand -hex 32`"),
         );
     }
 }
 
-/// Which key sends, and which are accepted.
+/// Selects the active key and the accepted keys.
 fn choose(
     active: Option<(u8, At)>,
     keys: Vec<AuthKey>,
@@ -253,17 +251,17 @@ fn choose(
     report: &mut Diagnostics,
 ) -> Option<ClusterKeys> {
     let Some((active, auth)) = active else {
-        report.error(file, "no line says which key sends", "start the file with `auth 1`");
+        report.error(file, "no active key is selected", "start the file with `auth 1`");
         return None;
     };
     let Some(sending) = keys.iter().find(|key| key.id == active) else {
-        let message = format!("key {active} is to be used, but is not in the file");
+        let message = format!("the active key {active} is not in the file");
         report.error(auth, message, format!("add `{active} sha1 SECRET`"));
         return None;
     };
     if matches!(sending.method, AuthMethod::Crc) {
-        let message = "unauthenticated: crc is a checksum; anybody who can send to these links can \
-                       take the cluster over";
+        let message = "unauthenticated: crc is only a checksum; anyone who can send to these \
+                       links can take over the cluster";
         let cure = format!("write `{active} sha1 SECRET` instead, on both nodes");
         report.warning(sending.at, message, cure);
         return Some(unauthenticated());
@@ -274,7 +272,7 @@ fn choose(
             AuthMethod::Secret(secret) => accepted.push((key.id, derive(&secret, cluster))),
             AuthMethod::Crc => {
                 let message =
-                    format!("key {} (crc) is not accepted: it would let anybody in", key.id);
+                    format!("key {} (crc) is not accepted: it does not authenticate", key.id);
                 report.warning(key.at, message, "remove the line");
             }
         }

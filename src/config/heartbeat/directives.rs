@@ -1,5 +1,4 @@
-//! Directives of `ha.cf` that name programs, and those that mean nothing here: each is named with
-//! the reason.
+//! The `ha.cf` directives that start programs, and those that are ignored with a warning.
 use super::super::Program;
 use super::super::diagnostic::Diagnostics;
 use super::super::suggest::suggest;
@@ -21,7 +20,7 @@ pub(super) const WHOLE_LINE: [&str; 10] = [
     "ping_group",
 ];
 
-/// Directives that do something here.
+/// Supported directives.
 pub(super) const HONOURED: [&str; 29] = [
     "node",
     "keepalive",
@@ -54,48 +53,48 @@ pub(super) const HONOURED: [&str; 29] = [
     "syslogmsgfmt",
 ];
 
-/// Directives that are read, checked as far as it makes sense, and named.
+/// Further known directives, which validate their own arguments.
 const NAMED: [&str; 4] = ["stonith", "stonith_host", "respawn", "failfast"];
 
-/// Directives that mean nothing here, and why.
+/// Ignored directives, with the reason.
 const WITHOUT_MEANING: [(&str, &str); 24] = [
-    ("hopfudge", "frames are never passed on from node to node, so that there are no hops"),
-    ("hbaping", "Fibre Channel references do not exist here"),
-    ("apiauth", "the permissions of the control socket decide who may give commands"),
+    ("hopfudge", "frames are never forwarded, so there are no hops"),
+    ("hbaping", "Fibre Channel references are not supported"),
+    ("apiauth", "the control socket's permissions control access"),
     ("use_logd", "there is no logging daemon: the log goes to stderr, and to logfile and syslog"),
     ("conn_logd_time", "there is no logging daemon"),
     ("log_badpack", "bad frames are counted, see `latido status`"),
-    ("memreserve", "nothing is allocated after the start"),
-    ("coredumps", "the limits of the service manager decide about core dumps"),
-    ("coreroot", "the limits of the service manager decide about core dumps"),
-    ("msgfmt", "Latido has its own frames, and does not talk with Heartbeat nodes"),
+    ("memreserve", "nothing is allocated after start-up"),
+    ("coredumps", "the service manager's limits control core dumps"),
+    ("coreroot", "the service manager's limits control core dumps"),
+    ("msgfmt", "Latido has its own frame format and cannot talk to Heartbeat nodes"),
     ("compression", "frames are too small to be compressed"),
     ("compression_threshold", "frames are too small to be compressed"),
     ("traditional_compression", "frames are too small to be compressed"),
-    ("max_rexmit_delay", "nothing is retransmitted: the next heartbeat says it all"),
+    ("max_rexmit_delay", "nothing is retransmitted: each heartbeat has the full state"),
     ("hbgenmethod", "an incarnation is a random number, not a counter in a file"),
-    ("uuidfrom", "nodes are known by name, not by UUID"),
-    ("crm_daemon_dir", "it is Pacemaker's"),
-    ("crmd_spawns_pengine", "it is Pacemaker's"),
-    ("record_config_changes", "it is Pacemaker's"),
-    ("record_pengine_inputs", "it is Pacemaker's"),
-    ("enable_config_writes", "it is Pacemaker's"),
+    ("uuidfrom", "nodes are identified by name, not UUID"),
+    ("crm_daemon_dir", "it is a Pacemaker setting"),
+    ("crmd_spawns_pengine", "it is a Pacemaker setting"),
+    ("record_config_changes", "it is a Pacemaker setting"),
+    ("record_pengine_inputs", "it is a Pacemaker setting"),
+    ("enable_config_writes", "it is a Pacemaker setting"),
     ("cluster", "the cluster is named after its nodes"),
-    ("quorum_server", "a witness does that work, and only a latido.toml can name one"),
+    ("quorum_server", "a witness replaces it, and requires a latido.toml"),
     ("use_apphbd", "`latido run` supervises itself"),
 ];
 
-/// The directive that a word is, whatever letters it has; what is wrong with them is reported.
+/// Matches a directive case-insensitively, and reports wrong case.
 pub(super) fn spelt<'a>(name: ConfigWord<'a>, report: &mut Diagnostics) -> ConfigWord<'a> {
     let known = |text: &str| HONOURED.iter().find(|known| known.eq_ignore_ascii_case(text));
     let Some(meant) = known(name.text).filter(|meant| **meant != name.text) else { return name };
-    let message = format!("there is no directive `{}`", name.text);
-    let cure = format!("directives are written in small letters: `{meant}`");
+    let message = format!("unknown directive `{}`", name.text);
+    let cure = format!("directives are lower case: `{meant}`");
     report.error(name.at, message, cure);
     ConfigWord { text: meant, at: name.at }
 }
 
-/// A directive that does nothing here, or does not exist.
+/// Handles an ignored or unknown directive.
 pub(super) fn other(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     match name.text {
         "crm" | "pacemaker" => pacemaker(name, words, report),
@@ -104,20 +103,20 @@ pub(super) fn other(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnos
     }
 }
 
-/// Programs of Heartbeat that are nothing without it, and what does their work here.
+/// Programs that only work with Heartbeat, and their replacements.
 const CLIENTS: [(&str, &str); 8] = [
     (
         "dopd",
-        "its work is built in: remove this line, and in DRBD's configuration replace \
-        drbd-peer-outdater by `/usr/bin/latido drbd fence-peer`",
+        "it is built in: remove this line, and in DRBD's configuration replace \
+         drbd-peer-outdater with `/usr/bin/latido drbd fence-peer`",
     ),
-    ("pingd", "`ping` lines tell how this node is connected; remove this one"),
-    ("ccm", "the nodes agree among themselves; remove this line"),
-    ("mgmtd", "`latido status` shows what it showed; remove this line"),
-    ("hbagent", "`latido status --json` tells programs what it told; remove this line"),
-    ("cib", "it is Pacemaker's; remove this line"),
-    ("crmd", "it is Pacemaker's; remove this line"),
-    ("attrd", "it is Pacemaker's; remove this line"),
+    ("pingd", "`ping` lines check connectivity; remove this line"),
+    ("ccm", "membership is built in; remove this line"),
+    ("mgmtd", "`latido status` replaces it; remove this line"),
+    ("hbagent", "`latido status --json` replaces it; remove this line"),
+    ("cib", "it is part of Pacemaker; remove this line"),
+    ("crmd", "it is part of Pacemaker; remove this line"),
+    ("attrd", "it is part of Pacemaker; remove this line"),
 ];
 
 /// `respawn` and `failfast`: a program that runs as long as the daemon does.
@@ -127,33 +126,33 @@ pub(super) fn program(
     report: &mut Diagnostics,
 ) -> Option<Program> {
     let (Some(user), Some(program)) = (words.first(), words.get(1)) else {
-        let message = format!("{} has a user and a program", name.text);
+        let message = format!("{} requires a user and a program", name.text);
         report.error(name.at, message, format!("`{} hacluster /path/to/program`", name.text));
         return None;
     };
     if !program.text.starts_with('/') {
-        let message = format!("`{}` is not a full path", program.text);
+        let message = format!("`{}` is not an absolute path", program.text);
         report.error(program.at, message, "start it with `/`");
         return None;
     }
     let file = program.text.rsplit('/').next();
     if let Some((client, instead)) = CLIENTS.iter().find(|(client, _)| Some(*client) == file) {
-        let message = format!("{client} is not started: it talks with Heartbeat, not with Latido");
+        let message = format!("{client} is not started: it only works with Heartbeat");
         report.warning(program.at, message, *instead);
         return None;
     }
     if !Path::new(program.text).is_file() {
-        let message = format!("there is no program {} on this machine", program.text);
-        report.warning(program.at, message, "install it: it is started as soon as it is there");
+        let message = format!("program {} does not exist on this machine", program.text);
+        report.warning(program.at, message, "install it; it then starts automatically");
     }
     let failfast = name.text == "failfast";
     if failfast {
         let message = format!(
-            "failfast: when {} dies, another node takes this node's groups over, and the machine \
-             runs on; Heartbeat rebooted it at once",
+            "failfast: when {} dies, another node takes over this node's groups and the machine \
+             keeps running; Heartbeat rebooted it immediately",
             program.text
         );
-        report.warning(name.at, message, "write `respawn` if its death is to move nothing");
+        report.warning(name.at, message, "use `respawn` if groups should not move");
     }
     Some(Program {
         command: words[1..].iter().map(|word| word.text.to_owned()).collect(),
@@ -162,7 +161,7 @@ pub(super) fn program(
     })
 }
 
-/// `env NAME=value`: scripts find it as `HA_NAME`. The last one of a name counts.
+/// `env NAME=value`: passed to scripts as `HA_NAME`. The last value wins.
 pub(super) fn environment(
     known: &mut Vec<(String, String)>,
     words: &[ConfigWord],
@@ -171,18 +170,17 @@ pub(super) fn environment(
     for word in words {
         let Some((name, value)) = word.text.split_once('=') else {
             let message = format!("`env {}` has no value and no effect", word.text);
-            report.warning(word.at, message, "write `env NAME=value`, without blanks");
+            report.warning(word.at, message, "write `env NAME=value`, without spaces");
             continue;
         };
         if !is_variable(name) {
-            let message = format!("`{name}` is no name of a variable: no script could read it");
-            report.warning(word.at, message, "write it with letters, digits and `_`");
+            let message = format!("invalid variable name `{name}`: scripts cannot read it");
+            report.warning(word.at, message, "use letters, digits and `_`");
             continue;
         }
         if name == "STOPRETRYMAX" {
-            let message = "STOPRETRYMAX changes nothing: a stop is tried again until its time is \
-                           over";
-            let cure = "a latido.toml can say how long that is (`stop_timeout`)";
+            let message = "STOPRETRYMAX has no effect: a stop is retried until it times out";
+            let cure = "set `stop_timeout` in a latido.toml instead";
             report.warning(word.at, message, cure);
         }
         let name = format!("HA_{name}");
@@ -209,8 +207,8 @@ fn pacemaker(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
 fn autojoin(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let Some(word) = last(name, words, report) else { return };
     if word.text != "none" {
-        let message = format!("`autojoin {}`: nodes do not join on their own", word.text);
-        report.error(word.at, message, "name every node with `node`, and remove this line");
+        let message = format!("`autojoin {}` is not supported", word.text);
+        report.error(word.at, message, "list every node with `node`, and remove this line");
     }
 }
 
@@ -219,10 +217,11 @@ fn without_meaning(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnost
         let value = words.first();
         match (name.text, value) {
             ("hopfudge", Some(word)) if word.text.parse::<u8>().is_err() => {
-                let message = format!("`hopfudge {}` is no number, and not used: {why}", word.text);
+                let message =
+                    format!("`hopfudge {}` is not a number, and is not used: {why}", word.text);
                 report.warning(word.at, message, "remove the line");
             }
-            // What it asks for is how it is.
+            // `use_logd off` matches Latido's behaviour.
             ("use_logd", Some(word)) if boolean(name, *word, report) == Some(false) => {}
             _ => {
                 report.warning(
@@ -244,16 +243,16 @@ fn without_meaning(name: ConfigWord, words: &[ConfigWord], report: &mut Diagnost
         && known.clone().any(|known| known == directive)
     {
         let value = words.iter().fold(value.to_owned(), |all, word| format!("{all} {}", word.text));
-        let message = format!("a blank separates {directive} from its value");
+        let message = format!("expected a space between {directive} and its value");
         report.error(name.at, message, format!("write `{directive} {}`", value.trim()));
         return;
     }
     let cure = match suggest(name.text, known) {
         Some(meant) if meant.eq_ignore_ascii_case(name.text) => {
-            format!("directives are written in small letters: `{meant}`")
+            format!("directives are lower case: `{meant}`")
         }
         Some(meant) => format!("did you mean `{meant}`?"),
-        None => "see docs/from-heartbeat.md for what is known".to_string(),
+        None => "docs/from-heartbeat.md lists the directives".to_string(),
     };
-    report.error(name.at, format!("there is no directive `{}`", name.text), cure);
+    report.error(name.at, format!("unknown directive `{}`", name.text), cure);
 }

@@ -1,4 +1,4 @@
-//! `ha.cf`: lines, words, and the directives that mean something here.
+//! The `ha.cf` parser: lines, words and supported directives.
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::suggest::did_you_mean;
 use super::super::{Failback, Log, Medium, Program, values};
@@ -7,7 +7,7 @@ use super::{ConfigWord, directives, media, stonith};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// What `ha.cf` says.
+/// The contents of `ha.cf`.
 pub(in super::super) struct HaCf {
     /// Lower-case, in the order of the file, without repetitions.
     pub(super) nodes: Vec<Located<String>>,
@@ -15,21 +15,21 @@ pub(in super::super) struct HaCf {
     pub(super) deadtime: Option<Located<Duration>>,
     pub(super) warntime: Option<Located<Duration>>,
     pub(super) initdead: Option<Located<Duration>>,
-    /// Each of these that is there could be read.
+    /// All of the durations above that are set are valid.
     pub(super) times_readable: bool,
     /// In force for the media lines that follow.
     pub(super) port: u16,
     /// In force for the serial lines that follow.
     pub(super) baud: u32,
     pub(super) media: Vec<Located<Medium>>,
-    /// There are media that could not be read, which has been reported.
+    /// Some media lines were invalid and have been reported.
     pub(super) media_unread: bool,
     pub(super) references: HaCfReferences,
     pub(super) failback: Option<Failback>,
     pub(super) stonith: Vec<stonith::StonithLine>,
     pub(super) watchdog: Option<Located<PathBuf>>,
     pub(super) programs: Vec<Program>,
-    /// What scripts are told besides: names, with their `HA_`, and values.
+    /// Extra environment for scripts: names with the `HA_` prefix, and values.
     pub(super) environment: Vec<(String, String)>,
     pub(super) log: Log,
     pub(super) realtime: bool,
@@ -77,7 +77,7 @@ pub(super) fn parse(text: &str, file: usize, report: &mut Diagnostics) -> HaCf {
         }
         let name = directives::spelt(words.remove(0), report);
         if let Some(odd) = words.iter().find(|word| word.text.contains(char::is_control)) {
-            report.error(odd.at, "a control character", "remove it");
+            report.error(odd.at, "unexpected control character", "remove it");
             continue;
         }
         if !directives::WHOLE_LINE.contains(&name.text) {
@@ -88,16 +88,12 @@ pub(super) fn parse(text: &str, file: usize, report: &mut Diagnostics) -> HaCf {
     }
     if hacf.failback.is_none() {
         let message = "auto_failback is not set; Heartbeat then falls back to its `legacy` mode";
-        report.warning(
-            At::file(file),
-            message,
-            "it works like `auto_failback on` here: write it so",
-        );
+        report.warning(At::file(file), message, "write `auto_failback on`, which Latido assumes");
     }
     hacf
 }
 
-/// Words between blanks, and between commas if `commas`.
+/// Splits at whitespace, and at commas if `commas`.
 fn split(text: &str, at: At, commas: bool) -> Vec<ConfigWord<'_>> {
     let blank = |c: char| matches!(c, ' ' | '\t' | '\n' | '\r' | '\x0c') || (commas && c == ',');
     let mut words = Vec::new();
@@ -116,15 +112,15 @@ fn split(text: &str, at: At, commas: bool) -> Vec<ConfigWord<'_>> {
     words
 }
 
-/// A word without the quotes that other files have around it.
+/// Strips surrounding quotes, with a warning.
 fn bare<'a>(word: ConfigWord<'a>, report: &mut Diagnostics) -> ConfigWord<'a> {
     let inside = word.text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
     let Some(text) = inside.filter(|text| !text.is_empty()) else { return word };
-    report.warning(word.at, "quotes mean nothing in ha.cf", format!("write `{text}`"));
+    report.warning(word.at, "ha.cf does not use quotes", format!("write `{text}`"));
     ConfigWord { text, at: word.at }
 }
 
-/// The value that counts; Heartbeat took the last of several.
+/// The effective value: the last one, as in Heartbeat.
 pub(super) fn last<'a>(
     name: ConfigWord,
     values: &[ConfigWord<'a>],
@@ -132,7 +128,7 @@ pub(super) fn last<'a>(
 ) -> Option<ConfigWord<'a>> {
     let last = values.last()?;
     if values.len() > 1 {
-        let message = format!("{} has one value; the last one counts, `{}`", name.text, last.text);
+        let message = format!("{} takes one value; using the last, `{}`", name.text, last.text);
         report.warning(last.at, message, "remove the others");
     }
     Some(*last)
@@ -170,7 +166,7 @@ impl HaCf {
             "rtprio" => match last(name, words, report).map(|word| (word, word.text.parse())) {
                 Some((_, Ok(priority @ 1..=99))) => self.priority = priority,
                 Some((word, _)) => {
-                    let message = format!("`{}` is no real-time priority", word.text);
+                    let message = format!("invalid real-time priority `{}`", word.text);
                     report.error(word.at, message, "from 1 to 99; 1 suffices");
                 }
                 None => {}
@@ -182,7 +178,7 @@ impl HaCf {
                 self.programs.extend(directives::program(name, words, report));
             }
             "env" => directives::environment(&mut self.environment, words, report),
-            // It asks for log files as Heartbeat writes them.
+            // Selects Heartbeat's log file format.
             "syslogmsgfmt" => {
                 let value = last(name, words, report);
                 let value = value.and_then(|word| boolean(name, word, report));
@@ -193,7 +189,7 @@ impl HaCf {
                     self.watchdog = Some(Located::new(word.text.into(), word.at));
                 }
                 Some(word) => {
-                    let message = format!("`{}` is not a full path", word.text);
+                    let message = format!("`{}` is not an absolute path", word.text);
                     report.error(word.at, message, "such as /dev/watchdog");
                 }
                 None => {}
@@ -218,9 +214,9 @@ impl HaCf {
         for word in words {
             let name = word.text.to_ascii_lowercase();
             if let Err(cure) = values::node_name(&name) {
-                report.error(word.at, format!("`{}` is no node name", word.text), cure);
+                report.error(word.at, format!("invalid node name `{}`", word.text), cure);
             } else if self.nodes.iter().any(|node| node.value == name) {
-                report.warning(word.at, format!("node {name} is there twice"), "name it once");
+                report.warning(word.at, format!("node {name} is listed twice"), "list it once");
             } else {
                 self.nodes.push(Located::new(name, word.at));
             }
@@ -232,14 +228,14 @@ impl HaCf {
         match word.text.parse::<u16>() {
             Ok(port) if port > 0 => self.port = port,
             _ => {
-                let message = format!("`{}` is no UDP port", word.text);
-                report.error(word.at, message, "from 1 to 65535; Heartbeat's own is 694");
+                let message = format!("invalid UDP port `{}`", word.text);
+                report.error(word.at, message, "from 1 to 65535; Heartbeat's default is 694");
             }
         }
         let udp =
             |medium: &Medium| matches!(medium, Medium::Broadcast { .. } | Medium::Unicast { .. });
         if self.media.iter().any(|link| udp(&link.value)) {
-            let message = "udpport counts for the bcast and ucast lines below it only";
+            let message = "udpport applies only to the bcast and ucast lines below it";
             report.warning(word.at, message, "move it above them");
         }
     }
@@ -249,13 +245,13 @@ impl HaCf {
         match word.text.parse::<u32>() {
             Ok(baud) if (50..=4_000_000).contains(&baud) => self.baud = baud,
             _ => {
-                let message = format!("`{}` is no speed of a serial line", word.text);
+                let message = format!("invalid baud rate `{}`", word.text);
                 let cure = "from 50 to 4000000, such as 9600, 19200, 38400, 57600 or 115200";
                 report.error(word.at, message, cure);
             }
         }
         if self.media.iter().any(|link| matches!(link.value, Medium::Serial { .. })) {
-            let message = "baud counts for the serial lines below it only";
+            let message = "baud applies only to the serial lines below it";
             report.warning(word.at, message, "move it above them");
         }
     }
@@ -263,8 +259,8 @@ impl HaCf {
     fn auto_failback(&mut self, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
         let Some(word) = last(name, words, report) else { return };
         if word.text.eq_ignore_ascii_case("legacy") {
-            let message = "auto_failback legacy is a protocol of old";
-            report.warning(word.at, message, "it works like `auto_failback on` here: write it so");
+            let message = "auto_failback legacy is obsolete";
+            report.warning(word.at, message, "write `auto_failback on`, which Latido assumes");
             self.failback = Some(Failback::Auto);
         } else if let Some(on) = boolean(name, word, report) {
             self.failback = Some(if on { Failback::Auto } else { Failback::Manual });
@@ -279,7 +275,7 @@ impl HaCf {
         };
         self.failback = Some(failback);
         let message =
-            format!("nice_failback is obsolete; Heartbeat takes it for `auto_failback {word}`");
+            format!("nice_failback is obsolete; Heartbeat treats it as `auto_failback {word}`");
         report.warning(name.at, message, "write `auto_failback on` or `auto_failback off` instead");
     }
 
@@ -290,13 +286,13 @@ impl HaCf {
             "debug" => match word.text.parse() {
                 Ok(level) => self.log.debug = level,
                 Err(_) => {
-                    let message = format!("`{}` is no debug level", word.text);
+                    let message = format!("invalid debug level `{}`", word.text);
                     report.error(word.at, message, "from 0 to 255; 0 is normal");
                 }
             },
             _ if !word.text.starts_with('/') => {
                 let message =
-                    format!("`{}` is not a full path: nothing is written to it", word.text);
+                    format!("`{}` is not an absolute path: nothing is written to it", word.text);
                 report.warning(word.at, message, "start it with `/`");
             }
             _ => {
@@ -312,8 +308,8 @@ impl HaCf {
     }
 }
 
-/// Heartbeat does not start with an unknown facility, but other tools that read the same file did
-/// not mind: the cluster matters more than a log, so that it is a warning.
+/// An unknown facility is only a warning, because the cluster matters more than its log. Heartbeat
+/// refuses to start, but other tools that read the same file accept it.
 fn facility(word: ConfigWord, report: &mut Diagnostics) -> Option<String> {
     let name = word.text.to_ascii_lowercase();
     if name == "none" {
@@ -326,12 +322,12 @@ fn facility(word: ConfigWord, report: &mut Diagnostics) -> Option<String> {
     }
     let others = format!("one of {} or none", values::FACILITIES.join(", "));
     let cure = did_you_mean(&name, &values::FACILITIES, &others);
-    let message = format!("there is no syslog facility `{}`: nothing is sent to syslog", word.text);
+    let message = format!("unknown syslog facility `{}`: nothing is sent to syslog", word.text);
     report.warning(word.at, message, cure);
     None
 }
 
-/// The last line counts; one that is wrong has been reported.
+/// The last valid line wins; invalid ones have been reported.
 fn set<T>(slot: &mut Option<T>, value: Option<T>) {
     if value.is_some() {
         *slot = value;
@@ -348,18 +344,22 @@ pub(super) fn time(
         && values::duration(&format!("{}{}", number.text, unit.text), true).is_ok()
     {
         let cure = format!("write `{} {}{}`", name.text, number.text, unit.text);
-        report.error(unit.at, "a time has no blank before its unit", cure);
+        report.error(unit.at, "unexpected space before the unit", cure);
         return None;
     }
     let word = last(name, words, report)?;
     match values::duration(word.text, true) {
         Ok(span) if span.is_zero() => {
-            report.error(word.at, format!("{} cannot be 0", name.text), "seconds, or `500ms`");
+            report.error(word.at, format!("{} cannot be 0", name.text), "use seconds, or `500ms`");
             None
         }
         Ok(span) => Some(Located::new(span, word.at)),
         Err(cure) => {
-            report.error(word.at, format!("`{} {}` is not a time", name.text, word.text), cure);
+            report.error(
+                word.at,
+                format!("invalid duration in `{} {}`", name.text, word.text),
+                cure,
+            );
             None
         }
     }

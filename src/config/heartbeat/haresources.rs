@@ -10,7 +10,7 @@ use super::spelling::{self, misspelt};
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
-/// Agents that Latido replaces by its own addresses.
+/// Agents that Latido replaces with its built-in address resource.
 pub(super) const ADDRESS_AGENTS: [&str; 3] = ["IPaddr", "IPaddr2", "IPv6addr"];
 /// The scripts that came with Heartbeat, and DRBD's.
 pub(super) const AGENTS: [&str; 25] = [
@@ -47,7 +47,7 @@ const UNIT_DIRS: [&str; 4] = [
     "/usr/lib/systemd/system",
     "/lib/systemd/system",
 ];
-/// What is said of an address with more or fewer.
+/// The hint for an IPv4 address that does not have four octets.
 const FOUR_NUMBERS: &str =
     "an address is written as 192.168.0.20/24/eth0: four numbers, the mask, the interface";
 /// Longest word, in bytes.
@@ -66,7 +66,7 @@ pub(super) fn parse(
     for ResourceLine { words, indented } in logical_lines(text, file, report) {
         let words: Vec<ConfigWord> =
             words.iter().map(|word| ConfigWord { text: &word.value, at: word.at }).collect();
-        // A name with an address after it is meant for a node, wherever it stands.
+        // A name followed by an address is meant as a node, even if indented.
         let indented = indented && above.is_some() && !words.iter().any(is_address);
         if is_rest(&words, indented, hacf, scripts) {
             say_rest(&words, above, hacf, scripts, report);
@@ -83,14 +83,14 @@ fn is_address(word: &ConfigWord) -> bool {
     ADDRESS_AGENTS.contains(&agent) || looks_like_address(word.text)
 }
 
-/// What stands in one line, or in several that are joined.
+/// A logical line, with its continuations joined.
 struct ResourceLine {
     words: Vec<Located<String>>,
-    /// Blanks come before it.
+    /// It starts with whitespace.
     indented: bool,
 }
 
-/// Whether a line is the rest of the one above it: it begins with a resource.
+/// Whether a line starts with a resource, and so probably continues the previous line.
 fn is_rest(words: &[ConfigWord], indented: bool, hacf: &HaCf, scripts: &Scripts) -> bool {
     let Some(first) = words.first() else { return false };
     let text = first.text;
@@ -115,21 +115,21 @@ fn say_rest(
 ) {
     let Some(first) = words.first() else { return };
     let node = hacf.nodes.first().map_or("NODE", |node| &node.value);
-    let message = format!("`{}` is a resource, and a line starts with a node", first.text);
+    let message = format!("`{}` is a resource, but a line must start with a node", first.text);
     let cure = match above {
         Some(line) => format!(
-            "if it belongs to the line above, end line {line} with ` \\`; else write its node \
-             before it: `{node} {}`",
+            "if it continues the line above, end line {line} with ` \\`; otherwise put its node \
+             first: `{node} {}`",
             first.text
         ),
-        None => format!("write its node before it: `{node} {}`", first.text),
+        None => format!("put its node first: `{node} {}`", first.text),
     };
     report.error(first.at, message, cure);
-    // What else is wrong is said, too.
+    // Report any other errors in the line too.
     read_resources(words, node, scripts, report);
 }
 
-/// The words of each line; lines that end in `\` are joined first, without a blank between them.
+/// The words of each line. Lines that end in `\` are joined first, with no space inserted.
 fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<ResourceLine> {
     let mut lines = Vec::new();
     let mut words: Vec<Located<String>> = Vec::new();
@@ -147,8 +147,8 @@ fn logical_lines(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Resou
         if continued && end.len() < content.len() {
             let message = "a `\\` continues a line only as its very last character";
             let at = At::span(file, start + end.len() - 1, start + end.len());
-            let cure = "remove the blanks after it, and a comment";
-            // As the end of a word it was taken for a part of that.
+            let cure = "remove any spaces or comment after it";
+            // At the end of a word, it was read as part of the word.
             match end.strip_suffix('\\').is_some_and(|rest| rest.trim_end() == rest) {
                 true => report.warning(at, message, cure),
                 false => report.error(at, message, cure),
@@ -199,14 +199,14 @@ fn read_group(
     let (node, words) = words.split_first()?;
     let name = node.text.to_ascii_lowercase();
     let known: Vec<&str> = hacf.nodes.iter().map(|node| node.value.as_str()).collect();
-    // Where no node could be read, that was said.
+    // An empty node list has already been reported.
     if !known.contains(&name.as_str()) && !known.is_empty() {
-        let all = format!("a line starts with a node of ha.cf: {}", known.join(", "));
-        let message = format!("there is no node `{}`", node.text);
+        let all = format!("start the line with a node from ha.cf: {}", known.join(", "));
+        let message = format!("unknown node `{}`", node.text);
         report.error(node.at, message, did_you_mean(&name, &known, &all));
     }
     if words.is_empty() {
-        report.warning(node.at, "a node without resources: this line does nothing", "remove it");
+        report.warning(node.at, "this line has no resources and no effect", "remove it");
         return None;
     }
     let resources = read_resources(words, node.text, scripts, report);
@@ -261,7 +261,7 @@ fn read_resources(
             resources.extend(read(word, report));
             continue;
         };
-        // What can be read, though otherwise than it was meant, holds up only its own group.
+        // A mistake that still parses blocks only its own group.
         let mut aside = Diagnostics::default();
         let literally: Vec<_> = taken.iter().filter_map(|word| read(word, &mut aside)).collect();
         let slashes = taken.iter().filter(|word| word.text == "/").count();
@@ -283,11 +283,7 @@ fn read_resource(
     report: &mut Diagnostics,
 ) -> Option<ResourceSpec> {
     if word.text.len() > WORD_MAX || word.text.contains(char::is_control) {
-        report.error(
-            word.at,
-            "this is no name of a resource",
-            "at most 255 bytes of printable text",
-        );
+        report.error(word.at, "invalid resource name", "at most 255 bytes of printable text");
         return None;
     }
     if looks_like_address(word.text) {
@@ -309,11 +305,11 @@ fn read_resource(
     if odd || (agent.contains('/') && !agent.starts_with('/')) {
         let message = format!("`{}` is neither a script nor an address", word.text);
         let cure = if odd {
-            "name a script".to_string()
+            "give a script name".to_string()
         } else if agent.split('/').any(values::looks_numeric) {
             FOUR_NUMBERS.to_string()
         } else {
-            format!("separate resources with a blank: `{}`", agent.replace('/', " "))
+            format!("separate resources with a space: `{}`", agent.replace('/', " "))
         };
         report.error(word.at, message, cure);
         return None;
@@ -323,18 +319,22 @@ fn read_resource(
     if rest.is_none() && !agent.starts_with('/') {
         let name = agent.strip_suffix(".service").unwrap_or(agent);
         if name.is_empty() {
-            report.error(word.at, "a service without a name", "write its name before `.service`");
+            report.error(
+                word.at,
+                "the service name is missing",
+                "write its name before `.service`",
+            );
             return None;
         }
         return Some(ResourceSpec::Service { name: name.to_string(), script_dirs });
     }
-    // Empty arguments vanish, as they did with Heartbeat.
+    // Empty arguments are dropped, as in Heartbeat.
     let args = rest.unwrap_or("").split("::").filter(|arg| !arg.is_empty());
     let args = args.map(str::to_string).collect();
     Some(ResourceSpec::Script { script: PathBuf::from(agent), args, script_dirs })
 }
 
-/// Heartbeat's shorthand, and what looks like an attempt at it; IPv6 too, which it did not have.
+/// Matches Heartbeat's address shorthand and near misses, and also IPv6, which Heartbeat did not.
 pub(super) fn looks_like_address(text: &str) -> bool {
     let first = text.split('/').next().unwrap_or("");
     let dotted = first.split('.').count() == 4
@@ -359,12 +359,12 @@ fn read_address(
     }
     let (text, at) = parts[0];
     let Ok(address) = text.parse::<IpAddr>() else {
-        // Where leading zeros are all that is wrong, the report says so.
+        // The report adds its own hint if leading zeros are the only error.
         let cure = match values::explain_zeros(text) {
             Some(_) => "",
             None => "such as 192.168.0.20 or 192.168.0.20/24/eth0",
         };
-        report.error(at, format!("`{text}` is no address"), cure);
+        report.error(at, format!("invalid address `{text}`"), cure);
         return None;
     };
     let mut found = AddressConfig::new(address);
@@ -374,7 +374,7 @@ fn read_address(
             Err(cure) => {
                 report.error(
                     *at,
-                    format!("`{bits}` is no prefix length"),
+                    format!("invalid prefix length `{bits}`"),
                     glued(&parts, 1, word, node).unwrap_or(cure),
                 );
             }
@@ -388,7 +388,7 @@ fn read_address(
         let interface = device.split(':').next().unwrap_or("");
         if device.is_empty() {
         } else if let Err(cure) = values::interface(interface) {
-            report.error(*at, format!("`{device}` is no interface"), cure);
+            report.error(*at, format!("invalid interface name `{device}`"), cure);
         } else {
             found.interface = Some(interface.to_string());
             found.label = (interface != *device).then(|| device.to_string());
@@ -398,8 +398,7 @@ fn read_address(
         match broadcast.parse::<Ipv4Addr>() {
             Ok(address) => found.broadcast = Some(IpAddr::V4(address)),
             Err(_) => {
-                let message =
-                    format!("`{broadcast}` is no broadcast address, which may stand here");
+                let message = format!("expected a broadcast address, found `{broadcast}`");
                 let cure = glued(&parts, rest, word, node)
                     .unwrap_or_else(|| "write one such as 192.168.0.255, or remove it".to_owned());
                 report.error(*at, message, cure);
@@ -408,12 +407,12 @@ fn read_address(
     }
     if let Some((extra, at)) = parts.get(rest + 1) {
         let cure = glued(&parts, rest + 1, word, node).unwrap_or_else(|| "remove it".to_owned());
-        report.error(*at, format!("`{extra}` is one part too many"), cure);
+        report.error(*at, format!("unexpected extra part `{extra}`"), cure);
     }
     Some(found)
 }
 
-/// If a service was glued to the address by a `/`: the line as it was meant.
+/// Suggests the corrected line if a service was joined to the address with `/`.
 fn glued(parts: &[(&str, At)], from: usize, word: ConfigWord, node: &str) -> Option<String> {
     let services: Vec<&str> = parts.get(from..)?.iter().map(|part| part.0).collect();
     if services.iter().any(|name| !name.starts_with(|c: char| c.is_ascii_alphabetic())) {
@@ -428,7 +427,7 @@ fn glued(parts: &[(&str, At)], from: usize, word: ConfigWord, node: &str) -> Opt
     };
     let address = address.join("/");
     Some(format!(
-        "separate resources with a blank: `{node} {agent}{address} {}`",
+        "separate resources with a space: `{node} {agent}{address} {}`",
         services.join(" ")
     ))
 }
@@ -442,7 +441,7 @@ fn is_service(name: &str, scripts: &Scripts) -> bool {
     !name.contains('/') && (scripts.has(name) || is_unit(name))
 }
 
-/// Says what is known of a script that is not in the directories; `None` if it cannot be meant.
+/// Reports a script that is not in the search directories; `None` if its name is clearly a typo.
 fn check_agent(
     word: ConfigWord,
     agent: &str,
@@ -462,10 +461,10 @@ fn check_agent(
         agent.trim_end_matches(|c: char| c.is_ascii_digit()) != *meant
     });
     if let (Some(meant), true) = (meant, has_args) {
-        let message = format!("there is no agent `{agent}`");
+        let message = format!("unknown agent `{agent}`");
         report.error(at, message, format!("did you mean `{meant}`?"));
         if ADDRESS_AGENTS.contains(&meant) {
-            // Look at its address too, so that all that is wrong is said at once.
+            // Check its address too, to report all errors at once.
             read_address(word, agent.len() + 2, node, report);
         }
         return None;
@@ -474,20 +473,21 @@ fn check_agent(
         return Some(());
     }
     if values::looks_numeric(agent) {
-        report.stops_group(at, format!("`{agent}` is no address"), FOUR_NUMBERS);
+        report.stops_group(at, format!("invalid address `{agent}`"), FOUR_NUMBERS);
         return Some(());
     }
     let kind = if has_args || agent.starts_with('/') { "script" } else { "service" };
     let message = format!("the {kind} `{agent}` is not on this machine");
-    // A word that is no service on any node stops the group; a service may only be missing here.
+    // A word that cannot be a service stops the group; a real service may just be missing here.
     if let Some(cure) = spelling::service(agent) {
         report.stops_group(at, message, cure);
         return Some(());
     }
     let cure = match meant {
         Some(meant) => format!("did you mean `{meant}`?"),
-        None => "install it, or look at its name; where it is missing, the group cannot start"
-            .to_string(),
+        None => {
+            "install it or check its name; the group cannot start on a node without it".to_string()
+        }
     };
     report.warning(at, message, cure);
     Some(())

@@ -21,7 +21,7 @@ pub(super) fn read(
     }
 }
 
-/// Adds a link; one that is there already is named and left out, as it would only be sent twice.
+/// Adds a link. A duplicate is reported and skipped, since it would only send each frame twice.
 fn add(
     hacf: &mut HaCf,
     medium: Medium,
@@ -35,16 +35,16 @@ fn add(
     };
     if let Some(first) = hacf.media.iter().find(same) {
         let line = report.line(first.at);
-        let message = format!("the same link as in line {line}; it is used once");
+        let message = format!("duplicate of the link on line {line}; it is used once");
         let cure = if name.text == "udp" {
-            "`udp` is an old word for `bcast`: remove this line"
+            "`udp` is an old name for `bcast`: remove this line"
         } else {
             "remove one of them"
         };
         report.warning(word.at, message, cure);
     } else {
         if name.text == "udp" {
-            report.warning(name.at, "`udp` is an old word for `bcast`", "write `bcast`");
+            report.warning(name.at, "`udp` is an old name for `bcast`", "write `bcast`");
         }
         hacf.media.push(Located::new(medium, word.at));
     }
@@ -54,7 +54,7 @@ fn add(
 fn is_interface(word: ConfigWord, report: &mut Diagnostics) -> bool {
     let checked = values::interface(word.text);
     if let Err(cure) = &checked {
-        report.error(word.at, format!("`{}` is no interface", word.text), cure.as_str());
+        report.error(word.at, format!("invalid interface name `{}`", word.text), cure.as_str());
     }
     checked.is_ok()
 }
@@ -75,7 +75,7 @@ fn serial(hacf: &mut HaCf, words: &[ConfigWord], report: &mut Diagnostics) {
             let medium = Medium::Serial { device, baud: hacf.baud, line };
             add(hacf, medium, *word, *word, report);
         } else {
-            let message = format!("`{}` is not a full path", word.text);
+            let message = format!("`{}` is not an absolute path", word.text);
             report.error(word.at, message, format!("write `/dev/{}`", word.text));
         }
     }
@@ -84,7 +84,7 @@ fn serial(hacf: &mut HaCf, words: &[ConfigWord], report: &mut Diagnostics) {
 /// All lines of one interface and port are one link with several peers.
 fn ucast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let [interface, peer] = words else {
-        let message = format!("{} has an interface and one peer", name.text);
+        let message = format!("{} takes an interface and one peer", name.text);
         report.error(
             name.at,
             message,
@@ -101,11 +101,11 @@ fn ucast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut D
         report.error(peer.at, message, format!("write `{target}%{}`", interface.text));
     }
     if let Err(cure) = values::peer(target) {
-        report.error(peer.at, format!("`{}` is no peer", peer.text), cure);
+        report.error(peer.at, format!("invalid peer `{}`", peer.text), cure);
         target = "";
     }
     if name.text == "ucast6" && target.parse::<Ipv4Addr>().is_ok() {
-        report.error(peer.at, format!("`{target}` is an IPv4 address"), "write `ucast` for it");
+        report.error(peer.at, format!("`{target}` is an IPv4 address"), "use `ucast`");
     }
     if !is_interface(*interface, report) || target.is_empty() {
         return;
@@ -121,10 +121,10 @@ fn ucast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut D
     });
     match known {
         Some(peers) if peers.iter().any(|peer| peer == target) => {
-            report.warning(peer.at, format!("{target} is there twice"), "remove this line");
+            report.warning(peer.at, format!("{target} is listed twice"), "remove this line");
         }
         Some(peers) if peers.len() >= 2 * latido_core::limits::VOTERS_MAX => {
-            report.error(peer.at, "more peers than a cluster has nodes", "remove some");
+            report.error(peer.at, "too many peers for one cluster", "remove some");
         }
         Some(peers) => peers.push(target.to_string()),
         None => {
@@ -137,7 +137,7 @@ fn ucast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut D
 
 fn mcast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut Diagnostics) {
     let [interface, group, port, ttl, repeat] = words else {
-        let message = format!("{} has five values: interface, group, port, ttl, loop", name.text);
+        let message = format!("{} takes five values: interface, group, port, ttl, loop", name.text);
         let cure = if name.text == "mcast" {
             "`mcast eth0 225.0.0.1 694 1 0`"
         } else {
@@ -155,18 +155,18 @@ fn mcast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut D
     };
     if !address.as_ref().is_ok_and(IpAddr::is_multicast) {
         let cure = if name.text == "mcast" { "such as 225.0.0.1" } else { "such as ff02::694" };
-        report.error(group.at, format!("`{}` is no multicast address", group.text), cure);
+        report.error(group.at, format!("`{}` is not a multicast address", group.text), cure);
     }
     let number = port.text.parse::<u16>().ok().filter(|port| *port > 0);
     if number.is_none() {
-        let message = format!("`{}` is no UDP port", port.text);
-        report.error(port.at, message, "from 1 to 65535; Heartbeat's own is 694");
+        let message = format!("invalid UDP port `{}`", port.text);
+        report.error(port.at, message, "from 1 to 65535; Heartbeat's default is 694");
     }
     let hops = ttl.text.parse::<u8>().ok();
     match hops {
         None => {
             let cure = "from 1 to 255; 1 is enough within one network";
-            report.error(ttl.at, format!("`{}` is no ttl", ttl.text), cure);
+            report.error(ttl.at, format!("invalid ttl `{}`", ttl.text), cure);
         }
         Some(0) => {
             report.warning(ttl.at, "with ttl 0 nothing leaves this machine; 1 is used", "write 1");
@@ -175,7 +175,11 @@ fn mcast(hacf: &mut HaCf, name: ConfigWord, words: &[ConfigWord], report: &mut D
     }
     match repeat.text {
         "0" => {}
-        "1" => report.warning(repeat.at, "loop 1 is not needed: own frames are ignored", "write 0"),
+        "1" => report.warning(
+            repeat.at,
+            "loop 1 is not needed: a node ignores its own frames",
+            "write 0",
+        ),
         other => report.error(repeat.at, format!("loop cannot be `{other}`"), "write 0"),
     }
     if let (Ok(group), Some(port), Some(hops)) = (address, number, hops)

@@ -1,8 +1,8 @@
 //! Heartbeat's `ha.cf`, `haresources` and `authkeys` → `Raw`, with the meaning of version 3.0.6.
 //!
-//! Every directive is honoured, mapped, or named in a warning with the reason. Where Heartbeat
-//! refused without a word (`keepalive 1s`) it is understood; where it accepted nonsense
-//! (`udpport 99999`) it is refused or named.
+//! Every directive is supported, mapped, or ignored with a warning that gives the reason. Sensible
+//! values that Heartbeat rejected silently (`keepalive 1s`) are accepted; invalid ones that it
+//! accepted (`udpport 99999`) cause an error or a warning.
 pub(super) mod authkeys;
 mod directives;
 mod hacf;
@@ -26,21 +26,21 @@ use std::time::Duration;
 pub(super) use hacf::HaCf;
 use script_replacements::Scripts;
 
-/// A word of a file and its place.
+/// A word and its position in the file.
 #[derive(Clone, Copy, Debug)]
 struct ConfigWord<'a> {
     text: &'a str,
     at: At,
 }
 
-/// Reads a directory such as `/etc/ha.d`; `None` if nothing could be made of it.
+/// Reads a directory such as `/etc/ha.d`; `None` if `ha.cf` is unreadable.
 pub(super) fn read(
     source: &ConfigSource,
     ring: KeyRing<'_>,
     report: &mut Diagnostics,
 ) -> Option<Raw> {
     let dir = source.path();
-    let cure = "name the directory with --ha-dir; it holds ha.cf, haresources and authkeys";
+    let cure = "pass the directory with ha.cf, haresources and authkeys to --ha-dir";
     let (file, text) = files::text(report, &dir.join("ha.cf"), Syntax::Words, cure)?;
     let hacf = hacf::parse(&text, file, report);
     let cure =
@@ -65,8 +65,8 @@ pub(super) fn read(
     let references = hacf.references.finish(timing.interval.value, timing.dead.value, report);
     let interface = hacf.media.iter().find_map(|link| link.value.interface());
     uplink_scripts::name(&groups, &references.hosts, interface, report);
-    // The devices decide the rule: with one, a silent node is switched off before its groups are
-    // taken over; without one, its silence is enough.
+    // With a fence device, a silent node is fenced before the takeover; without one, it is assumed
+    // dead.
     let rule = if devices.is_empty() { Rule::AssumeDead } else { Rule::Fencing };
     let fencing = RawFencing { devices, unread, ..RawFencing::none(At::file(file)) };
     Some(Raw {
@@ -103,7 +103,7 @@ pub(super) fn read(
     })
 }
 
-/// With Heartbeat's timeout: no sooner than the other node would act.
+/// Uses Heartbeat's timeout, which expires no sooner than the peer would take over.
 fn watchdog(hacf: &HaCf, dead: Duration) -> Option<RawWatchdog> {
     let device = hacf.watchdog.as_ref()?;
     let seconds = (dead + Duration::from_millis(10)).as_millis().div_ceil(1000);
@@ -113,14 +113,14 @@ fn watchdog(hacf: &HaCf, dead: Duration) -> Option<RawWatchdog> {
     Some(RawWatchdog { at: device.at, watchdog })
 }
 
-/// Heartbeat's clusters have no name of their own: that of the nodes tells two clusters apart.
+/// Heartbeat clusters have no name, so one is derived from the node names.
 fn cluster_name(nodes: &[Located<String>]) -> String {
     let mut names: Vec<&str> = nodes.iter().map(|node| node.value.as_str()).collect();
     names.sort_unstable();
     format!("heartbeat:{}", names.join(","))
 }
 
-/// Fills in Heartbeat's defaults; what it accepted but cannot work is put right with a warning.
+/// Fills in Heartbeat's defaults, and corrects unworkable values with a warning.
 fn timing(hacf: &HaCf, file: At, report: &mut Diagnostics) -> RawTiming {
     let or = |value: Option<Located<Duration>>, default: Duration| {
         value.unwrap_or(Located::new(default, file))
@@ -133,7 +133,7 @@ fn timing(hacf: &HaCf, file: At, report: &mut Diagnostics) -> RawTiming {
     if usable && (warn.value <= interval.value || warn.value >= dead.value) {
         let middle = if half > interval.value { half } else { (interval.value + dead.value) / 2 };
         if hacf.warntime.is_some() {
-            let message = "warntime does not lie between keepalive and deadtime";
+            let message = "warntime is not between keepalive and deadtime";
             let cure = format!("{} is used", super::format_duration(middle));
             report.warning(warn.at, message, cure);
         }

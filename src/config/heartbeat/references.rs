@@ -1,8 +1,8 @@
 //! `ping`, `ping6`, `ping_group`, `deadping`, and `respawn … ipfail`.
 //!
-//! Heartbeat's ping nodes did nothing of themselves; ipfail moved the groups by them. Here the
-//! same references also hold back a takeover by a node that reaches fewer of them than its peer,
-//! with or without ipfail.
+//! In Heartbeat, ping nodes only had an effect through ipfail, which moved groups. In Latido they
+//! also hold back a takeover by a node that reaches fewer of them than its peer, with or without
+//! ipfail.
 use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::references::{RawReferences, Settle};
 use super::super::values;
@@ -10,7 +10,7 @@ use super::ConfigWord;
 use super::hacf::time;
 use std::time::Duration;
 
-/// What `ha.cf` says about references.
+/// The reference host settings in `ha.cf`.
 #[derive(Default)]
 pub(super) struct HaCfReferences {
     lists: Vec<Vec<Located<String>>>,
@@ -20,7 +20,7 @@ pub(super) struct HaCfReferences {
 }
 
 impl HaCfReferences {
-    /// One of the lines that name references.
+    /// Reads a `ping`, `ping6` or `ping_group` line.
     pub(super) fn read(
         &mut self,
         name: ConfigWord,
@@ -31,24 +31,24 @@ impl HaCfReferences {
         // The first word of a ping_group is its name.
         let words = if group { words.get(1..).unwrap_or(&[]) } else { words };
         if words.is_empty() {
-            let message = format!("{} names no address", name.text);
-            let cure = "name one that both nodes should reach, such as the router";
+            let message = format!("{} has no address", name.text);
+            let cure = "add one that both nodes should reach, such as the router";
             report.error(name.at, message, cure);
             return;
         }
         let mut hosts = Vec::new();
         for word in words {
             if self.lists.iter().flatten().chain(&hosts).any(|host| host.value == word.text) {
-                let message = format!("{} is asked already", word.text);
-                report.warning(word.at, message, "name it once");
+                let message = format!("{} is listed twice", word.text);
+                report.warning(word.at, message, "list it once");
                 continue;
             }
             hosts.push(Located::new(word.text.to_string(), word.at));
         }
-        // What is no address is reported with the other checks.
+        // Invalid addresses are reported during validation.
         if name.text == "ping6" {
             for host in hosts.iter().filter(|host| values::is_ipv4(&host.value)) {
-                let message = format!("{} is no IPv6 address", host.value);
+                let message = format!("{} is not an IPv6 address", host.value);
                 report.error(host.at, message, "write `ping` instead of `ping6`");
             }
         }
@@ -70,7 +70,7 @@ impl HaCfReferences {
         self.dead = time(name, words, report).or(self.dead.take());
     }
 
-    /// `respawn` of ipfail; false: it is another program.
+    /// Reads a `respawn` line for ipfail; returns false for any other program.
     pub(super) fn read_ipfail(&mut self, words: &[ConfigWord]) -> bool {
         let program = words.get(1).filter(|word| word.text.starts_with('/'));
         let found = program.filter(|word| word.text.rsplit('/').next() == Some("ipfail"));
@@ -78,7 +78,7 @@ impl HaCfReferences {
         found.is_some()
     }
 
-    /// The whole, once the file is read.
+    /// Builds the settings once the whole file is read.
     pub(super) fn finish(
         self,
         keepalive: Duration,
@@ -87,17 +87,17 @@ impl HaCfReferences {
     ) -> RawReferences {
         let Some(at) = self.at else {
             if let Some(at) = self.ipfail {
-                let message = "ipfail without references: there is nothing to move the groups by";
-                report.warning(at, message, "name some with `ping`, or remove the line");
+                let message = "ipfail has no effect without reference hosts";
+                report.warning(at, message, "add some with `ping`, or remove the line");
             }
             if let Some(dead) = self.dead {
-                let message = "deadping is not used: there are no references";
-                report.warning(dead.at, message, "name some with `ping`, or remove the line");
+                let message = "deadping is not used: there are no reference hosts";
+                report.warning(dead.at, message, "add some with `ping`, or remove the line");
             }
             return RawReferences::default();
         };
         let dead = self.dead.unwrap_or(Located::new(deadtime.max(Duration::from_secs(1)), at));
-        // Heartbeat asked once in each keepalive.
+        // Heartbeat pinged once per keepalive interval.
         let interval = Located::new(keepalive.min(dead.value / 5), dead.at);
         RawReferences {
             at: Some(at),

@@ -10,7 +10,7 @@ use super::super::{Mount, Ocf, ResourceSpec};
 use latido_platform::sort::SharedSort;
 use std::path::{Path, PathBuf};
 
-/// The scripts that need not be run, and how each is written.
+/// The replaceable scripts and their syntax.
 const REPLACED: [(&str, &str); 7] = [
     ("Filesystem", "Filesystem::/dev/DEVICE::/DIRECTORY::TYPE::OPTIONS"),
     ("drbddisk", "drbddisk::RESOURCE"),
@@ -20,20 +20,20 @@ const REPLACED: [(&str, &str); 7] = [
     ("MailTo", "MailTo::ADDRESS::SUBJECT"),
     ("SendArp", "SendArp::ADDRESS/INTERFACE"),
 ];
-/// Where the agents are whose scripts came with Heartbeat.
+/// The directory of the OCF agents behind Heartbeat's scripts.
 const AGENTS: &str = "/usr/lib/ocf/resource.d/heartbeat";
 
 /// The scripts and agents of this machine.
 pub(super) struct Scripts {
     /// Where scripts are searched, in this order.
     pub(super) dirs: Vec<PathBuf>,
-    /// A script is run wherever there is one.
+    /// Always run a script if it exists.
     preferred: bool,
     agents: PathBuf,
 }
 
 impl Scripts {
-    /// Those of a directory such as `/etc/ha.d`, and of the usual places.
+    /// Searches a directory such as `/etc/ha.d`, then the standard locations.
     pub(super) fn of(dir: &Path, preferred: bool) -> Scripts {
         let here =
             std::path::absolute(dir).unwrap_or_else(|_| dir.to_path_buf()).join("resource.d");
@@ -55,7 +55,7 @@ impl Scripts {
     }
 }
 
-/// Makes of a script what takes its place, if there is something.
+/// Replaces a script with its equivalent, if there is one.
 pub(super) fn replace(resource: &mut RawResource, scripts: &Scripts, report: &mut Diagnostics) {
     let ResourceSpec::Script { script, args, .. } = &resource.kind else { return };
     let Some((name, usage)) = REPLACED.iter().find(|(name, _)| script == Path::new(name)) else {
@@ -68,7 +68,7 @@ pub(super) fn replace(resource: &mut RawResource, scripts: &Scripts, report: &mu
         return;
     }
     let Some(mut kind) = instead(name, &args) else {
-        let message = format!("{name} is not written so: only its own script may understand it");
+        let message = format!("unrecognised arguments for {name}: they are left to its script");
         report.warning(resource.at, message, format!("write `{usage}`"));
         return;
     };
@@ -81,17 +81,17 @@ pub(super) fn replace(resource: &mut RawResource, scripts: &Scripts, report: &mu
         match successor(agent).filter(|next| scripts.has_agent(next)) {
             Some(next) => {
                 if next.agent == "LVM-activate" {
-                    let message = "without the agent LVM its successor LVM-activate is called, \
-                                   which wants a volume group with a system ID";
-                    let cure = "write `system_id_source = \"uname\"` into lvm.conf of both nodes, \
-                                then on the node that has it: `vgchange --systemid $(uname -n) VG`";
+                    let message = "the LVM agent is missing, so its successor LVM-activate is \
+                                   used, which requires a volume group with a system ID";
+                    let cure = "set `system_id_source = \"uname\"` in lvm.conf on both nodes, \
+                                then run on the owner: `vgchange --systemid $(uname -n) VG`";
                     report.warning(resource.at, message, cure);
                 }
                 kind = ResourceSpec::Ocf(next);
             }
             None => {
                 let message = format!("neither the agent nor the script {name} is on this machine");
-                let cure = "install resource-agents; where it is missing, the group cannot start";
+                let cure = "install resource-agents; the group cannot start on a node without it";
                 report.warning(resource.at, message, cure);
             }
         }
@@ -100,7 +100,7 @@ pub(super) fn replace(resource: &mut RawResource, scripts: &Scripts, report: &mu
     resource.kind = kind;
 }
 
-/// What takes the place of a script with these arguments; `None`: it never had such arguments.
+/// The replacement for a script; `None` if the arguments are not recognised.
 fn instead(script: &str, args: &[&str]) -> Option<ResourceSpec> {
     let is_plain = |name: &str| {
         let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
@@ -141,7 +141,7 @@ fn file_system(device: &str, directory: &str, rest: &[&str]) -> ResourceSpec {
     ResourceSpec::Mount(Mount {
         directory: directory.into(),
         device: named,
-        // As the script did: what has a journal needs no check.
+        // Like the script, skip fsck for journalling file systems.
         fsck: is_disk && matches!(fs.as_deref(), None | Some("ext2")),
         fs,
         options: options.to_owned(),
@@ -174,8 +174,8 @@ fn successor(agent: &Ocf) -> Option<Ocf> {
     }
 }
 
-/// Names what tells the neighbours of an address that Latido announces anyway. It is not left out
-/// here: to a node that runs the script it is a resource of the group.
+/// Warns about `SendArp` for an address that Latido announces anyway. The resource is kept, because
+/// a node that runs the script counts it as part of the group.
 pub(super) fn name_superfluous(resources: &[RawResource], report: &mut Diagnostics) {
     for resource in resources {
         let name = resource.name();
@@ -189,8 +189,8 @@ pub(super) fn name_superfluous(resources: &[RawResource], report: &mut Diagnosti
             _ => false,
         };
         if resources.iter().any(is_ours) {
-            let message = format!("`{name}` adds nothing: Latido announces its addresses itself");
-            report.warning(resource.at, message, "remove it from haresources of both nodes");
+            let message = format!("`{name}` is redundant: Latido announces its addresses itself");
+            report.warning(resource.at, message, "remove it from haresources on both nodes");
         }
     }
 }
@@ -202,8 +202,7 @@ mod tests {
     use super::*;
     use latido_testing::TempDir;
 
-    /// What becomes of a word of haresources on a machine with these agents and scripts, and what
-    /// is said about it.
+    /// The resource and diagnostics for a haresources entry, given these agents and scripts.
     fn become_of(word: &str, agents: &[&str], scripts: &[&str]) -> (RawResource, String) {
         let root = TempDir::new();
         let dirs = [("agents", agents), ("scripts", scripts)].map(|(name, files)| {

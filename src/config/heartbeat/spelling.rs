@@ -1,18 +1,18 @@
-//! Detection of misspelt resources: written in another program's syntax, or with misplaced blanks.
+//! Detection of misspelt resources: another program's syntax, or misplaced spaces.
 use super::super::values;
 use super::ConfigWord;
 use super::haresources::{ADDRESS_AGENTS, AGENTS, looks_like_address};
 use std::net::Ipv4Addr;
 
-/// A resource that was meant otherwise than it can be read.
+/// A resource that would not be parsed as intended.
 pub(super) struct Misspelt {
-    /// How many words it takes.
+    /// The number of words it spans.
     pub(super) words: usize,
     pub(super) message: String,
     pub(super) cure: String,
 }
 
-/// What is wrong with the first of these words, together with those after it.
+/// Detects a mistake that starts at the first word.
 pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
     let first = words.first()?.text;
     let say = |words: usize, message: String, meant: &str| {
@@ -26,10 +26,10 @@ pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
         let parts = parts(words);
         if parts > 1 {
             let whole: String = words[..parts].iter().map(|word| word.text).collect();
-            return say(parts, "an address has no blanks in it".into(), &whole);
+            return say(parts, "an address cannot contain spaces".into(), &whole);
         }
         if let Some((count, meant)) = in_words(words).filter(|_| apart(first).is_none()) {
-            return say(count, "an address has no blanks in it".into(), &meant);
+            return say(count, "an address cannot contain spaces".into(), &meant);
         }
     }
     let end = first.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(first.len());
@@ -37,31 +37,31 @@ pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
     let after = after.trim_start_matches(|c: char| c.is_ascii_punctuation());
     if ADDRESS_AGENTS.contains(&name) && !first[end..].starts_with(':') && looks_like_address(after)
     {
-        let message = format!("two colons separate {name} from what it gets");
+        let message = format!("expected `::` between {name} and its arguments");
         return say(1, message, &format!("{name}::{after}"));
     }
-    // What scripts get may have commas in it, and so may paths.
+    // Script arguments and paths may contain commas.
     let whole = !first.contains("::") && !first.starts_with('/');
     let whole = whole || is_address || values::looks_numeric(address);
     if let Some(meant) = apart(first).filter(|_| whole) {
-        let message = "blanks separate resources, and nothing else".to_owned();
+        let message = "resources must be separated by spaces only".to_owned();
         let cure = match meant.is_empty() {
             true => format!("remove the `{first}`"),
             false => format!("write `{meant}`"),
         };
         return Some(Misspelt { words: 1, message, cure });
     }
-    // IPv6addr::::1 has four with good reason.
+    // The four colons in IPv6addr::::1 are valid.
     let colons = rest.chars().take_while(|c| *c == ':').count() + 1;
     let one = colons == 1 && !rest.is_empty() && AGENTS.contains(&agent);
     if one || (is_address && colons > 2 && !address.contains(':')) {
         let meant = format!("{agent}::{}", rest.trim_start_matches(':'));
-        return say(1, format!("two colons separate {agent} from what it gets"), &meant);
+        return say(1, format!("expected `::` between {agent} and its arguments"), &meant);
     }
     if let Some(next) = words.get(1).filter(|next| looks_like_address(next.text))
         && ADDRESS_AGENTS.contains(&first)
     {
-        let message = format!("{first} has no address: two colons stand before it, and no blank");
+        let message = format!("{first} has no address: join them with `::`, not a space");
         return say(2, message, &format!("{first}::{}", next.text));
     }
     if first == "Filesystem" && words.get(1).is_some_and(|next| next.text.starts_with("/dev/")) {
@@ -69,12 +69,12 @@ pub(super) fn misspelt(words: &[ConfigWord]) -> Option<Misspelt> {
         let own = |word: &&ConfigWord| word.text.starts_with('/') || types.contains(&word.text);
         let count = 1 + words[1..].iter().take(3).take_while(own).count();
         let whole: Vec<&str> = words[..count].iter().map(|word| word.text).collect();
-        let message = "two colons separate Filesystem from what it gets, and no blanks".into();
+        let message = "separate the arguments of Filesystem with `::`, not spaces".into();
         return say(count, message, &whole.join("::"));
     }
     if matches!(agent, "ocf" | "OCF") && rest.contains("heartbeat:") {
         let agent = rest.rsplit(':').next().unwrap_or_default();
-        let message = format!("`{first}` is how Pacemaker names it");
+        let message = format!("`{first}` is Pacemaker syntax");
         return say(1, message, &format!("{agent}::ARGUMENT::ARGUMENT"));
     }
     None
@@ -86,7 +86,7 @@ fn apart(word: &str) -> Option<String> {
     word.contains([',', ';']).then(|| words.join(" "))
 }
 
-/// `10.0.0.1 24 eth0`, `10.0.0.1/24 eth0`: how many words it takes, and as it was meant.
+/// For `10.0.0.1 24 eth0` or `10.0.0.1/24 eth0`: the word count and the corrected form.
 fn in_words(words: &[ConfigWord]) -> Option<(usize, String)> {
     let (address, rest) = words.split_first()?;
     let mut meant = address.text.to_owned();
@@ -120,20 +120,20 @@ fn parts(words: &[ConfigWord]) -> usize {
     let goes_on = |pair: &&[ConfigWord]| {
         let (one, next) = (pair[0].text, pair[1].text);
         let mask = next == "/" || next.strip_prefix('/').is_some_and(digit);
-        // An empty part at the end is nothing to complain about.
+        // A trailing slash is allowed.
         let cut = one.ends_with('/') && digit(next) && !looks_like_address(next);
         one == "/" || mask || cut
     };
     1 + words.windows(2).take_while(goes_on).count()
 }
 
-/// Says what was probably meant by a service that is not there.
+/// Suggests a fix for a word that cannot be a service name.
 pub(super) fn service(name: &str) -> Option<String> {
     if matches!(name, "start" | "stop" | "restart" | "status") {
-        return Some("remove it: services are started and stopped by themselves".to_owned());
+        return Some("remove it: services are started and stopped automatically".to_owned());
     }
     if let Some(address) = name.split([':', '=']).find(|part| looks_like_address(part)) {
-        return Some(format!("write the address as a resource of its own: `{address}`"));
+        return Some(format!("write the address as a separate resource: `{address}`"));
     }
     let (kind, name) = name.split_once(':')?;
     matches!(kind, "systemd" | "lsb" | "service" | "upstart").then(|| format!("write `{name}`"))

@@ -5,7 +5,7 @@ use super::ConfigWord;
 use super::hacf::HaCf;
 use std::path::PathBuf;
 
-/// One of these lines.
+/// A `stonith` or `stonith_host` line.
 pub(super) struct StonithLine {
     at: At,
     /// The node that may use it, lower-case; `None`: all.
@@ -32,7 +32,7 @@ pub(super) fn read(
         (true, [from, rest @ ..]) => (Some(from.text.to_ascii_lowercase()), rest),
         _ => (None, words),
     };
-    // Among the parameters are passwords.
+    // The parameters may include passwords.
     for word in rest.iter().skip(1).filter(|_| host) {
         report.hide(word.at);
     }
@@ -42,7 +42,7 @@ pub(super) fn read(
         } else {
             "`stonith TYPE /path/to/file`: the device's type, and a file with its parameters"
         };
-        report.error(name.at, format!("{} names no type of device", name.text), cure);
+        report.error(name.at, format!("{} requires a device type", name.text), cure);
         return;
     };
     let parameters = if host {
@@ -51,11 +51,11 @@ pub(super) fn read(
     } else {
         let Some(file) = parameters.first() else {
             let cure = "`stonith TYPE /path/to/file`: a file with the device's parameters";
-            report.error(name.at, "stonith names no file", cure);
+            report.error(name.at, "stonith requires a file", cure);
             return;
         };
         if !file.text.starts_with('/') {
-            let message = format!("`{}` is not a full path", file.text);
+            let message = format!("`{}` is not an absolute path", file.text);
             report.error(file.at, message, "start it with `/`");
         }
         Parameters::File(PathBuf::from(file.text))
@@ -69,7 +69,7 @@ pub(super) fn read(
     });
 }
 
-/// The devices of the nodes: as in Heartbeat the last line that a node may use is its device.
+/// The fence devices. As in Heartbeat, each node uses the last line that applies to it.
 pub(super) fn devices(hacf: &HaCf, report: &mut Diagnostics) -> Vec<RawDevice> {
     let lines = &hacf.stonith;
     let used: Vec<Option<usize>> = hacf
@@ -81,18 +81,18 @@ pub(super) fn devices(hacf: &HaCf, report: &mut Diagnostics) -> Vec<RawDevice> {
     for (index, line) in lines.iter().enumerate() {
         let known = |from: &String| hacf.nodes.iter().any(|node| node.value == *from);
         if let Some(from) = line.from.as_ref().filter(|from| !known(from)) {
-            let message = format!("{from} is no node: nobody uses this device");
-            report.warning(line.at, message, "name a node, or `*` for all of them");
+            let message = format!("unknown node {from}: this device is not used");
+            report.warning(line.at, message, "use a node name, or `*` for all nodes");
             continue;
         }
         if !used.contains(&Some(index)) {
-            let message = "not used: as in Heartbeat, the last device that a node has is its only \
-                           one";
-            let cure = "`latido migrate`, and a [[fence]] table for each: they are tried in order";
+            let message = "not used: as in Heartbeat, a node uses only its last device";
+            let cure =
+                "run `latido migrate` and add a [[fence]] table for each; they are tried in order";
             report.warning(line.at, message, cure);
             continue;
         }
-        // Each node uses its device on the other one: a device that only `a` uses switches `b`.
+        // A node uses its device on its peer: a device that only `a` uses fences `b`.
         let shot = |(place, _): &(usize, &Located<String>)| {
             let others = used.iter().enumerate().filter(|(other, _)| other != place);
             others.into_iter().any(|(_, used)| *used == Some(index))
@@ -107,7 +107,7 @@ pub(super) fn devices(hacf: &HaCf, report: &mut Diagnostics) -> Vec<RawDevice> {
                     plugin: line.plugin.clone(),
                     parameters: line.parameters.clone(),
                 },
-                // What Heartbeat asked for, and all that some plug-ins know.
+                // Heartbeat used reset, and some plug-ins support nothing else.
                 method: Method::Reset,
                 timeout: fence::TIMEOUT,
                 tries: fence::TRIES,
@@ -120,7 +120,7 @@ pub(super) fn devices(hacf: &HaCf, report: &mut Diagnostics) -> Vec<RawDevice> {
         for (node, used) in hacf.nodes.iter().zip(&used) {
             if used.is_none() {
                 let node = &node.value;
-                let message = format!("{node} has no device: it could not shoot the other node");
+                let message = format!("{node} has no fence device: it cannot fence its peer");
                 let cure = format!(
                     "add `stonith_host {node} TYPE parameters…`, or remove these lines from both \
                      nodes: a silent peer is then assumed dead"

@@ -1,19 +1,18 @@
-//! Recognition of home-made scripts that people wrote for two uplinks, and handed on: `pingcheck`
-//! asked the router, `failcase` and `backnormal` changed the default route, `newdns` updated a name
-//! at its provider. Latido does that itself, and says how that is written, with what the files
-//! know.
+//! Recognition of home-made dual-uplink scripts: `pingcheck` pings the router, `failcase` and
+//! `backnormal` change the default route, and `newdns` updates dynamic DNS. Latido has these
+//! functions built in, and suggests an equivalent configuration.
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::raw::{RawGroup, RawResource};
 use super::super::{AddressConfig, ResourceSpec};
 use std::net::{IpAddr, Ipv4Addr};
 
-/// Scripts that look after the way out.
+/// Scripts that manage the uplink.
 const WAYS: [&str; 4] = ["pingcheck", "checkoldping", "failcase", "backnormal"];
-/// The one that tells a provider the new address.
+/// The script that updates dynamic DNS.
 const NAMES: &str = "newdns";
 
-/// Names these scripts among the resources. `hosts`: the references, mostly routers. `interface`:
-/// where the clients are.
+/// Warns about these scripts. `hosts` are the reference hosts, usually routers; `interface` faces
+/// the clients.
 pub(super) fn name(
     groups: &[RawGroup],
     hosts: &[Vec<Located<String>>],
@@ -24,15 +23,16 @@ pub(super) fn name(
         for resource in &group.resources {
             let Some(script) = script(resource) else { continue };
             if script == NAMES {
-                let message = format!("`{script}` may be no longer needed: Latido tells providers");
+                let message =
+                    format!("`{script}` may no longer be needed: Latido updates dynamic DNS");
                 let table = "ddns = [{ provider = \"noip\", names = [\"www.example.org\"], user = \
                              \"…\", password_file = \"/etc/latido/noip\" }]";
                 let cure = "in the latido.toml that `latido migrate` prints, write at the top";
                 report.warning(resource.at, message, format!("{cure}: `{table}`"));
             } else if WAYS.contains(&script) {
                 let message = format!(
-                    "`{script}` may be no longer needed: Latido asks the ways out, and uses the \
-                     best one that works"
+                    "`{script}` may no longer be needed: Latido checks the uplinks and uses the \
+                     best working one"
                 );
                 let cure = format!(
                     "in the latido.toml that `latido migrate` prints, leave out {script}, and \
@@ -45,7 +45,7 @@ pub(super) fn name(
     }
 }
 
-/// The name of the script that a resource is.
+/// The resource's script name.
 fn script(resource: &RawResource) -> Option<&str> {
     match &resource.kind {
         ResourceSpec::Service { name, .. } => Some(name),
@@ -54,7 +54,7 @@ fn script(resource: &RawResource) -> Option<&str> {
     }
 }
 
-/// A way for each router that is known, and one for an address that is in the network of none.
+/// One uplink per known router, plus one for an address outside all their networks.
 fn ways(group: &RawGroup, hosts: &[Vec<Located<String>>], interface: Option<&str>) -> Vec<String> {
     let address = group.resources.iter().find_map(|resource| match &resource.kind {
         ResourceSpec::Address(address) => v4(address),
@@ -76,7 +76,7 @@ fn ways(group: &RawGroup, hosts: &[Vec<Located<String>>], interface: Option<&str
         let rest = format!(", gateway = \"{router}\"{}", near.map(said).unwrap_or_default());
         ways.push(way(ways.len(), rest));
     }
-    // Its router is mostly the first machine of its network.
+    // The router is usually the first host in the network.
     let usual = |(address, bits): (Ipv4Addr, u8)| {
         let first = Ipv4Addr::from_bits((network(address, bits) << (32 - u32::from(bits))) + 1);
         format!(", gateway = \"{first}\"{}", said((address, bits)))

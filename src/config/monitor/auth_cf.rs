@@ -1,4 +1,4 @@
-//! mon's `auth.cf`: who may give which command, and whose traps are taken.
+//! mon's `auth.cf`: access rules for commands and traps.
 use super::super::diagnostic::{At, Diagnostic, Diagnostics};
 use super::super::files;
 use super::super::suggest::did_you_mean;
@@ -25,18 +25,18 @@ const GUARDED: [&str; 16] = [
     "term",
     "test",
 ];
-/// The commands that everybody may give, whatever the rules say. So it is with mon.
+/// The commands that are always allowed, as in mon.
 pub const FREE_COMMANDS: [&str; 7] =
     ["quit", "protid", "login", "version", "setview", "getview", "checkauth"];
 
 /// The rules. What they do not allow is refused.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Auth {
-    /// A command, and who may give it: a user, `all`, `AUTH_ANY`, or `!` and who may not.
+    /// A command and who may run it: a user, `all` or `AUTH_ANY`. A leading `!` denies access.
     pub commands: Vec<(String, String)>,
-    /// A host or `*`; a user or `*`; and the password, in the clear or as crypt(3) makes it.
+    /// A host or `*`, a user or `*`, and the password in clear text or as a crypt(3) hash.
     pub traps: Vec<[String; 3]>,
-    /// Who may log in, each with what crypt(3) makes of the password.
+    /// The users and their crypt(3) password hashes.
     pub users: Vec<(String, String)>,
 }
 
@@ -61,13 +61,13 @@ impl Auth {
         for (line, at) in users.iter().flat_map(|(file, text)| lines(*file, text)) {
             match line.split_once(':') {
                 Some((name, hash)) => auth.users.push((name.trim().into(), hash.trim().into())),
-                None => report.warning(at, "this line names no user", "write NAME:HASH"),
+                None => report.warning(at, "this line has no user name", "write NAME:HASH"),
             }
         }
         (Some(auth), report.finish())
     }
 
-    /// Whether somebody may give a command; `None`: who has not logged in.
+    /// Whether a user may run a command; `None` is a client that has not logged in.
     pub fn allows(&self, user: Option<&str>, command: &str) -> bool {
         let has = |who: &str| self.commands.iter().any(|rule| rule.0 == command && rule.1 == who);
         match user {
@@ -85,28 +85,28 @@ impl Auth {
                 ([section @ ("command" | "trap"), "section", ..], _) => traps = *section == "trap",
                 ([host, user, password], _) if traps => {
                     if *user != "*" && !clear {
-                        let message = "traps with this password are taken only if they are sealed";
-                        let cure = "send them by `latido trap send --password-file`; mon's own \
-                                    senders need `clear_passwords = true` in [monitor]";
+                        let message = "traps with this password are accepted only if encrypted";
+                        let cure = "send them with `latido trap send --password-file`; mon's own \
+                             senders need `clear_passwords = true` in [monitor]";
                         report.warning(at, message, cure);
                     }
                     for_one_host.extend((*host != "*").then_some(at));
                     self.traps.push([host, user, password].map(|word| (*word).to_owned()));
                 }
-                _ if traps => report.error(at, "this is no rule for traps", "HOST USER PASSWORD"),
+                _ if traps => report.error(at, "invalid trap rule", "HOST USER PASSWORD"),
                 (_, Some((command, users))) => {
                     let command = command.trim().to_ascii_lowercase();
                     doubt_rule(&command, users, at, report);
                     let rule = |user: &str| (command.clone(), user.trim().to_owned());
                     self.commands.extend(users.split(',').map(rule));
                 }
-                _ => report.error(at, "this is no rule for a command", "such as `ack: ana, luis`"),
+                _ => report.error(at, "invalid command rule", "such as `ack: ana, luis`"),
             }
         }
         if for_one_host.len() < self.traps.len() {
-            let message = "this rule has no effect beside one for the host `*`, as with mon";
+            let message = "this rule has no effect: a rule for host `*` overrides it, as in mon";
             for at in for_one_host {
-                report.warning(at, message, "write `*` as its host, or name the host in all rules");
+                report.warning(at, message, "use `*` as its host, or give a host in every rule");
             }
         }
     }
@@ -124,28 +124,28 @@ fn lines(file: usize, text: &str) -> Vec<(&str, At)> {
     lines
 }
 
-/// Says that a rule for a command has no effect, if so.
+/// Warns if a command rule has no effect.
 fn doubt_rule(command: &str, users: &str, at: At, report: &mut Diagnostics) {
     let mut users = users.split(',').map(str::trim);
     if FREE_COMMANDS.contains(&command) {
         if users.any(|user| user != "all") {
-            let message = format!("everybody may give `{command}`, as with mon");
+            let message = format!("`{command}` is always allowed, as in mon");
             report.warning(at, message, "write `all`, or remove the line");
         }
     } else if !GUARDED.contains(&command) {
         // A misplaced rule for traps has a password in it.
         let is_word = command.chars().all(|c| c.is_ascii_alphabetic());
-        let shown = if is_word { format!(" `{command}`") } else { " of this name".to_owned() };
+        let shown = if is_word { format!(" `{command}`") } else { String::new() };
         let cure = did_you_mean(command, &GUARDED, "remove the line");
-        report.warning(at, format!("this rule has no effect: there is no command{shown}"), cure);
+        report.warning(at, format!("this rule has no effect: unknown command{shown}"), cure);
     } else if users.any(|user| user.contains(char::is_whitespace) || user == "!all") {
-        let cure = "put commas between users, and comments on lines of their own; nobody is \
-                    `!AUTH_ANY`";
-        report.warning(at, format!("a part of this rule for `{command}` names no user"), cure);
+        let cure = "separate users with commas and put comments on their own lines; `!AUTH_ANY` \
+                    denies all";
+        report.warning(at, format!("invalid user name in the rule for `{command}`"), cure);
     }
 }
 
-/// Reads a file whose lines are not shown: passwords stand in them.
+/// Reads a file with passwords; diagnostics do not show its lines.
 fn secret_text(path: &Path, report: &mut Diagnostics) -> Option<(usize, String)> {
     match files::read(path) {
         Ok(content) => {
@@ -156,14 +156,14 @@ fn secret_text(path: &Path, report: &mut Diagnostics) -> Option<(usize, String)>
         }
         Err(why) => {
             let file = report.file(path, "");
-            report.error(At::file(file), why, "make it, or name another file");
+            report.error(At::file(file), why, "create it, or use another file");
             None
         }
     }
 }
 
 impl MonPlan {
-    /// Where `auth.cf` is: where it is said to be, or where mon looks for it, or beside `mon.cf`.
+    /// The path of `auth.cf`: as configured, in mon's default location, or next to `mon.cf`.
     pub(super) fn auth_file(&self) -> Option<PathBuf> {
         let usual = self.path("authfile");
         if self.settings.text("authfile").is_some() {

@@ -7,13 +7,13 @@ use std::time::Duration;
 /// A monitor with its options.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Builtin {
-    /// What it asks.
+    /// The kind of check.
     pub monitor: MonitorKind,
-    /// At which port.
+    /// The port to check.
     pub port: u16,
-    /// How long one host may take.
+    /// The timeout per host.
     pub timeout: Duration,
-    /// What stands behind the options: hosts, or processes, or directories.
+    /// The positional arguments: hosts, processes or directories.
     pub arguments: Vec<String>,
 }
 
@@ -24,69 +24,69 @@ pub struct BuiltinCall {
     pub builtin: Builtin,
     /// Its name, without `.monitor`.
     pub name: String,
-    /// Of `ping` and `fping`: one echo request is sent for each, and waited for so long.
+    /// For `ping` and `fping`: the timeout of each echo request.
     pub waits: Vec<Duration>,
-    /// What mon's program understands differently, so that only it gives the right verdict.
+    /// An argument that mon's program interprets differently, so only that program is accurate.
     pub(super) inexact: Option<String>,
 }
 
-/// What a monitor asks.
+/// The kind of check that a monitor runs.
 #[derive(Clone, Debug, PartialEq)]
 pub enum MonitorKind {
-    /// For an echo by ICMP.
+    /// ICMP echo.
     Ping {
         /// It fails only if no host answers.
         any: bool,
         /// An answer that takes longer is a failure.
         slowest: Option<Duration>,
     },
-    /// For a greeting.
+    /// A protocol greeting.
     Greeting(Protocol),
-    /// For a page.
+    /// An HTTP request.
     Http {
-        /// Which.
+        /// The request path.
         path: String,
-        /// Who is said to ask.
+        /// The User-Agent header.
         agent: String,
-        /// What must stand in the answer: a regular expression.
+        /// A regular expression that the response must match.
         pattern: Option<String>,
     },
-    /// For this page, by TLS.
+    /// An HTTPS request for this path.
     Https(String),
-    /// For a prompt that matches this regular expression.
+    /// A prompt that matches this regular expression.
     Telnet(String),
     /// Name servers.
     Dns(Dns),
-    /// For echoes by the echo service.
+    /// The echo service.
     Echo {
-        /// By so many datagrams; if none comes back, by TCP.
+        /// The number of datagrams to send; TCP is tried if none returns.
         datagrams: u64,
-        /// The quickest one must not take longer.
+        /// The limit for the fastest round trip.
         slowest: Option<Duration>,
     },
-    /// Net-SNMP's agent, with this community, whether its `proc` lines hold.
+    /// The `proc` checks of a Net-SNMP agent, queried with this community.
     Snmp(String),
-    /// How many processes of a name this machine has: `named:1-2`.
+    /// The number of local processes with a name: `named:1-2`.
     Processes,
-    /// How much room this machine's disks have: `/var:10%`.
+    /// Free space on local disks: `/var:10%`.
     Room {
-        /// Each directory must be where a disk is mounted.
+        /// Each directory must be a mount point.
         mounted: bool,
     },
 }
 
-/// What name servers are asked. Without any of it: whether they answer.
+/// The checks for name servers. If none is set, any response passes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Dns {
-    /// They must be authorities for these.
+    /// The zones for which they must be authoritative.
     pub zones: Vec<String>,
-    /// And have the serial number that the newest of these has.
+    /// The masters whose newest serial number they must have.
     pub masters: Vec<String>,
-    /// Or one that is at most so much lower.
+    /// How far the serial number may lag.
     pub threshold: u64,
     /// One master that does not answer is a failure.
     pub every_master: bool,
-    /// They must know these: a name, the number of a type, and an address that must be among them.
+    /// Queries that must resolve: name, record type, and optionally an expected address.
     pub queries: Vec<(String, u16, Option<String>)>,
 }
 
@@ -104,20 +104,20 @@ const TYPES: [(&str, u16); 10] = [
     ("ANY", 255),
 ];
 
-/// The names of the built-in monitors that mon has no program of.
+/// Built-in monitors that mon does not ship.
 const NOT_IN_MON: [&str; 4] = ["https", "ssh", "ntp", "disk"];
-/// mon 1.3.6's programs of these names die under Perl 5.36, whatever they are asked.
+/// Monitors of mon 1.3.6 that always crash under Perl 5.36.
 const DYING: [&str; 5] = ["smtp", "pop3", "imap", "up_rtt", "process"];
 /// The longest time for one host, in seconds.
 const LONGEST: f64 = 3600.0;
-/// fping(8): each retry waits so much longer than the one before it.
+/// The factor by which fping(8) increases the timeout at each retry.
 const BACKOFF: f64 = 1.5;
 
 impl Builtin {
-    /// The monitor that a command line means; `None`: none of this name is built in.
+    /// Parses a monitor command line; `None` if the monitor is not built in.
     ///
     /// # Errors
-    /// It is, and cannot do what the arguments ask for.
+    /// The built-in monitor does not support the arguments.
     pub fn of(program: &str, arguments: &[String]) -> Option<Result<Builtin, String>> {
         Some(BuiltinCall::of(program, arguments)?.map(|call| call.builtin))
     }
@@ -151,7 +151,7 @@ impl BuiltinCall {
         program.strip_suffix(".monitor").is_some_and(|name| !NOT_IN_MON.contains(&name))
     }
 
-    /// Whether mon's program is the better judge of this line.
+    /// Whether mon's program handles this line more accurately.
     pub(super) fn wants_program(&self) -> bool {
         self.inexact.is_some() && !DYING.contains(&self.name.as_str())
     }
@@ -159,7 +159,7 @@ impl BuiltinCall {
     fn with(name: &str, options: &MonitorOptions) -> Result<BuiltinCall, String> {
         let (monitor, port, usual_seconds) = kind(name, options)?;
         let port = match options.text("p") {
-            Some(text) => text.parse().map_err(|_| format!("`{text}` behind `-p` is no port"))?,
+            Some(text) => text.parse().map_err(|_| format!("`-p {text}` is not a valid port"))?,
             None => port,
         };
         let waits = waits(name, options)?;
@@ -178,14 +178,14 @@ impl BuiltinCall {
     }
 }
 
-/// The monitor of this name, with its usual port and its usual time in seconds.
+/// The monitor of this name, with its default port and default timeout in seconds.
 fn kind(name: &str, options: &MonitorOptions) -> Result<(MonitorKind, u16, f64), String> {
     let path = options.text("u").unwrap_or_else(|| "/".to_owned());
     let pattern = options.all("m").pop().filter(|pattern| !pattern.is_empty());
     let prompt = options.text("l").unwrap_or_else(|| "/ogin:/i".to_owned());
     let for_perl = Some(&prompt).filter(|it| prompt_needs_perl(it));
     if let Some(pattern) = pattern.as_ref().filter(|it| needs_perl(it)).or(for_perl) {
-        return Err(format!("only Perl understands `{pattern}`"));
+        return Err(format!("`{pattern}` requires Perl"));
     }
     let unless = |is_exact: &dyn Fn(&str) -> bool| {
         options.arguments.iter().filter(|it| !is_exact(it)).for_each(|it| options.differs(it));
@@ -236,7 +236,7 @@ fn kind(name: &str, options: &MonitorOptions) -> Result<(MonitorKind, u16, f64),
     })
 }
 
-/// The seconds that each echo request is waited for.
+/// The timeout of each echo request, in seconds.
 fn waits(name: &str, options: &MonitorOptions) -> Result<Vec<f64>, String> {
     Ok(match name {
         "fping" => {
@@ -260,7 +260,7 @@ fn is_digits(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// `named:1-2`. `ps.monitor` expands wildcards, and splits its arguments at blanks.
+/// `named:1-2`. `ps.monitor` expands wildcards, and splits its arguments at spaces.
 fn is_plain_process(word: &str) -> bool {
     let (name, counts) = word.split_once(':').unwrap_or_default();
     let are_counts = counts.split_once('-').is_some_and(|it| is_digits(it.0) && is_digits(it.1));
@@ -282,7 +282,7 @@ fn is_plain_disk(word: &str) -> bool {
         && parts.next().is_none_or(|inodes| is_amount(inodes, "%"))
 }
 
-/// `named:1-`, and no IPv6 address.
+/// Matches `named:1-`, but not an IPv6 address.
 fn is_process(word: &str) -> bool {
     word.rsplit_once(':').is_some_and(|(_, counts)| counts.contains('-'))
 }
@@ -293,7 +293,7 @@ fn dns(options: &MonitorOptions) -> Result<Dns, String> {
         let mut parts = query.splitn(3, ':');
         let (name, kind) = (parts.next().unwrap_or_default(), parts.next().unwrap_or("A"));
         let known = TYPES.iter().find(|(known, _)| known.eq_ignore_ascii_case(kind));
-        let (_, number) = known.ok_or_else(|| format!("it asks for no records of type {kind}"))?;
+        let (_, number) = known.ok_or_else(|| format!("it does not support record type {kind}"))?;
         let value = parts.next().map(str::to_owned);
         if value.as_ref().is_some_and(|value| value.parse::<std::net::IpAddr>().is_err()) {
             return Err(format!("it compares only addresses, and `{query}` has none"));
@@ -304,7 +304,7 @@ fn dns(options: &MonitorOptions) -> Result<Dns, String> {
         }
         queries.push((name.to_owned(), *number, value));
     }
-    // mon's program does either the one or the other.
+    // mon's program checks either zones or queries, not both.
     if options.has("zone") && (options.has("query") || options.has("caching_only")) {
         options.differs(if options.has("caching_only") { "-zone" } else { "-query" });
     }

@@ -1,18 +1,18 @@
 //! Dependency expressions of services: `routers:ping && (SELF:dns || other:dns)`.
 //!
-//! mon lets Perl evaluate it. Here it has Perl's operators of logic and nothing else, and names
-//! without an operator between them must all be well, as mon's own example has it.
+//! mon evaluates them as Perl. Latido supports only Perl's logical operators. Names with no
+//! operator between them must all be healthy, as in mon's own example.
 use super::keywords::is_tag;
 
-/// Brackets within each other.
+/// The maximum nesting depth.
 const DEPTH_MAX: usize = 32;
-const SAMPLE: &str = "name services as WATCH:SERVICE, and join them by &&, ||, ! and brackets";
-/// The operators between two operands, the loosest first.
+const SAMPLE: &str = "write services as WATCH:SERVICE, combined with &&, ||, ! and brackets";
+/// The binary operators, lowest precedence first.
 const LEVELS: [&[&str]; 6] = [&["or", "xor"], &["and"], &["||"], &["&&"], &["|", "^"], &["&"]];
 /// Perl's `not` takes everything from this level on.
 const NOT_LEVEL: usize = 2;
 
-/// Whether it holds. `is_well` gets a watch and a service; `SELF` is passed on as it stands.
+/// Evaluates an expression. `is_well` receives a watch and a service; `SELF` is passed unchanged.
 pub fn holds(expression: &str, is_well: &mut dyn FnMut((&str, &str)) -> bool) -> bool {
     evaluate(expression, is_well).unwrap_or(true)
 }
@@ -22,12 +22,12 @@ pub fn depends_on(expression: &str) -> Vec<(&str, &str)> {
     tokens(expression).into_iter().filter_map(name).collect()
 }
 
-/// Whether two names stand side by side, of which mon 1.3.6 makes "never".
+/// Whether two names have no operator between them, which mon 1.3.6 evaluates as false.
 pub(super) fn lacks_operator(expression: &str) -> bool {
     tokens(expression).windows(2).any(|pair| pair.iter().all(|token| name(token).is_some()))
 }
 
-/// The error is the cure.
+/// The error is a hint on how to fix the expression.
 pub(super) fn evaluate(
     expression: &str,
     is_well: &mut dyn FnMut((&str, &str)) -> bool,

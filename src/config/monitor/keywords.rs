@@ -1,11 +1,11 @@
-//! mon's keywords and Latido's own: where each may stand, and what its value must look like.
+//! mon's keywords and Latido's own: where each is allowed, and the syntax of its value.
 use super::super::check::{CONDITION_NAME, is_condition};
 use super::super::diagnostic::{At, Diagnostics};
 use super::pattern::needs_perl;
 use super::{MONITORS_MAX, Moment, MonSettings, depend, period};
 use std::ops::RangeInclusive;
 
-/// What a value is.
+/// The type of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in super::super) enum ValueKind {
     Text,
@@ -18,13 +18,13 @@ pub(in super::super) enum ValueKind {
     Condition,
     /// A program with its arguments.
     Command,
-    /// The same behind an optional `exit=`; it may stand many times.
+    /// A command after an optional `exit=`; may be repeated.
     Alerts,
     Exits,
     AlertEvery,
     AlertAfter,
     OneOf(&'static [&'static str]),
-    /// It means nothing here, for this reason.
+    /// Ignored, for this reason.
     Answered(&'static str),
 }
 use ValueKind::{Alerts, Answered, Command, Count, Depend, Flag, OneOf, Port, Text, Time};
@@ -32,7 +32,7 @@ use ValueKind::{Alerts, Answered, Command, Count, Depend, Flag, OneOf, Port, Tex
 /// Keywords with their kinds.
 pub(in super::super) type Keywords = &'static [(&'static str, ValueKind)];
 
-const IN_THE_LOG: ValueKind = Answered("Latido's own log has what mon wrote there");
+const IN_THE_LOG: ValueKind = Answered("these messages go to Latido's log");
 /// mon's global variables.
 pub(in super::super) const GLOBAL: Keywords = &[
     ("alertdir", Text),
@@ -60,13 +60,13 @@ pub(in super::super) const GLOBAL: Keywords = &[
     ("dep_recur_limit", Count),
     ("startupalerts_on_reset", Flag),
     ("exclude_period", ValueKind::Period),
-    ("pidfile", Answered("Latido starts and ends the process that watches")),
+    ("pidfile", Answered("Latido starts and stops the monitoring process")),
     ("monerrfile", IN_THE_LOG),
     ("syslog_facility", IN_THE_LOG),
-    ("pamservice", Answered("a static program cannot ask PAM")),
-    ("monremote", Answered("the nodes tell each other what is enabled and disabled")),
+    ("pamservice", Answered("a static binary cannot use PAM")),
+    ("monremote", Answered("the nodes already share what is enabled and disabled")),
 ];
-/// What `[monitor]` has besides.
+/// Additional keys of `[monitor]`.
 pub(in super::super) const OWN_GLOBAL: Keywords = &[
     ("mon_cf", Text),
     ("on", Text),
@@ -77,10 +77,10 @@ pub(in super::super) const OWN_GLOBAL: Keywords = &[
     ("timeout", Time),
     ("nodes", Text),
 ];
-/// What a service has. In `mon.cf` it may be a global variable, too, for the services below it.
+/// Service keywords that `mon.cf` may also set globally, for the services that follow.
 pub(in super::super) const INHERITED: Keywords =
     &[("dep_behavior", OneOf(&["a", "m", "hm"])), ("dep_memory", Time), ("unack_summary", Flag)];
-/// What only a service has.
+/// Service-only keywords.
 pub(in super::super) const SERVICE: Keywords = &[
     ("description", Text),
     ("interval", Time),
@@ -98,10 +98,10 @@ pub(in super::super) const SERVICE: Keywords = &[
     ("monitordepend", Depend),
     ("hostdepend", Depend),
 ];
-/// What it has besides. In `mon.cf` they are variables, which mon passes over: `LATIDO_ON=all`.
+/// Latido's own service keywords. In `mon.cf` they are variables that mon ignores: `LATIDO_ON=all`.
 pub(in super::super) const OWN_SERVICE: Keywords =
     &[("on", Text), ("condition", ValueKind::Condition)];
-/// What a period has.
+/// Period keywords.
 pub(in super::super) const PERIOD: Keywords = &[
     ("alert", Alerts),
     ("upalert", Alerts),
@@ -119,17 +119,17 @@ pub(in super::super) const PERIOD: Keywords = &[
 
 /// The longest time, in seconds: ten years.
 const LONGEST: f64 = 3660.0 * 86_400.0;
-/// What the name of a watch or a service is made of.
-pub(in super::super) const TAG: &str = "use letters without accents, digits, `_`, `.` and `-`";
+/// The hint for an invalid watch or service name.
+pub(in super::super) const TAG: &str = "use ASCII letters, digits, `_`, `.` and `-`";
 
-/// When a failure is the same as the one that was alerted last.
+/// When a failure counts as a repeat of the last alerted one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sameness {
-    /// If the first line of the monitor's output is.
+    /// If the first line of the monitor's output is unchanged.
     Summary,
-    /// If all of it is.
+    /// If the whole output is unchanged.
     Detail,
-    /// Always, until the service has been well.
+    /// Always, until the service recovers.
     Outage,
     /// Always.
     Strict,
@@ -138,11 +138,11 @@ pub enum Sameness {
 /// What must have happened before the first alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AlertAfter {
-    /// So many failures in a row.
+    /// This many consecutive failures.
     Failures(u64),
-    /// It has failed for more than so many seconds.
+    /// Failing for more than this many seconds.
     Time(u64),
-    /// So many failures within so many seconds.
+    /// This many failures within this many seconds.
     Within(u64, u64),
 }
 
@@ -156,13 +156,13 @@ pub(in super::super) fn names(tables: &[Keywords]) -> Vec<&'static str> {
     tables.iter().flat_map(|table| *table).map(|(name, _)| *name).collect()
 }
 
-/// Whether a watch or a service may be called so.
+/// Whether this is a valid watch or service name.
 pub(in super::super) fn is_tag(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c))
 }
 
 impl MonSettings {
-    /// Notes a value, or reports what is wrong with it. Whether it was noted.
+    /// Stores a value, or reports why not. Returns whether it was stored.
     pub(in super::super) fn set(
         &mut self,
         (keyword, kind): (&'static str, ValueKind),
@@ -175,7 +175,7 @@ impl MonSettings {
             return false;
         }
         if let Err(cure) = judge(kind, value) {
-            report.error(at, format!("`{value}` cannot be the value of `{keyword}`"), cure);
+            report.error(at, format!("invalid value `{value}` for `{keyword}`"), cure);
             return false;
         }
         if let Some((message, cure)) = unheeded(keyword, value) {
@@ -193,7 +193,7 @@ impl MonSettings {
     }
 }
 
-/// The part of a valid value that has no effect, and the cure.
+/// A warning and a fix if part of a valid value has no effect.
 fn unheeded(keyword: &str, value: &str) -> Option<(String, &'static str)> {
     let mut words = value.split_whitespace();
     match keyword {
@@ -203,19 +203,19 @@ fn unheeded(keyword: &str, value: &str) -> Option<(String, &'static str)> {
         }
         "authtype" => {
             let word = words.find(|word| !["userfile", "trustlocal"].contains(word))?;
-            let message = format!("nobody can log in by `authtype = {word}`");
-            Some((message, "use `userfile`: this machine's own passwords are not checked"))
+            let message = format!("`authtype = {word}` logins are not supported");
+            Some((message, "use `userfile`: system passwords are not checked"))
         }
         "clientallow" => {
             let pattern = words.find(|pattern| needs_perl(pattern))?;
-            let message = format!("`clientallow`: only Perl understands `{pattern}`");
+            let message = format!("`clientallow`: `{pattern}` requires Perl");
             Some((message, r"write addresses, or simple patterns such as `10.0.0.\d+`"))
         }
         _ => None,
     }
 }
 
-/// The error is the cure.
+/// Validates a value; the error is a hint on how to fix it.
 pub(in super::super) fn judge(kind: ValueKind, value: &str) -> Result<(), String> {
     let is_command = |line: &str| words(line).is_some_and(|words| !words.is_empty());
     let (valid, cure) = match kind {
@@ -228,7 +228,7 @@ pub(in super::super) fn judge(kind: ValueKind, value: &str) -> Result<(), String
         ValueKind::Period => return period::evaluate(value, &Moment::default()).map(drop),
         Depend => return depend::evaluate(value, &mut |_| true).map(drop),
         ValueKind::Condition => (is_condition(value), CONDITION_NAME),
-        Command => (is_command(value), "name a program, and close every quote"),
+        Command => (is_command(value), "give a program, and close all quotes"),
         Alerts => {
             let command = alert(value).1;
             let cure = "such as `mail.alert root` or `exit=2-3 mail.alert root`; close every quote";
@@ -236,7 +236,8 @@ pub(in super::super) fn judge(kind: ValueKind, value: &str) -> Result<(), String
         }
         ValueKind::Exits => (range(value).is_some(), "an exit code, or a range of them: 2 or 2-5"),
         ValueKind::AlertEvery => {
-            let cure = "a time such as 1h; behind it observe_detail, ignore_summary or strict";
+            let cure =
+                "a time such as 1h, then optionally observe_detail, ignore_summary or strict";
             (alert_every(value).is_some(), cure)
         }
         ValueKind::AlertAfter => {
@@ -249,7 +250,7 @@ pub(in super::super) fn judge(kind: ValueKind, value: &str) -> Result<(), String
     if valid { Ok(()) } else { Err(cure.to_owned()) }
 }
 
-/// A time as mon writes it: `90s`, `1.5h`. Nothing is shorter than a second.
+/// Parses a mon duration such as `90s` or `1.5h`. The minimum is one second.
 pub(super) fn seconds(text: &str) -> Option<u64> {
     let unit = match text.chars().next_back()?.to_ascii_lowercase() {
         's' => 1.0,
@@ -309,8 +310,8 @@ pub(super) fn alert_after(text: &str) -> Option<AlertAfter> {
     }
 }
 
-/// The words of a command line, as Perl's Text::ParseWords finds them: no shell reads it. `None`: a
-/// quote is not closed.
+/// Splits a command line like Perl's Text::ParseWords, without a shell; `None` if a quote is
+/// unclosed.
 pub fn words(line: &str) -> Option<Vec<String>> {
     let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
     let mut letters = line.chars();

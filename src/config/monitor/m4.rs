@@ -11,14 +11,14 @@ use std::time::{Duration, Instant};
 
 const PATIENCE: Duration = Duration::from_secs(10);
 const MEMORY: u64 = 256 << 20;
-/// So much of its complaints is shown, in bytes.
+/// How many bytes of its stderr are shown.
 const COMPLAINTS: usize = 2048;
 
-/// What m4 makes of a file: at most `largest` bytes.
+/// Expands a file with m4, to at most `largest` bytes.
 pub(super) fn expand(path: &Path, largest: u64) -> Result<Vec<u8>, String> {
-    let cannot_run = |error| format!("m4 cannot be run: {error}");
+    let cannot_run = |error| format!("cannot run m4: {error}");
     let errors = File::from(file_of(&[]).map_err(cannot_run)?);
-    // Its `include` looks there.
+    // m4's `include` searches the current directory.
     let directory = std::env::current_dir().ok();
     let launch = Launch {
         directory: directory.as_deref(),
@@ -33,13 +33,13 @@ pub(super) fn expand(path: &Path, largest: u64) -> Result<Vec<u8>, String> {
     let deadline = Instant::now() + PATIENCE;
     let check = |made: &CapturedOutput, now| Ok(if made.is_flooded() { now } else { deadline });
     let limit = match m4.supervise(&mut made, None, check) {
-        _ if made.is_flooded() => format!("makes more than {} MiB of it", largest >> 20),
-        Ok(None) | Err(()) => format!("is not done after {} s", PATIENCE.as_secs()),
+        _ if made.is_flooded() => format!("output exceeds {} MiB", largest >> 20),
+        Ok(None) | Err(()) => format!("timed out after {} s", PATIENCE.as_secs()),
         Ok(Some(ChildExit::Exited(0))) => return Ok(made.into_bytes()),
         Ok(Some(_)) => {
             let mut said = [0; COMPLAINTS];
             let length = errors.read_at(&mut said, 0).unwrap_or(0);
-            return Err(format!("m4 says: {}", String::from_utf8_lossy(&said[..length]).trim()));
+            return Err(format!("m4 failed: {}", String::from_utf8_lossy(&said[..length]).trim()));
         }
     };
     m4.kill(Duration::ZERO);

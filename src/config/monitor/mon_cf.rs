@@ -1,6 +1,6 @@
-//! mon's `mon.cf`, as mon(8) describes it. Where mon 1.3.6 does something else, that is said.
+//! The `mon.cf` parser. It follows mon(8), and warns where mon 1.3.6 behaves differently.
 //!
-//! A line that cannot be read is reported and left out: the rest is worth watching all the same.
+//! An invalid line is reported and skipped, so that the other services are still monitored.
 use super::super::characters::Syntax;
 use super::super::diagnostic::{At, Diagnostic, Diagnostics, Severity};
 use super::super::files;
@@ -24,8 +24,8 @@ pub fn read_mon_cf(path: &Path) -> (MonPlan, Vec<Diagnostic>) {
     complete_plan(&plan, path, None)
 }
 
-/// The plan of the file `source`, with what its `mon_cf` adds; and all that is to be said of it on
-/// this machine, which has these groups. What `[monitor]` says counts more than `mon.cf`.
+/// Merges the plan from `source` with its `mon_cf`, and returns the diagnostics for this machine
+/// and these groups. `[monitor]` overrides `mon.cf`.
 pub fn complete_plan(
     own: &MonPlan,
     source: &Path,
@@ -41,7 +41,7 @@ pub fn complete_plan(
     let mut elsewhere = Vec::new();
     let mut said = Vec::new();
     for doubt in plan.doubts(groups) {
-        // A program that is missing is missing once, however many services name it.
+        // Report a missing program once, however many services use it.
         if said.contains(&doubt.message) {
             continue;
         }
@@ -73,7 +73,7 @@ impl MonPlan {
     }
 }
 
-/// What the lines belong to, until an empty one.
+/// The current block, which an empty line ends.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Block {
     #[default]
@@ -84,26 +84,26 @@ enum Block {
     View,
     /// The watch with this number; and whether its last service is being read.
     Watch(usize, bool),
-    /// What cannot be used, which has been said.
+    /// An invalid block, already reported.
     Refused,
 }
 
 #[derive(Default)]
 struct MonCfParser {
     plan: MonPlan,
-    /// So many watches are those of `latido.toml`.
+    /// The number of watches from `latido.toml`.
     own: usize,
     globals: MonSettings,
     /// Global variables that are settings of the services below them.
     inherited: MonSettings,
     block: Block,
-    /// Where each value stands, by watch, service and value.
+    /// The position of each value, keyed by watch, service and value.
     places: BTreeMap<String, At>,
-    /// Where each keyword was last written, by what it belongs to and its name.
+    /// The last position of each keyword, keyed by scope and name.
     written: BTreeMap<String, At>,
-    /// The differences from mon 1.3.6 that have been said.
+    /// The differences from mon 1.3.6 that have been reported.
     noted: Vec<&'static str>,
-    /// Some line stands outside of every block.
+    /// Some line is outside every block.
     has_strays: bool,
     report: Diagnostics,
 }
@@ -115,12 +115,12 @@ impl MonCfParser {
             Ok(text) => text,
             Err(why) => {
                 let file = self.report.file(path, "");
-                return self.report.error(At::file(file), why, "name mon's mon.cf");
+                return self.report.error(At::file(file), why, "give the path of mon.cf");
             }
         };
         let file = self.report.file(path, &text);
         let text = files::plain(&mut self.report, file, &text, Syntax::Words);
-        // They have been reported. As blanks they leave every other letter in its place.
+        // Control characters have been reported. Replacing them with spaces preserves offsets.
         let blank = |c: char| match c.is_control() && !"\t\n".contains(c) {
             true => " ".repeat(c.len_utf8()),
             false => c.to_string(),
@@ -143,12 +143,12 @@ impl MonCfParser {
         }
         let has_services = self.plan.watches[self.own..].iter().any(|it| !it.services.is_empty());
         if self.has_strays && !has_services {
-            // Taken for a file without watches, it would end all of them at a reload.
-            let cure = "is it mon's mon.cf? There each `service` follows its `watch`, with no \
-                        empty line between them";
-            self.report.error(At::file(file), "no service can be read in it", cure);
+            // Accepting it as an empty file would remove all watches on reload.
+            let cure = "is this a mon.cf? Each `service` must follow its `watch`, with no empty \
+                        line between them";
+            self.report.error(At::file(file), "no valid service found", cure);
         } else if self.plan.services().next().is_none() {
-            self.report.warning(At::file(file), "it watches nothing", "add a `watch`");
+            self.report.warning(At::file(file), "no services are defined", "add a `watch`");
         }
     }
 
@@ -187,14 +187,13 @@ impl MonCfParser {
             (_, Block::Watch(_, false), _) => {
                 self.report.error(
                     at,
-                    "this line belongs to no service",
+                    "this line is outside a service",
                     "write `service NAME` above",
                 );
             }
             (_, Block::None, _) => {
-                let message =
-                    "from here to the next empty line nothing counts, as it does not for mon";
-                let cure = "an empty line ends a watch: remove the one above, or write `#` into it";
+                let message = "everything from here to the next empty line is ignored, as in mon";
+                let cure = "an empty line ends a watch: remove the one above, or put `#` on it";
                 self.report.warning(at, message, cure);
                 (self.block, self.has_strays) = (Block::Refused, true);
             }
@@ -206,19 +205,19 @@ impl MonCfParser {
         let inherited = keywords::find(&[INHERITED], name);
         let Some(keyword) = inherited.or(keywords::find(&[GLOBAL], name)) else {
             let cure = did_you_mean(name, &keywords::names(&[GLOBAL, INHERITED]), "remove it");
-            return self.report.error(at, format!("mon has no variable `{name}`"), cure);
+            return self.report.error(at, format!("unknown variable `{name}`"), cure);
         };
         let value = self.without_comment(keyword.1, value, at);
         let settings = if inherited.is_some() { &mut self.inherited } else { &mut self.globals };
         if settings.set(keyword, value, at, &mut self.report) {
             self.note(name, value, at);
-            // An inherited one counts for the services between it and the next.
+            // An inherited setting applies until its next assignment.
             let above = inherited.map(|_| self.plan.services().count());
             self.once(format!("{above:?}"), name, at);
         }
     }
 
-    /// Says that a line replaces an earlier one with the same keyword for the same `owner`.
+    /// Warns if a line overrides an earlier one with the same keyword and `owner`.
     fn once(&mut self, owner: String, keyword: &str, at: At) {
         if let Some(earlier) = self.written.insert(format!("{owner} {keyword}"), at) {
             let line = self.report.line(at);
@@ -227,16 +226,16 @@ impl MonCfParser {
         }
     }
 
-    /// The number of the watch with this name, which is made if there is none.
+    /// The index of the watch with this name, which is created if necessary.
     fn named(&mut self, name: &str, at: At) -> Option<usize> {
         self.block = Block::Refused;
         let known = self.plan.watches.iter().position(|watch| watch.name == name);
         if !is_tag(name) {
-            self.report.error(at, format!("`{name}` cannot be the name of a watch"), TAG);
+            self.report.error(at, format!("invalid watch name `{name}`"), TAG);
             return None;
         }
         if known.is_some_and(|number| number < self.own) {
-            self.report.error(at, format!("latido.toml has a watch {name}, too"), "rename one");
+            self.report.error(at, format!("watch {name} is also in latido.toml"), "rename one");
             return None;
         }
         if known.is_none() {
@@ -262,7 +261,7 @@ impl MonCfParser {
         let Some(number) = self.named(name, at) else { return };
         let watch = &mut self.plan.watches[number];
         if !watch.services.is_empty() {
-            return self.report.error(at, format!("watch {name} is there twice"), "join the two");
+            return self.report.error(at, format!("duplicate watch {name}"), "merge the two");
         }
         // Without a hostgroup its name is its one host.
         watch.hosts.extend(is_new.then(|| name.to_owned()));
@@ -274,10 +273,10 @@ impl MonCfParser {
         let services = &mut self.plan.watches[watch].services;
         self.block = Block::Watch(watch, false);
         if !is_tag(name) {
-            return self.report.error(at, format!("`{name}` cannot be the name of a service"), TAG);
+            return self.report.error(at, format!("invalid service name `{name}`"), TAG);
         }
         if services.iter().any(|known| known.name == name) {
-            return self.report.error(at, format!("service {name} is there twice"), "rename one");
+            return self.report.error(at, format!("duplicate service {name}"), "rename one");
         }
         let settings = self.inherited.clone();
         services.push(Service { name: name.to_owned(), settings, ..Service::default() });
@@ -293,9 +292,7 @@ impl MonCfParser {
             None if is_variable(name) && !value.contains('\0') => {
                 service.environment.push(line.to_owned());
             }
-            None => {
-                self.report.error(at, "this is no variable", "write NAME=value, without blanks")
-            }
+            None => self.report.error(at, "invalid variable", "write NAME=value, without spaces"),
         }
     }
 
@@ -313,19 +310,23 @@ impl MonCfParser {
         let Some(keyword) = keyword else {
             let known = [keywords::names(&[SERVICE, INHERITED, PERIOD]), vec!["service", "period"]];
             let cure = did_you_mean(word, &known.concat(), "remove the line");
-            return self.report.error(at, format!("mon has no keyword `{word}`"), cure);
+            return self.report.error(at, format!("unknown keyword `{word}`"), cure);
         };
         let period = keywords::find(&[PERIOD], word).map(|_| service.periods.len());
         let owner = format!("{watch} {} {period:?}", service.name);
         let settings = match (keywords::find(&[PERIOD], word), service.periods.last_mut()) {
             (Some(_), Some(period)) => &mut period.settings,
             (Some(_), None) => {
-                let message = format!("`{word}` belongs to a period");
-                return self.report.error(at, message, "write `period` above it: that is always");
+                let message = format!("`{word}` must be inside a period");
+                return self.report.error(
+                    at,
+                    message,
+                    "add `period` above it; an empty period means always",
+                );
             }
             (None, period) => {
                 if period.is_some() {
-                    let message = format!("mon refuses `{word}` behind a period; here it counts");
+                    let message = format!("mon rejects `{word}` after a period; Latido accepts it");
                     self.report.warning(at, message, "move it above the first period");
                 }
                 &mut service.settings
@@ -341,42 +342,44 @@ impl MonCfParser {
         }
     }
 
-    /// mon takes a comment behind a value for a part of it, and so refuses most of them.
+    /// mon reads a trailing comment as part of the value, and so usually rejects the line.
     fn without_comment<'a>(&mut self, kind: ValueKind, value: &'a str, at: At) -> &'a str {
         let is_free = matches!(kind, ValueKind::Text | ValueKind::Command | ValueKind::Alerts);
         let Some((value, _)) = value.split_once('#').filter(|_| !is_free) else { return value };
-        let message = "mon knows no comment behind a value; here it is one";
-        self.report.warning(at, message, "write it on a line of its own");
+        let message = "mon does not support trailing comments; Latido does";
+        self.report.warning(at, message, "put it on its own line");
         value.trim_end()
     }
 
-    /// Says, once, where this is done by mon's manual and not as mon 1.3.6 does it.
+    /// Warns once about each case where Latido follows mon's manual and mon 1.3.6 does not.
     fn note(&mut self, keyword: &str, value: &str, at: At) {
         let difference = match keyword {
             _ if keyword.ends_with("depend") && depend::lacks_operator(value) => {
-                "all of these must be well; mon 1.3.6 cannot read this, and never alerts"
+                "all of these must be healthy; mon 1.3.6 cannot parse this and never alerts"
             }
             "alertdepend" => "alerts are sent while this holds; mon 1.3.6 never sends them",
             "upalertafter" => "shorter failures end without an upalert; mon 1.3.6 sends it",
-            "dep_memory" => "a dependency counts as failed for so long after; mon 1.3.6 ignores it",
-            "unack_summary" if value.is_empty() => "this switches it on; mon 1.3.6 refuses it",
+            "dep_memory" => {
+                "a dependency counts as failed this long after a failure; mon 1.3.6 ignores it"
+            }
+            "unack_summary" if value.is_empty() => "this enables it; mon 1.3.6 rejects it",
             "no_comp_alerts" => {
-                "every recovery has its upalert; mon 1.3.6 sends only one between two alerts"
+                "every recovery sends an upalert; mon 1.3.6 sends only one between two alerts"
             }
             "alertevery" if value.ends_with("strict") => {
-                "an upalert does not end this time; with mon 1.3.6 it does"
+                "an upalert does not reset this interval; in mon 1.3.6 it does"
             }
             _ => return,
         };
         if !self.noted.contains(&difference) {
             self.noted.push(difference);
-            self.report.warning(at, difference, "nothing to do: that is what mon's manual says");
+            self.report.warning(at, difference, "nothing to do: Latido follows mon's manual");
         }
     }
 }
 
 impl Service {
-    /// Adds a period with this name and these times. Times that cannot be read mean always.
+    /// Adds a period. An invalid time specification means always.
     pub(in super::super) fn add_period(
         &mut self,
         (name, mut when): (&str, &str),
@@ -384,13 +387,13 @@ impl Service {
         report: &mut Diagnostics,
     ) {
         if let Err(cure) = keywords::judge(ValueKind::Period, when) {
-            report.error(at, format!("`{when}` is no period"), cure);
+            report.error(at, format!("invalid period `{when}`"), cure);
             when = "";
         }
         let mut name = name.to_owned();
         if self.periods.iter().any(|known| known.name == name) {
             let cure = "give each its own label: `period day: hr {8-19}`, or `name = \"day\"`";
-            report.error(at, "this service has that period twice", cure);
+            report.error(at, "duplicate period in this service", cure);
         }
         while self.periods.iter().any(|known| known.name == name) {
             name.push('+');
@@ -399,14 +402,15 @@ impl Service {
     }
 }
 
-/// The text of the file, which m4 makes if its name says so. Letters of one byte are Latin-1.
-/// `by_root`: programs that it names run as root.
+/// Reads the file, through m4 if it ends in `.m4`. Invalid UTF-8 is read as Latin-1. `by_root`: its
+/// programs run as root.
 fn text_of(path: &Path, by_root: bool) -> Result<String, String> {
     let files::Content { mut bytes, .. } = files::read_up_to(path, LARGEST)?;
     let is_made = path.extension().is_some_and(|end| end == "m4");
     // m4 runs the commands of `syscmd`.
     if by_root || is_made {
-        permissions::reject_untrusted(path).map_err(|why| format!("what it names {why}"))?;
+        permissions::reject_untrusted(path)
+            .map_err(|why| format!("a program in this file {why}"))?;
     }
     if is_made {
         bytes = m4::expand(path, LARGEST)?;
@@ -429,7 +433,7 @@ fn list(text: &str) -> Vec<String> {
     words.map(str::to_owned).collect()
 }
 
-/// Whether a variable for monitors and alerts may be called so.
+/// Whether this is a valid variable name for monitors and alerts.
 pub(in super::super) fn is_variable(name: &str) -> bool {
     let fits = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';
     name.starts_with(|c: char| !c.is_ascii_digit()) && name.chars().all(fits)

@@ -10,7 +10,7 @@ pub(super) struct MonitorOptions {
 }
 
 impl MonitorOptions {
-    /// `known`: their names between blanks; one that takes a value ends with `:`.
+    /// `known` lists the options, separated by spaces; those that take a value end with `:`.
     pub(super) fn read(words: &[String], known: &str) -> Result<MonitorOptions, String> {
         let (mut found, mut rest, mut odd) = (Vec::new(), words.iter().peekable(), None);
         let has = |name: &str| known.split(' ').any(|one| one == name);
@@ -24,9 +24,10 @@ impl MonitorOptions {
             }
             let (name, value) = match glued {
                 _ if !name.is_empty() && !name.ends_with(':') && has(name) => (name, ""),
-                _ if has(&format!("{name}:")) => {
-                    (name, rest.next().ok_or_else(|| format!("`{word}` lacks its value"))?.as_str())
-                }
+                _ if has(&format!("{name}:")) => (
+                    name,
+                    rest.next().ok_or_else(|| format!("`{word}` requires a value"))?.as_str(),
+                ),
                 Some((short, value)) if has(&format!("{short}:")) => {
                     (short, value.strip_prefix('=').unwrap_or(value))
                 }
@@ -36,14 +37,14 @@ impl MonitorOptions {
         }
         let arguments = rest.cloned().collect();
         let options = MonitorOptions { found, arguments, inexact: OnceCell::new() };
-        // Some of mon's programs take options behind hosts.
+        // Some of mon's programs accept options after the hosts.
         if let Some(word) = odd.or(options.arguments.iter().find(|word| word.starts_with('-'))) {
             options.differs(word);
         }
         Ok(options)
     }
 
-    /// Notes that mon's program may come to another verdict because of this.
+    /// Records an argument for which mon's program may give a different result.
     pub(super) fn differs(&self, words: &str) {
         self.inexact.get_or_init(|| words.to_owned());
     }
@@ -68,10 +69,10 @@ impl MonitorOptions {
     pub(super) fn number(&self, name: &str) -> Result<Option<f64>, String> {
         let Some(text) = self.text(name) else { return Ok(None) };
         let number = text.parse().ok().filter(|number| (0.0..=1e6).contains(number));
-        number.map(Some).ok_or_else(|| format!("`{text}` behind `-{name}` is no number"))
+        number.map(Some).ok_or_else(|| format!("`-{name} {text}` is not a valid number"))
     }
 
-    /// A number of which mon's program takes the whole part, and we no more than `most`.
+    /// A number that mon's program truncates to an integer and Latido caps at `most`.
     pub(super) fn count(&self, name: &str, most: f64) -> Result<Option<f64>, String> {
         let number = self.number(name)?;
         if let Some(odd) = number.filter(|it| it.fract() > 0.0 || !(1.0..=most).contains(it)) {

@@ -1,5 +1,4 @@
-//! Times of the day, the week and the year, as Perl's Time::Period has them:
-//! `wd {Mon-Fri} hr {9am-4pm}, wd {Sat}`.
+//! Time periods in the syntax of Perl's Time::Period: `wd {Mon-Fri} hr {9am-4pm}, wd {Sat}`.
 
 /// A moment of local time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -25,14 +24,14 @@ pub struct Moment {
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const DAYS: [&str; 7] = ["su", "mo", "tu", "we", "th", "fr", "sa"];
-const SAMPLE: &str = "such as `wd {Mon-Fri} hr {9am-4pm}`; nothing means always, `none` never";
+const SAMPLE: &str = "such as `wd {Mon-Fri} hr {9am-4pm}`; empty means always, `none` means never";
 
-/// Whether the moment lies in these times. What cannot be read means always, as it does to mon.
+/// Whether `now` is in the period. An invalid period means always, as in mon.
 pub fn is_in_period(period: &str, now: &Moment) -> bool {
     evaluate(period, now).unwrap_or(true)
 }
 
-/// The error is the cure. All of the text is read, whatever the moment.
+/// Always parses the whole text; the error is a hint on how to fix it.
 pub(super) fn evaluate(period: &str, now: &Moment) -> Result<bool, String> {
     let period = period.trim().to_ascii_lowercase();
     if period.is_empty() || period == "none" {
@@ -41,7 +40,7 @@ pub(super) fn evaluate(period: &str, now: &Moment) -> Result<bool, String> {
     let mut within = false;
     for part in period.trim_end_matches(',').split(',') {
         let scales = part.trim().strip_suffix('}').ok_or(SAMPLE)?;
-        // A scale that stands twice has the ranges of both.
+        // A repeated scale has the union of its ranges.
         let mut found: Vec<(&str, bool)> = Vec::new();
         for scale in scales.split('}') {
             let (name, ranges) = scale.split_once('{').ok_or(SAMPLE)?;
@@ -63,7 +62,7 @@ pub(super) fn evaluate(period: &str, now: &Moment) -> Result<bool, String> {
     Ok(within)
 }
 
-/// The short name of a scale, and where the moment is on it.
+/// The short name of a scale, and its value at `now`.
 fn scale_of(name: &str, now: &Moment) -> Result<(&'static str, i32), String> {
     Ok(match name {
         "yr" | "year" => ("yr", now.year),
@@ -76,7 +75,7 @@ fn scale_of(name: &str, now: &Moment) -> Result<(&'static str, i32), String> {
         "hr" | "hour" => ("hr", now.hour),
         "min" | "minute" => ("min", now.minute),
         "sec" | "second" => ("sec", now.second),
-        _ => return Err(format!("`{name}` is none of yr, mo, wk, yd, md, wd, hr, min and sec")),
+        _ => return Err(format!("`{name}` is not one of yr, mo, wk, yd, md, wd, hr, min, sec")),
     })
 }
 
@@ -104,5 +103,5 @@ fn value(scale: &str, text: &str, now: &Moment) -> Result<i32, String> {
         }
         _ => (number(0, 59), "0 to 59"),
     };
-    found.ok_or_else(|| format!("`{text}` is no value of {scale}: {allowed}"))
+    found.ok_or_else(|| format!("invalid {scale} value `{text}`: expected {allowed}"))
 }

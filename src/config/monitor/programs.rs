@@ -1,5 +1,4 @@
-//! Resolution of each monitor and alert on this machine to a program or a built-in. Also the checks
-//! of a plan that need all of it.
+//! Resolution of monitors and alerts to programs or built-ins, and validation of the whole plan.
 use super::keywords::words;
 use super::{AlertAfter, Builtin, BuiltinCall, MonPlan, On, Service, depends_on};
 use std::path::{Path, PathBuf};
@@ -7,7 +6,7 @@ use std::path::{Path, PathBuf};
 /// Where packages install mon's own monitors and alerts.
 const MON_PLACES: [&str; 2] = ["/usr/lib/mon", "/usr/lib64/mon"];
 
-/// Who asks a service.
+/// The implementation of a monitor.
 #[derive(Clone, Debug, PartialEq)]
 pub enum MonitorBy {
     /// Latido itself.
@@ -16,7 +15,7 @@ pub enum MonitorBy {
     Program(PathBuf, Vec<String>),
 }
 
-/// Who sends an alert.
+/// The implementation of an alert.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AlertBy {
     /// `mail.alert`: this machine's `sendmail`.
@@ -25,8 +24,8 @@ pub enum AlertBy {
     File,
     /// `notify.alert`: every `[[notify]]`.
     Notify,
-    /// `restart.alert`: the resource that its argument names is started anew. `apache.alert` and
-    /// `dns.alert`: the one with one of these names, if it fails on this machine.
+    /// `restart.alert`: restarts the resource given as its argument. `apache.alert` and
+    /// `dns.alert`: restart the resource with one of these names, if it fails on this machine.
     Restart(&'static [&'static str]),
     /// This program.
     Program(PathBuf),
@@ -53,24 +52,24 @@ impl MonPlan {
         all.split(':').map(|directory| base.join(directory.trim())).collect()
     }
 
-    /// The error says where it was looked for.
+    /// Finds a program; the error lists the directories searched.
     fn program(&self, keyword: &str, name: &str) -> Result<PathBuf, String> {
         if name.starts_with('/') {
             let path = Some(PathBuf::from(name)).filter(|path| path.is_file());
-            return path.ok_or_else(|| format!("there is no program {name}"));
+            return path.ok_or_else(|| format!("program {name} does not exist"));
         }
         let directories = self.directories(keyword);
         let found = directories.iter().map(|place| place.join(name)).find(|path| path.is_file());
         found.ok_or_else(|| {
             let all: Vec<_> = directories.iter().map(|place| place.to_string_lossy()).collect();
-            format!("there is no program {name} in {}", all.join(", "))
+            format!("program {name} does not exist in {}", all.join(", "))
         })
     }
 
-    /// Who does the work of a `monitor` line, and whether the hosts are added to its arguments.
+    /// Resolves a `monitor` line, and returns whether the hosts are appended to its arguments.
     ///
     /// # Errors
-    /// Nobody can.
+    /// No built-in or program can handle the line.
     pub fn monitor_by(&self, line: &str) -> Result<(MonitorBy, bool), String> {
         let (name, arguments, with_hosts) = monitor_words(line)?;
         let is_own = self.settings.is_on("prefer_programs") || !BuiltinCall::is_in_mon(&name);
@@ -91,20 +90,20 @@ impl MonPlan {
     /// hosts are added to them.
     ///
     /// # Errors
-    /// There is none.
+    /// The program does not exist.
     pub fn monitor_program(&self, line: &str) -> Result<(PathBuf, Vec<String>, bool), String> {
         let (name, arguments, with_hosts) = monitor_words(line)?;
         Ok((self.program("mondir", &name)?, arguments, with_hosts))
     }
 
-    /// Who does the work of an alert, and its arguments.
+    /// Resolves an alert to its implementation and arguments.
     ///
     /// # Errors
-    /// Nobody can.
+    /// No built-in or program can handle the line.
     pub fn alert_by(&self, line: &str) -> Result<(AlertBy, Vec<String>), String> {
         let words = words(line).unwrap_or_default();
-        let (name, arguments) = words.split_first().ok_or("no alert is named")?;
-        // mon has no programs of the last two names: who has one has written it, and wants it.
+        let (name, arguments) = words.split_first().ok_or("no alert is given")?;
+        // mon does not ship the last two, so an installed one is the user's own and is preferred.
         let (builtin, stands_in) = match name.as_str() {
             "mail.alert" => (Some(AlertBy::Mail), false),
             "file.alert" => (Some(AlertBy::File), false),
@@ -123,7 +122,7 @@ impl MonPlan {
         Ok((by, arguments.to_vec()))
     }
 
-    /// What will not work on this machine, which has these groups.
+    /// The warnings for this machine, given its groups.
     pub(super) fn doubts(&self, groups: Option<&[String]>) -> Vec<MonWarning<'_>> {
         let mut all = Vec::new();
         for (watch, service) in self.services() {
@@ -137,25 +136,25 @@ impl MonPlan {
                 for (other, name) in depends_on(expression) {
                     let other = if other == "SELF" { &watch.name } else { other };
                     if self.service(other, name).is_none() {
-                        let message = format!("there is no service {other}:{name}");
-                        doubt(expression, message, "correct it; until then it counts as well");
+                        let message = format!("unknown service {other}:{name}");
+                        doubt(expression, message, "correct it; until then it counts as healthy");
                     }
                 }
             }
             if let On::Owner(Some(group)) = self.on(service)
                 && groups.is_some_and(|groups| !groups.iter().any(|known| known == group))
             {
-                let cure = "name a group, `standby` or `all`; until then any node asks it";
-                doubt(group, format!("there is no group {group}"), cure);
+                let cure = "use a group, `standby` or `all`; until then any node checks it";
+                doubt(group, format!("unknown group {group}"), cure);
             }
             for period in &service.periods {
                 if let (Some(AlertAfter::Within(failures, time)), Some(interval)) =
                     (period.after(), service.interval(true))
                     && failures.saturating_sub(1).saturating_mul(interval) > time
                 {
-                    let message = "so many failures cannot happen in that time".to_owned();
+                    let message = "that many failures cannot occur in that time".to_owned();
                     let value = period.settings.text("alertafter").unwrap_or_default();
-                    doubt(value, message, "nobody would be alerted: allow more time");
+                    doubt(value, message, "allow more time, or no alert is ever sent");
                 }
             }
         }
@@ -170,20 +169,20 @@ impl MonPlan {
         if let Some(line) = service.settings.text("monitor")
             && let Err(why) = self.monitor_by(line)
         {
-            doubt(line, why, "install it, or correct the line; until then it is not asked");
+            doubt(line, why, "install it, or correct the line; until then it is not run");
         }
         self.doubt_builtins(service, doubt);
         if let Some(interval) = service.settings.text("interval")
             && service.interval(false).is_none()
             && service.settings.text("traptimeout").is_none()
         {
-            let message = format!("{} has an interval, and nothing that asks it", service.name);
-            doubt(interval, message, "name a `monitor`; without one it waits for traps");
+            let message = format!("{} has an interval but no monitor", service.name);
+            doubt(interval, message, "add a `monitor`; without one it waits for traps");
         }
         for line in service.alerts() {
             match self.alert_by(line) {
                 Ok((AlertBy::Mail | AlertBy::Restart([]), words)) if words.is_empty() => {
-                    doubt(line, format!("{line} names nobody"), "write an address or a resource");
+                    doubt(line, format!("{line} has no target"), "add an address or a resource");
                 }
                 Err(why) => doubt(line, why, "install it, or correct the line"),
                 Ok((AlertBy::Mail, _)) if !has_sendmail() => {
@@ -193,8 +192,8 @@ impl MonPlan {
                 Ok((AlertBy::File, words)) if !words.iter().any(|word| word == "-d") => {
                     let place = words.last().map(Path::new).and_then(Path::parent);
                     if let Some(place) = place.filter(|it| it.is_absolute() && !it.is_dir()) {
-                        let message = format!("there is no directory {}", place.display());
-                        doubt(line, message, "make it, for the user that alerts run as");
+                        let message = format!("directory {} does not exist", place.display());
+                        doubt(line, message, "create it, writable by the alert user");
                     }
                 }
                 Ok(_) => {}
@@ -202,7 +201,7 @@ impl MonPlan {
         }
     }
 
-    /// Names what the built-in monitor and alerts of a service leave out of its lines.
+    /// Warns about arguments that a service's built-in monitor and alerts do not honour.
     fn doubt_builtins<'a>(
         &self,
         service: &'a Service,
@@ -221,7 +220,7 @@ impl MonPlan {
             }
             if name == "imap.monitor" {
                 let message = "imap.monitor fails unless the server accepts the login ANONYMOUS";
-                let cure = "for the greeting alone write `telnet.monitor -p 143 -l /OK/`";
+                let cure = "to check only the greeting, use `telnet.monitor -p 143 -l /OK/`";
                 doubt(line, message.to_owned(), cure);
             }
             built_in.push((line, "mondir"));
@@ -239,8 +238,8 @@ impl MonPlan {
             let Ok(program) = self.program(keyword, &name) else { continue };
             if !MON_PLACES.iter().any(|place| program.starts_with(place)) {
                 let message = format!("{} is not run: {name} is built in", program.display());
-                let cure = "to run it, write its full path, or `prefer_programs = true` in \
-                            [monitor]";
+                let cure =
+                    "to run it, use its full path or set `prefer_programs = true` in [monitor]";
                 doubt(line, message, cure);
             }
         }
@@ -251,11 +250,11 @@ impl MonPlan {
 fn monitor_words(line: &str) -> Result<(String, Vec<String>, bool), String> {
     let alone = line.trim_end().strip_suffix(";;");
     let mut words = words(alone.unwrap_or(line)).unwrap_or_default().into_iter();
-    Ok((words.next().ok_or("no monitor is named")?, words.collect(), alone.is_none()))
+    Ok((words.next().ok_or("no monitor is given")?, words.collect(), alone.is_none()))
 }
 
 impl AlertBy {
-    /// The first argument that a built-in alert makes no use of.
+    /// The first argument that a built-in alert ignores.
     fn ignored<'a>(&self, arguments: &'a [String]) -> Option<&'a String> {
         let (known, most): (&[&str], usize) = match self {
             AlertBy::Mail => (&["-S", "-f"], usize::MAX),
@@ -275,14 +274,14 @@ impl AlertBy {
         words.nth(most)
     }
 
-    /// Whether a name of [`AlertBy::Restart`] means the resource that is called so. A script has it
-    /// at the end of its path, a unit before its suffix.
+    /// Whether a name in [`AlertBy::Restart`] matches a resource, ignoring a script's directory and
+    /// a unit's suffix.
     pub fn restarts(name: &str, resource: &str) -> bool {
         let last = resource.rsplit('/').next().unwrap_or_default();
         name == resource || name == last.trim_end_matches(".service")
     }
 
-    /// Where this machine has `sendmail`: by the search path, or where mail servers put it.
+    /// Finds `sendmail` in `PATH` or the standard locations.
     pub fn sendmail() -> Option<PathBuf> {
         let path = std::env::var_os("PATH").unwrap_or_default();
         let places = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/lib".into()]);

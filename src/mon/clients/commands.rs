@@ -1,5 +1,5 @@
-//! The commands of mon's protocol: moncmd(1). Each is one line; its answer is some lines of data,
-//! and one that begins with 220, or with 5 if it is refused.
+//! The commands of mon's protocol: moncmd(1). Each is one line. The reply is any number of data
+//! lines, then a status line: 220 for success, 5xx for an error.
 use super::super::Trap;
 use super::super::alert::AlertKind;
 use super::super::escape::{escape, unescape};
@@ -13,17 +13,17 @@ use latido_platform::password;
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// The version of the protocol, as mon 1.3.6 has it.
+/// The protocol version of mon 1.3.6.
 const VERSION: &str = "9745";
-/// Who gives a wrong password waits so long for the answer.
+/// The reply delay after a wrong password.
 const WRONG: Duration = Duration::from_secs(1);
-/// What stands in the history with the name of who has said it.
+/// The commands that are recorded in the history with the user's name.
 const NOTED: [&str; 8] = ["ack", "disable", "enable", "stop", "start", "reset", "set", "term"];
 /// mon's names of the values of `opstatus`.
 const STATUSES: [&str; 8] =
     ["fail", "ok", "coldstart", "warmstart", "linkdown", "unknown", "timeout", "untested"];
 
-/// The lines of data; or why it is refused.
+/// The data lines, or an error message.
 pub(super) type MonReply = Result<String, String>;
 
 /// One client.
@@ -31,7 +31,7 @@ pub(crate) struct MonSession {
     /// `None`: this machine's own socket, where everything is allowed.
     from: Option<IpAddr>,
     pub(super) user: Option<String>,
-    /// Why the next thing is disabled; mon's own command has no place for it.
+    /// The reason for the next `disable`; mon's command has no argument for it.
     reason: String,
     view: Option<String>,
     pub(super) is_over: bool,
@@ -69,7 +69,7 @@ impl MonSession {
             || watcher.auth().is_some_and(|it| it.allows(self.user.as_deref(), command))
     }
 
-    /// For the history, and for what is acknowledged.
+    /// The client's name in the history and in acknowledgements.
     fn name(&self) -> String {
         self.user
             .clone()
@@ -102,7 +102,7 @@ impl MonSession {
                     |why| format!("{why}\ntest config completed, errors found in config file");
                 watcher.read_again(false).map_err(failed)?;
             }
-            // All of it is always kept, and in force.
+            // State is always saved and loaded automatically.
             ("savestate" | "loadstate", _) => {}
             ("because", _) if own => self.reason = unescape(rest),
             ("overview", _) if own => {
@@ -172,7 +172,9 @@ impl MonSession {
             ("test", _) => test_alerts(board, (first, after), now)?,
             ("clear", "timers") => order(board, after, ("clear", 0), now)?,
             ("get", "maxkeep") => return Ok(format!("maxkeep = {}\n", board.history_length)),
-            ("set", "maxkeep") => board.history_length = after.parse().map_err(|_| "no number")?,
+            ("set", "maxkeep") => {
+                board.history_length = after.parse().map_err(|_| "invalid number")?
+            }
             ("get", _) => {
                 let (unit, key) = service(board, rest)?;
                 let value = escape(&lists::value(board, unit, key, now));
@@ -181,7 +183,7 @@ impl MonSession {
                 );
             }
             ("set", _) => {
-                // With mon, whoever may say `set` can have any program run.
+                // In mon, access to `set` allows running any program.
                 let ("opstatus", status) = split(service(board, rest)?.1) else {
                     return Err("only opstatus and maxkeep can be set: change the file".to_owned());
                 };
@@ -204,7 +206,7 @@ impl MonSession {
 
 /// The whole answer to a command: its data, and the status line.
 pub(crate) fn reply_text((command, rest): (&str, &str), reply: MonReply, node: &str) -> String {
-    // Clients look for these very words.
+    // Clients match these exact strings.
     match (reply, command) {
         (Ok(_), "quit") => "220 quitting\n".to_owned(),
         (Ok(_), "login") => "220 login accepted\n".to_owned(),
@@ -233,7 +235,7 @@ fn service<'a>(board: &Scheduler, text: &'a str) -> Result<(usize, &'a str), Str
     let (watch, rest) = split(text);
     let (service, rest) = split(rest);
     let unit = board.find(&format!("{watch} {service}"));
-    Ok((unit.ok_or_else(|| format!("there is no service {watch}/{service}"))?, rest))
+    Ok((unit.ok_or_else(|| format!("unknown service {watch}/{service}"))?, rest))
 }
 
 fn order(
@@ -263,13 +265,13 @@ fn switch(
         |name: &str| plan.watches.iter().any(|it| it.hosts.iter().any(|host| host == name));
     let subjects = match kind {
         "watch" if plan.watch(names).is_some() => vec![DisableTarget::Watch(names)],
-        "watch" => return Err(format!("there is no watch {names}")),
+        "watch" => return Err(format!("unknown watch {names}")),
         "service" => vec![DisableTarget::Service(service(board, names)?.0)],
         "host" => match names.split_whitespace().find(|name| !is_host(name)) {
-            Some(name) => return Err(format!("no watch has the host {name}")),
+            Some(name) => return Err(format!("host {name} is not in any watch")),
             None => names.split_whitespace().map(DisableTarget::Host).collect(),
         },
-        _ => return Err("name a watch, a service or a host".to_owned()),
+        _ => return Err("expected watch, service or host".to_owned()),
     };
     subjects.into_iter().for_each(|subject| board.disable(subject, text, now));
     Ok(())

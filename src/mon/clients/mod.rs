@@ -1,5 +1,5 @@
-//! The watcher's clients: mon's clients and traps over the network, and `latido monitor` and the
-//! page by a socket in its directory, where they may do everything.
+//! The watcher's clients: mon clients and traps over the network, and `latido monitor` and the
+//! status page over a local socket with full access.
 pub(super) mod commands;
 mod lists;
 
@@ -19,11 +19,11 @@ use std::time::{Duration, Instant};
 
 /// Longest command, in bytes.
 const LINE_MAX: u64 = 64 << 10;
-/// Seconds for which a client may be silent, unless `cltimeout` says otherwise.
+/// The default client idle timeout (`cltimeout`), in seconds.
 const PATIENCE: u64 = 30;
-/// The kernel keeps so many bytes of traps while the watcher is busy, if it allows that many.
+/// The requested receive buffer size for traps, in bytes.
 const TRAPS_KEPT: usize = 4 << 20;
-/// Refused traps are told no more often than this; and the names of their senders are looked up.
+/// The minimum interval between reporting refused traps and resolving the senders' names again.
 const MINUTE: Duration = Duration::from_secs(60);
 
 fn settings(watcher: &Watcher) -> MonSettings {
@@ -36,7 +36,7 @@ fn place(settings: &MonSettings, (bind, port): (&str, &str)) -> (String, u16) {
     (settings.text(bind).unwrap_or("0.0.0.0").to_owned(), port.unwrap_or(MON_PORT))
 }
 
-/// Serves mon's clients until the end.
+/// Serves mon clients until shutdown.
 pub(super) fn serve_network(watcher: &Arc<Watcher>) {
     let (host, port) = place(&settings(watcher), ("serverbind", "serverport"));
     let bind = || TcpListener::bind((host.as_str(), port));
@@ -57,7 +57,7 @@ pub(super) fn serve_network(watcher: &Arc<Watcher>) {
     });
 }
 
-/// `clientallow`: regular expressions for whole addresses, in which a dot is a dot.
+/// `clientallow`: regular expressions that match whole addresses; dots are literal.
 fn is_allowed(patterns: Option<&str>, from: IpAddr) -> bool {
     let fits = |pattern: &str| {
         let dots = pattern.replace("\\.", ".").replace('.', "\\.");
@@ -67,8 +67,8 @@ fn is_allowed(patterns: Option<&str>, from: IpAddr) -> bool {
     patterns.is_none_or(|patterns| patterns.split_whitespace().any(fits))
 }
 
-/// Serves `latido monitor` and the page until the end. Only root, this process and the page's
-/// can enter the directory.
+/// Serves `latido monitor` and the status page until shutdown. Only root, this process and the web
+/// companion can access the directory.
 pub(super) fn serve_this_machine(watcher: &Arc<Watcher>) {
     let bind = || {
         at_socket(&watcher.place, &|path| {
@@ -104,7 +104,7 @@ fn talk(watcher: &Watcher, mut session: MonSession, input: &mut dyn Read, output
     }
 }
 
-/// Takes traps until the end.
+/// Receives traps until shutdown.
 pub(super) fn take_traps(watcher: &Arc<Watcher>) {
     let (host, port) = place(&settings(watcher), ("trapbind", "trapport"));
     let bind = || UdpSocket::bind((host.as_str(), port));
@@ -116,7 +116,7 @@ pub(super) fn take_traps(watcher: &Arc<Watcher>) {
     loop {
         let Ok((length, from)) = socket.recv_from(&mut datagram) else { continue };
         let (text, from) = (String::from_utf8_lossy(&datagram[..length]), from.ip().to_canonical());
-        // A sender's name may have had no address when it was looked up.
+        // A sender's name may have failed to resolve earlier.
         let is_stale = refused.is_some_and(|at| at > made.1) && made.1.elapsed() > MINUTE;
         if made.0 != watcher.readings() || is_stale {
             made = (watcher.readings(), Instant::now());
@@ -130,7 +130,7 @@ pub(super) fn take_traps(watcher: &Arc<Watcher>) {
         if let Err(why) = trap.and_then(deliver)
             && refused.is_none_or(|at| at.elapsed() > MINUTE)
         {
-            say(&format!("a trap from {from} is refused: {why}"));
+            say(&format!("refused a trap from {from}: {why}"));
             refused = Some(Instant::now());
         }
     }

@@ -1,4 +1,4 @@
-//! The watcher's end of its connection to the executor: any thread gives a job, and waits for it.
+//! The watcher's connection to the executor. Any thread can submit a job and wait for its result.
 use super::super::executor::ExecJob;
 use super::super::scheduler::RunResult;
 use super::spawn;
@@ -16,9 +16,9 @@ pub(super) struct ExecutorClient {
 
 #[derive(Default)]
 struct JobResults {
-    /// By the numbers of their jobs, until they are fetched.
+    /// Results by job number, until they are fetched.
     outcomes: BTreeMap<u64, RunResult>,
-    /// The keeper has ended.
+    /// The executor has exited.
     gone: bool,
 }
 
@@ -35,7 +35,7 @@ impl ExecutorClient {
             }
             lock(&shared.0).gone = true;
         };
-        spawn("keeper", read).then_some(()).ok_or("this machine has no thread left for it")?;
+        spawn("keeper", read).then_some(()).ok_or("cannot start a thread")?;
         Ok(ExecutorClient { writer: Mutex::new((stream, 0)), done })
     }
 
@@ -43,8 +43,8 @@ impl ExecutorClient {
         !lock(&self.done.0).gone
     }
 
-    /// Without a keeper it never returns: this process ends, and an alert that was under way is
-    /// still owed by the next one.
+    /// Never returns if the executor has exited: this process then exits too, and its successor
+    /// sends any pending alert.
     pub(super) fn call(&self, job: ExecJob) -> RunResult {
         let number = {
             let (stream, count) = &mut *lock(&self.writer);

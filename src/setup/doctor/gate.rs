@@ -1,16 +1,16 @@
-//! Detection of lease gates whose daemon is gone: they silence addresses on this machine for good.
+//! Detection of stale lease gates, which keep blocking addresses after their daemon has exited.
 use super::{Diagnosis, FindingLevel};
 use latido_node::run_dir::DEFAULT_DIR;
 use latido_platform::gate::{Tag, places};
 use latido_platform::other_daemons;
 use std::path::Path;
 
-/// What takes one away.
-pub(crate) const CURE: &str = "To take it away: start Latido and stop it again (`latido stop`), or \
-                               restart the machine";
+/// How to remove a stale gate.
+pub(crate) const CURE: &str =
+    "To remove it, start Latido and stop it again (`latido stop`), or reboot";
 
-/// Interfaces where the gate of this runtime directory stands although nobody works on that any
-/// more; none where the kernel does not say.
+/// The interfaces that still have this runtime directory's gate although no daemon uses it; empty
+/// if the kernel query fails.
 pub(crate) fn left_by(tag: Tag) -> Vec<String> {
     if other_daemons::is_there(tag) {
         return Vec::new();
@@ -25,8 +25,8 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
     let places = left_by(Tag::of_directory(Path::new(DEFAULT_DIR)));
     if !places.is_empty() {
         let what = format!(
-            "Latido does not run, but its lease gate is still on {}: the addresses of its groups \
-             are silent on this machine",
+            "no daemon is running, but its lease gate is still on {}: the floating addresses are \
+             blocked on this machine",
             places.join(", ")
         );
         patient.say("gate", FindingLevel::Warning, what, CURE);

@@ -3,9 +3,9 @@ use super::{Diagnosis, FindingLevel};
 use latido_platform::health::HealthSensors;
 use latido_platform::{gate, sched, slew};
 
-/// Clocks that run evenly; others jump or cost too much.
+/// Stable clock sources; others jump or are slow to read.
 const GOOD_CLOCKS: [&str; 5] = ["tsc", "arch_sys_counter", "kvm-clock", "stc", "timer"];
-/// Bits of `get_throttled`: now, and the same since the start 16 bits above.
+/// Bits of `get_throttled` for the current state; the since-boot bits are 16 higher.
 const THROTTLED: [(u32, &str, &str); 4] = [
     (0, "the voltage", "too low"),
     (1, "the frequency", "capped"),
@@ -30,9 +30,9 @@ fn watchdog(patient: &mut Diagnosis<'_>) {
         patient.say(
             "watchdog",
             FindingLevel::Warning,
-            "no watchdog: a hung kernel keeps its resources until somebody comes",
+            "no watchdog: a hung kernel keeps its resources until reset manually",
             format!(
-                "modprobe {driver} (or softdog), and name it in /etc/modules-load.d/latido.conf"
+                "modprobe {driver} (or softdog), and add it to /etc/modules-load.d/latido.conf"
             ),
         );
         return;
@@ -49,13 +49,13 @@ fn watchdog(patient: &mut Diagnosis<'_>) {
                 "watchdog",
                 FindingLevel::Warning,
                 format!("{device} ({identity}) is held by init (RuntimeWatchdogSec)"),
-                "`latido watchdog setup` prints the drop-in that hands it over",
+                "`latido watchdog setup` prints a drop-in that releases it",
             ),
             Some((pid, program)) => patient.say(
                 "watchdog",
                 FindingLevel::Warning,
                 format!("{device} ({identity}) is held by {program}, process {pid}"),
-                format!("stop and disable {program}: a watchdog serves one program"),
+                format!("stop and disable {program}: only one program can use a watchdog"),
             ),
             None => patient.good("watchdog", format!("{device}: {identity}")),
         }
@@ -63,7 +63,7 @@ fn watchdog(patient: &mut Diagnosis<'_>) {
             patient.say(
                 "watchdog",
                 FindingLevel::Note,
-                format!("{device} cannot be stopped once it runs (nowayout)"),
+                format!("{device} cannot be stopped once started (nowayout)"),
                 "stopping Latido for longer than its timeout resets the machine",
             );
         }
@@ -74,13 +74,13 @@ fn clock(patient: &mut Diagnosis<'_>) {
     let at = "sys/devices/system/clocksource/clocksource0/current_clocksource";
     match patient.word(at) {
         Some(clock) if GOOD_CLOCKS.contains(&clock.as_str()) => {
-            patient.good("clock", format!("{clock} runs evenly"));
+            patient.good("clock", format!("{clock} is stable"));
         }
         Some(clock) => patient.say(
             "clock",
             FindingLevel::Note,
-            format!("the clock is {clock}"),
-            "slower to read than others, and some of its kind jump: watch for late heartbeats",
+            format!("the clock source is {clock}"),
+            "it is slower to read than others and may jump: watch for late heartbeats",
         ),
         None => {}
     }
@@ -88,8 +88,8 @@ fn clock(patient: &mut Diagnosis<'_>) {
         patient.say(
             "clock",
             FindingLevel::Note,
-            "no clock of the day: after a start the time is wrong until NTP answers",
-            "nothing to do: nothing is decided by it; early log lines carry the uptime",
+            "no real-time clock: after boot the time is wrong until NTP syncs",
+            "nothing to do: no decision depends on it; early log lines show the uptime",
         );
     }
     if patient.running() {
@@ -97,8 +97,8 @@ fn clock(patient: &mut Diagnosis<'_>) {
             Ok(slew) if slew.ppm > 10_000 => patient.say(
                 "clock",
                 FindingLevel::Fault,
-                format!("the clock is made to run {} ppm wrong; leases allow 10000", slew.ppm),
-                "chrony: `maxslewrate 5000`; wait until the time is right",
+                format!("the clock is being slewed by {} ppm; leases allow 10000", slew.ppm),
+                "set `maxslewrate 5000` in chrony; wait until the time is correct",
             ),
             _ => {}
         }
@@ -110,7 +110,7 @@ fn scheduling(patient: &mut Diagnosis<'_>) {
         patient.say(
             "realtime",
             FindingLevel::Fault,
-            "the kernel lends no time to realtime threads (sched_rt_runtime_us is 0)",
+            "realtime threads get no CPU time (sched_rt_runtime_us is 0)",
             "sysctl kernel.sched_rt_runtime_us=950000",
         );
         return;
@@ -118,7 +118,7 @@ fn scheduling(patient: &mut Diagnosis<'_>) {
     if !patient.running() {
         return;
     }
-    // In a thread of its own: the priority ends with it.
+    // Use a temporary thread, so that the priority does not persist.
     let asked = std::thread::spawn(|| sched::realtime(1)).join();
     match asked {
         Ok(Ok(())) => patient.good("realtime", "realtime scheduling is permitted"),
@@ -137,14 +137,14 @@ fn power(patient: &mut Diagnosis<'_>) {
             set.map(|(_, what, how)| format!("{what} {verb} {how}")).collect()
         };
         let (now, once) = (told(0, "is"), told(16, "was"));
-        let cure = "a stronger supply, a shorter and thicker cable, a heat sink";
+        let cure = "use a stronger power supply, a shorter and thicker cable, or a heat sink";
         if !now.is_empty() {
             patient.say("power", FindingLevel::Fault, format!("now {}", now.join(", ")), cure);
         } else if !once.is_empty() {
-            let what = format!("since the start {}", once.join(", "));
+            let what = format!("since boot {}", once.join(", "));
             patient.say("power", FindingLevel::Warning, what, cure);
         } else {
-            patient.good("power", "no under-voltage and no throttling since the start");
+            patient.good("power", "no under-voltage or throttling since boot");
         }
     }
     for name in patient.names("sys/class/power_supply") {
@@ -152,7 +152,7 @@ fn power(patient: &mut Diagnosis<'_>) {
         if patient.word(&format!("{at}/type")).as_deref() == Some("Battery") {
             let state = patient.word(&format!("{at}/status")).unwrap_or_default();
             if state == "Discharging" {
-                let what = format!("{name} discharges: this machine runs on its battery");
+                let what = format!("{name} is discharging: this machine is on battery power");
                 patient.say("power", FindingLevel::Warning, what, "plug it in");
             } else {
                 patient.good("power", format!("{name} ({}): a built-in UPS", state.to_lowercase()));
@@ -174,14 +174,14 @@ fn sleep(patient: &mut Diagnosis<'_>) {
     let masked = patient.root.join("etc/systemd/system/suspend.target").read_link();
     let masked = masked.is_ok_and(|target| target.ends_with("dev/null"));
     if masked || says("HandleLidSwitch") {
-        patient.good("sleep", "closing the lid changes nothing");
+        patient.good("sleep", "closing the lid has no effect");
     } else {
         patient.say(
             "sleep",
             FindingLevel::Fault,
-            "closing the lid suspends this machine: to its peer it is dead",
-            "HandleLidSwitch=ignore in /etc/systemd/logind.conf, then \
-             `systemctl restart systemd-logind`",
+            "closing the lid suspends this machine: its peer considers it dead",
+            "set HandleLidSwitch=ignore in /etc/systemd/logind.conf, then run `systemctl restart \
+             systemd-logind`",
         );
     }
 }
@@ -191,7 +191,7 @@ fn kernel(patient: &mut Diagnosis<'_>) {
         return;
     }
     match gate::try_out() {
-        Ok(()) => patient.good("gate", "the kernel can silence addresses whose lease is over"),
+        Ok(()) => patient.good("gate", "the kernel can block addresses whose lease has expired"),
         Err(why) => patient.say(
             "gate",
             FindingLevel::Warning,

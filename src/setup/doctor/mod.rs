@@ -1,7 +1,7 @@
 //! Diagnosis of what would keep this machine from working as a node, with a fix for each finding.
 //!
-//! Everything is read below a root directory, so that a mounted card can be looked at, and tests
-//! can show any machine. Nothing is changed, and nothing is opened that could disturb a device.
+//! All paths are relative to a root directory, so that a mounted card can be checked and tests can
+//! simulate any machine. Nothing is changed, and nothing is opened that could disturb a device.
 mod firewall;
 pub(crate) mod gate;
 mod machine;
@@ -15,7 +15,7 @@ use latido_platform::sort::SharedSort;
 use std::fs;
 use std::path::Path;
 
-/// How grave a finding is.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FindingLevel {
     /// As it should be.
@@ -40,12 +40,12 @@ impl FindingLevel {
     }
 }
 
-/// One thing that was looked at.
+/// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// What it is about, in one word.
     pub topic: &'static str,
-    /// How grave.
+    /// The severity.
     pub level: FindingLevel,
     /// What was seen.
     pub what: String,
@@ -53,7 +53,7 @@ pub struct Finding {
     pub cure: String,
 }
 
-/// The machine, and what is wanted of it.
+/// The machine being checked, its configuration, and the findings so far.
 struct Diagnosis<'a> {
     root: &'a Path,
     profile: Option<&'a Profile>,
@@ -61,14 +61,14 @@ struct Diagnosis<'a> {
     found: Vec<Finding>,
 }
 
-/// Looks at everything below `root`. `config`: what this node is to run, if it is known.
+/// Checks the system under `root`. `config` is the node's configuration, if known.
 pub fn look(root: &Path, profile: Option<&Profile>, config: Option<&NodeConfig>) -> Vec<Finding> {
     let mut patient = Diagnosis { root, profile, config, found: Vec::new() };
     if patient.names("proc").is_empty() && patient.names("sys").is_empty() {
-        // A mounted card: only what its files tell.
+        // A mounted card: only its files can be checked.
         if patient.profile.is_none() {
-            let what = "a card does not say what machine it is for";
-            patient.say("board", FindingLevel::Note, what, "name that: --board NAME");
+            let what = "cannot detect the board from a mounted card";
+            patient.say("board", FindingLevel::Note, what, "pass --board NAME");
         }
         serial::card(&mut patient);
         return patient.found;
@@ -102,7 +102,7 @@ impl Diagnosis<'_> {
         read(self.root, path)
     }
 
-    /// The same without blanks at its ends.
+    /// Reads a file and trims whitespace.
     fn word(&self, path: &str) -> Option<String> {
         Some(self.read(path)?.trim().to_owned())
     }
@@ -111,7 +111,7 @@ impl Diagnosis<'_> {
         self.root.join(path.trim_start_matches('/')).exists()
     }
 
-    /// Names in a directory, sorted; none if it is not there.
+    /// The sorted entries of a directory; empty if it does not exist.
     fn names(&self, path: &str) -> Vec<String> {
         let entries = fs::read_dir(self.root.join(path)).into_iter().flatten().flatten();
         let mut names: Vec<String> =
@@ -120,27 +120,27 @@ impl Diagnosis<'_> {
         names
     }
 
-    /// Whether this is the running machine, which can be asked more than files.
+    /// Whether this is the running system, whose kernel can be queried.
     fn running(&self) -> bool {
         self.root == Path::new("/")
     }
 
     fn board(&mut self) {
         let (model, found) = detect(self.root);
-        let said = model.unwrap_or_else(|| "this machine does not say what it is".into());
+        let said = model.unwrap_or_else(|| "unknown model".into());
         match (self.profile, found) {
             (Some(wanted), Some(found)) if wanted.name != found.name => self.say(
                 "board",
                 FindingLevel::Warning,
-                format!("{said}: taken for {}, not for {}", found.name, wanted.name),
-                "leave --board away, or name the right one",
+                format!("{said}: detected as {}, not {}", found.name, wanted.name),
+                "omit or correct --board",
             ),
             (Some(profile), _) => self.good("board", format!("{said}: {}", profile.title)),
             (None, _) => self.say(
                 "board",
                 FindingLevel::Note,
                 format!("{said}: no profile"),
-                "what holds for every machine is looked at; --board NAME takes a similar one",
+                "only generic checks are run; select a similar board with --board NAME",
             ),
         }
     }
@@ -160,7 +160,7 @@ impl Diagnosis<'_> {
         }
     }
 
-    /// Processes that have `device` open: number and name.
+    /// The PID and name of each process that has `device` open.
     fn holders(&self, device: &str) -> Vec<(u32, String)> {
         let path = self.root.join(device.trim_start_matches('/'));
         let Ok(real) = fs::canonicalize(path) else { return Vec::new() };

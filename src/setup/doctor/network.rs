@@ -1,7 +1,7 @@
 //! Diagnosis of the network: names, interfaces, and other programs that manage addresses.
 use super::{Diagnosis, FindingLevel};
 
-/// The name that a card has before somebody gives it one.
+/// Default host names of fresh installations.
 const DEFAULT_NAMES: [&str; 3] = ["raspberrypi", "localhost", "debian"];
 
 pub(super) fn look(patient: &mut Diagnosis<'_>) {
@@ -18,15 +18,18 @@ fn name(patient: &mut Diagnosis<'_>) {
         if config.nodes.iter().any(known) {
             patient.good("name", format!("this node is {name}"));
         } else {
-            let what = format!("{name} is no node of the configuration");
-            let cure = format!("it has: {}; set it with hostnamectl", config.nodes.join(", "));
+            let what = format!("{name} is not a configured node");
+            let cure = format!(
+                "the nodes are {}; set the host name with hostnamectl",
+                config.nodes.join(", ")
+            );
             patient.say("name", FindingLevel::Fault, what, cure);
         }
     } else if DEFAULT_NAMES.contains(&bare.as_str()) {
         patient.say(
             "name",
             FindingLevel::Warning,
-            format!("{name} is what many machines are called: two nodes need two names"),
+            format!("{name} is a default host name: each node needs a unique one"),
             "hostnamectl set-hostname NAME",
         );
     }
@@ -43,8 +46,8 @@ fn interfaces(patient: &mut Diagnosis<'_>) {
     let there = patient.names("sys/class/net");
     for name in &wanted {
         if !there.contains(name) {
-            let what = format!("interface {name} is not there");
-            let cure = format!("there are: {}", there.join(", "));
+            let what = format!("interface {name} does not exist");
+            let cure = format!("available: {}", there.join(", "));
             patient.say("network", FindingLevel::Fault, what, cure);
         }
     }
@@ -56,8 +59,8 @@ fn interfaces(patient: &mut Diagnosis<'_>) {
                 FindingLevel::Warning,
                 format!("{name} is Wi-Fi: it sleeps between frames and loses broadcasts"),
                 format!(
-                    "iw dev {name} set power_save off; never as the only link, a serial cable or \
-                     Ethernet beside it"
+                    "iw dev {name} set power_save off; never use it as the only link: add a \
+                     serial or Ethernet cable"
                 ),
             );
         }
@@ -65,7 +68,7 @@ fn interfaces(patient: &mut Diagnosis<'_>) {
             && patient.word(&format!("sys/class/net/{name}/carrier")).as_deref() == Some("0")
         {
             let what = format!("{name} has no carrier");
-            patient.say("network", FindingLevel::Fault, what, "plug the cable in, at both ends");
+            patient.say("network", FindingLevel::Fault, what, "plug in both ends of the cable");
         }
     }
 }
@@ -81,7 +84,7 @@ fn manager(patient: &mut Diagnosis<'_>) {
                 "network",
                 FindingLevel::Note,
                 format!("{program} manages interfaces here"),
-                "if it takes an owned address away, Latido puts it back and names it in an event",
+                "if it removes a floating address, Latido restores it and logs an event",
             );
         }
     }

@@ -2,7 +2,7 @@
 use super::{Diagnosis, FindingLevel};
 use crate::setup::card::holds_for_all;
 
-/// Where the boot loader's configuration stands, newest first.
+/// Locations of the boot loader's configuration, newest first.
 const BOOT_FILES: [&str; 2] = ["boot/firmware/config.txt", "boot/config.txt"];
 
 pub(super) fn look(patient: &mut Diagnosis<'_>) {
@@ -12,7 +12,7 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
             "serial",
             FindingLevel::Note,
             "no serial link is configured",
-            "a null-modem cable is the path that network trouble does not touch: docs/cables.md",
+            "a null-modem cable is unaffected by network failures; see docs/cables.md",
         );
     }
     for device in &devices {
@@ -22,7 +22,7 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
     services(patient, &devices);
 }
 
-/// The same of a system that does not run.
+/// The same checks for a mounted card.
 pub(super) fn card(patient: &mut Diagnosis<'_>) {
     let devices = patient.serial_devices();
     let taken = devices.iter().filter(|device| console(patient, device)).count();
@@ -37,13 +37,13 @@ fn one(patient: &mut Diagnosis<'_>, device: &str) {
     if !patient.exists(device) {
         let cure = match patient.profile.filter(|profile| profile.uart.device == device) {
             Some(profile) if !profile.uart.boot.is_empty() => {
-                format!("{} in config.txt, then start anew", profile.uart.boot.join(" and "))
+                format!("set {} in config.txt, then reboot", profile.uart.boot.join(" and "))
             }
-            _ => "plug the adapter in; `ls /dev/serial/by-id` shows names that stay".into(),
+            _ => "plug in the adapter; `ls /dev/serial/by-id` shows stable names".into(),
         };
-        // Missed only where a configuration names it.
+        // A fault only if the configuration uses the device.
         let level = if patient.config.is_some() { FindingLevel::Fault } else { FindingLevel::Note };
-        patient.say("serial", level, format!("{device} is not there"), cure);
+        patient.say("serial", level, format!("{device} does not exist"), cure);
         return;
     }
     if console(patient, device) {
@@ -62,13 +62,13 @@ fn one(patient: &mut Diagnosis<'_>, device: &str) {
         patient.say("serial", FindingLevel::Fault, what, "stop and disable that program");
     }
     if device.starts_with("/dev/ttyUSB") || device.starts_with("/dev/ttyACM") {
-        let what = format!("{device} is a number that changes when it is plugged in anew");
+        let what = format!("the name {device} can change when the adapter is reconnected");
         patient.say("serial", FindingLevel::Warning, what, "use its name under /dev/serial/by-id");
     }
     asleep(patient, device);
 }
 
-/// Says if a console or a login is on the line.
+/// Reports a console or a getty on the port.
 fn console(patient: &mut Diagnosis<'_>, device: &str) -> bool {
     let name = device.rsplit('/').next().unwrap_or(device).to_owned();
     let mut names = vec![name.clone()];
@@ -84,7 +84,7 @@ fn console(patient: &mut Diagnosis<'_>, device: &str) -> bool {
             "serial",
             FindingLevel::Fault,
             format!("{device} is the kernel's console ({console}): its messages go to the peer"),
-            format!("take console={console},… out of cmdline.txt (PC: GRUB_CMDLINE_LINUX)"),
+            format!("remove console={console},… from cmdline.txt (PC: GRUB_CMDLINE_LINUX)"),
         );
         return true;
     }
@@ -98,7 +98,7 @@ fn console(patient: &mut Diagnosis<'_>, device: &str) -> bool {
         patient.say(
             "serial",
             FindingLevel::Fault,
-            format!("a login waits on {device} ({unit}): it answers heartbeats with a prompt"),
+            format!("a getty runs on {device} ({unit}): it answers heartbeats with a login prompt"),
             format!("systemctl disable --now {unit}"),
         );
         return true;
@@ -106,7 +106,7 @@ fn console(patient: &mut Diagnosis<'_>, device: &str) -> bool {
     false
 }
 
-/// USB adapters that are put to sleep lose the first bytes after it.
+/// Suspended USB adapters lose the first bytes when they resume.
 fn asleep(patient: &mut Diagnosis<'_>, device: &str) {
     let path = patient.root.join(device.trim_start_matches('/'));
     let Some(name) = path.canonicalize().ok().and_then(|path| Some(path.file_name()?.to_owned()))
@@ -114,7 +114,7 @@ fn asleep(patient: &mut Diagnosis<'_>, device: &str) {
         return;
     };
     let name = name.to_string_lossy().into_owned();
-    // …/usb1/1-1/1-1:1.0/ttyUSB0: the device is two above the line.
+    // …/usb1/1-1/1-1:1.0/ttyUSB0: the USB device is two levels above the port.
     let link = patient.root.join(format!("sys/class/tty/{name}/device"));
     let Ok(at) = link.canonicalize() else { return };
     for above in at.ancestors().take(4) {
@@ -123,7 +123,7 @@ fn asleep(patient: &mut Diagnosis<'_>, device: &str) {
             patient.say(
                 "serial",
                 FindingLevel::Warning,
-                format!("{device}: the kernel may put the adapter to sleep"),
+                format!("{device}: USB autosuspend is enabled"),
                 "udev rule: ACTION==\"add\", SUBSYSTEM==\"usb\", TEST==\"power/control\", \
                  ATTR{power/control}=\"on\"",
             );
@@ -131,7 +131,7 @@ fn asleep(patient: &mut Diagnosis<'_>, device: &str) {
     }
 }
 
-/// What the boot loader has to be told.
+/// Checks the boot loader's configuration.
 fn boot(patient: &mut Diagnosis<'_>, devices: &[String]) {
     let Some(profile) = patient.profile else { return };
     let uart = profile.uart.clone();
@@ -140,12 +140,12 @@ fn boot(patient: &mut Diagnosis<'_>, devices: &[String]) {
     }
     let file = BOOT_FILES.into_iter().find(|file| patient.exists(file));
     let Some(file) = file else {
-        let what = "config.txt of the boot loader was not found";
+        let what = "the boot loader's config.txt was not found";
         patient.say(
             "boot",
             FindingLevel::Note,
             what,
-            format!("it must say: {}", uart.boot.join(", ")),
+            format!("it must contain: {}", uart.boot.join(", ")),
         );
         return;
     };
@@ -154,15 +154,10 @@ fn boot(patient: &mut Diagnosis<'_>, devices: &[String]) {
     let missing: Vec<&str> =
         uart.boot.iter().map(String::as_str).filter(|line| !has(line)).collect();
     if missing.is_empty() {
-        patient.good("boot", format!("/{file} gives the good UART to the pins"));
+        patient.good("boot", format!("/{file} routes the full UART to the pins"));
     } else {
-        let what = format!("/{file} lacks: {}", missing.join(", "));
-        patient.say(
-            "boot",
-            FindingLevel::Warning,
-            what,
-            "add the lines and start the machine anew",
-        );
+        let what = format!("/{file} is missing: {}", missing.join(", "));
+        patient.say("boot", FindingLevel::Warning, what, "add the lines and reboot");
     }
 }
 
@@ -177,7 +172,7 @@ fn services(patient: &mut Diagnosis<'_>, devices: &[String]) {
             patient.say(
                 "serial",
                 FindingLevel::Warning,
-                format!("{unit} talks to serial lines as if they were its own"),
+                format!("{unit} interferes with serial ports"),
                 format!("systemctl disable --now {unit}"),
             );
         }

@@ -22,8 +22,8 @@ fn root(patient: &mut Diagnosis<'_>) {
         patient.say(
             "storage",
             FindingLevel::Fault,
-            format!("{device} is mounted read-only: the kernel met errors on it, or wants none"),
-            "dmesg says why; replace the card; an overlay on purpose is fine",
+            format!("{device} is mounted read-only, after errors or as a precaution"),
+            "check dmesg and replace the card; an intentional overlay is fine",
         );
     } else {
         patient.good("storage", format!("/ is on {device}"));
@@ -33,7 +33,7 @@ fn root(patient: &mut Diagnosis<'_>) {
         patient.say(
             "storage",
             FindingLevel::Note,
-            "reading writes: the card is mounted without noatime",
+            "the card is mounted without noatime, so reads cause writes",
             "add noatime to its line in /etc/fstab",
         );
     }
@@ -43,18 +43,13 @@ fn errors(patient: &mut Diagnosis<'_>) {
     for name in patient.names("sys/fs/ext4") {
         let count = patient.word(&format!("sys/fs/ext4/{name}/errors_count"));
         if let Some(count) = count.filter(|count| count != "0") {
-            let what = format!("{name}: the file system has met {count} errors");
-            patient.say(
-                "storage",
-                FindingLevel::Fault,
-                what,
-                "check it (fsck), and replace the card",
-            );
+            let what = format!("{name}: the file system has recorded {count} errors");
+            patient.say("storage", FindingLevel::Fault, what, "run fsck and replace the card");
         }
     }
 }
 
-/// Cards and eMMC that say how worn they are: tenths of their life, and their reserve.
+/// Checks the wear that cards and eMMC report: lifetime used, in tenths, and spare blocks.
 fn wear(patient: &mut Diagnosis<'_>) {
     for name in patient.names("sys/block").iter().filter(|name| name.starts_with("mmcblk")) {
         let at = format!("sys/block/{name}/device");
@@ -75,7 +70,7 @@ fn wear(patient: &mut Diagnosis<'_>) {
             }
         }
         if let Some("0x02" | "0x03") = patient.word(&format!("{at}/pre_eol_info")).as_deref() {
-            let what = format!("{name}: its reserve of blocks is almost used up");
+            let what = format!("{name} has almost no spare blocks left");
             patient.say("storage", FindingLevel::Fault, what, "replace it now");
         }
     }
@@ -88,7 +83,8 @@ fn journal(patient: &mut Diagnosis<'_>) {
             "storage",
             FindingLevel::Note,
             "the journal is written to the card",
-            "Storage=volatile in /etc/systemd/journald.conf spares it; logs end with a reboot",
+            "Storage=volatile in /etc/systemd/journald.conf reduces wear, but logs are lost on \
+             reboot",
         );
     }
 }

@@ -41,7 +41,7 @@ fn a_pi_as_it_comes_has_a_console_on_its_line_and_init_on_its_watchdog() {
     assert!(level == FindingLevel::Fault && said.contains("kernel's console (serial0)"), "{said}");
     let (level, said) = pi.said("pi-4", "boot");
     assert!(
-        level == FindingLevel::Warning && said.ends_with("lacks: dtoverlay=disable-bt"),
+        level == FindingLevel::Warning && said.ends_with("is missing: dtoverlay=disable-bt"),
         "{said}"
     );
 
@@ -85,7 +85,7 @@ fn logins_weak_supplies_and_worn_cards_are_found() {
     assert!(level == FindingLevel::Fault && said == "now the voltage is too low, it is throttled");
     pi.file("sys/devices/platform/soc/soc:firmware/get_throttled", "50000\n");
     let (level, said) = pi.said("pi-4", "power");
-    assert!(level == FindingLevel::Warning && said.starts_with("since the start"), "{said}");
+    assert!(level == FindingLevel::Warning && said.starts_with("since boot"), "{said}");
 
     pi.file("sys/block/mmcblk0/device/life_time", "0x09 0x01\n");
     pi.file("proc/mounts", "/dev/mmcblk0p2 / ext4 ro,noatime,errors=remount-ro 0 0\n");

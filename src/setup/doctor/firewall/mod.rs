@@ -1,8 +1,8 @@
 //! Firewall diagnosis: finds rules on this machine that drop heartbeats, traffic between the nodes'
 //! pages, or file sync, and names the missing rule.
 //!
-//! Only what is surely dropped is told: a false alarm would send somebody to open a firewall that
-//! is in order. Raw Ethernet passes the rules for IP, and serial lines know none.
+//! Only definite drops are reported, since a false alarm would make the administrator open a
+//! correct firewall. IP rules do not apply to raw Ethernet or serial links.
 mod iptables;
 mod nft;
 mod rules;
@@ -16,12 +16,12 @@ use rules::{FirewallTable, Packet, PacketCast};
 use std::net::IpAddr;
 use std::process::{Command, Stdio};
 
-/// Who writes the rules.
+/// The tool that manages the rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum FirewallManager {
     Ufw,
     Firewalld,
-    /// Somebody, with this program.
+    /// Rules written directly with this tool.
     Nft,
     Iptables,
 }
@@ -36,7 +36,7 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
         let ufw = patient.read("etc/ufw/ufw.conf").is_some_and(|text| text.contains("ENABLED=yes"));
         if ufw || patient.exists("run/firewalld") {
             let who = if ufw { "ufw is active" } else { "firewalld is active" };
-            let cure = "as root the doctor looks whether it lets the heartbeats through";
+            let cure = "run as root to check whether it allows heartbeats";
             patient.say("firewall", FindingLevel::Note, who, cure);
         }
         return;
@@ -51,11 +51,11 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
     let who = match manager {
         Some(FirewallManager::Ufw) => "ufw is active",
         Some(FirewallManager::Firewalld) => "firewalld is active",
-        _ => "there are rules",
+        _ => "rules are loaded",
     };
     match patient.config {
         Some(_) if !found => {
-            patient.good("firewall", format!("{who}; no heartbeat is surely dropped"))
+            patient.good("firewall", format!("{who}; no rule is known to drop heartbeats"))
         }
         None if manager.is_some() => {
             let cure = "heartbeats need UDP port 694 between the nodes";
@@ -65,7 +65,7 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
     }
 }
 
-/// All rules for packets of IP; none without the permission to read them.
+/// All IP rules; empty without permission to read them.
 fn read() -> Vec<FirewallTable> {
     let mut tables = nft::read(&output("nft", &["-j", "list", "ruleset"]));
     tables.extend(iptables::read(&output("iptables-save", &[]), false));
@@ -73,9 +73,9 @@ fn read() -> Vec<FirewallTable> {
     tables
 }
 
-/// What a program prints; nothing if it is not there, or fails.
+/// A program's output; empty if it is missing or fails.
 fn output(program: &str, args: &[&str]) -> String {
-    // Not everybody who may read the rules has these directories in the path.
+    // These directories may not be in the user's PATH.
     let places = ["/usr/sbin/", "/sbin/", "/usr/bin/", ""];
     let run = |place: &&str| {
         let mut command = Command::new(format!("{place}{program}"));
@@ -99,7 +99,7 @@ fn manager(tables: &[FirewallTable]) -> Option<FirewallManager> {
     None
 }
 
-/// What each link loses, and the cure. A link is named once.
+/// The blocked traffic, with fixes. Each link is reported once.
 fn complaints(
     config: &NodeConfig,
     tables: &[FirewallTable],
@@ -111,25 +111,25 @@ fn complaints(
             tables.iter().find_map(|table| Some((table, table.dropped(&packet)?, packet.clone())))
         });
         if let Some((table, chain, packet)) = dropped {
-            let way = if packet.input { "that arrive" } else { "that leave" };
+            let way = if packet.input { "incoming" } else { "outgoing" };
             let what = format!(
-                "heartbeats {way} over {} may be dropped: no rule lets UDP port {} through (chain \
-                 {} of {})",
+                "{way} heartbeats on {} may be dropped: no rule allows UDP port {} (chain {} of \
+                 {})",
                 link.name, packet.port, chain.name, table.name
             );
             found.push((what, cure(manager, &table.name, &chain.name, &packet)));
         }
     }
     if config.desk.is_wanted() {
-        let what = "the nodes' pages, histories and notifications may not know of each other";
+        let what = "the nodes may fail to share page, history and notification state";
         found.extend(connections(config, (PAGE_PORT, what), tables, manager));
     }
     if !config.syncs.is_empty() {
-        let what = "files may not be copied between the nodes";
+        let what = "file sync between the nodes may fail";
         found.extend(connections(config, (SYNC_PORT, what), tables, manager));
     }
     if config.monitor.is_wanted() {
-        let what = "each node may send the alerts of watched services";
+        let what = "the nodes may send duplicate alerts for watches";
         found.extend(connections(
             config,
             (latido_config::monitor::WATCH_PORT, what),
@@ -141,7 +141,7 @@ fn complaints(
     found
 }
 
-/// What does not work if the nodes cannot connect to each other at a port.
+/// Reports the consequence and the fix if a TCP port is blocked between the nodes.
 fn connections(
     config: &NodeConfig,
     (port, follows): (u16, &str),
@@ -153,15 +153,13 @@ fn connections(
     packets.find_map(|packet| {
         let dropped = |table: &'_ FirewallTable| Some(table.dropped(&packet)?.name.clone());
         let (table, chain) = tables.iter().find_map(|table| Some((table, dropped(table)?)))?;
-        let what = format!(
-            "{follows}: no rule lets TCP port {port} through (chain {chain} of {})",
-            table.name
-        );
+        let what =
+            format!("{follows}: no rule allows TCP port {port} (chain {chain} of {})", table.name);
         Some((what, cure(manager, &table.name, &chain, &packet)))
     })
 }
 
-/// Both ways of a link's datagrams; none for one without IP.
+/// A link's incoming and outgoing datagrams; none for a non-IP link.
 fn packets(link: &Link) -> Vec<Packet> {
     let (interface, port, cast, v6) = match &link.medium {
         Medium::Broadcast { interface, port } => (interface, port, PacketCast::All, false),
@@ -186,7 +184,7 @@ fn packets(link: &Link) -> Vec<Packet> {
     vec![packet(true), packet(false)]
 }
 
-/// The line that is missing, for whoever writes the rules.
+/// The command that adds the missing rule, for the tool in use.
 fn cure(manager: Option<FirewallManager>, table: &str, chain: &str, packet: &Packet) -> String {
     let Packet { interface, port, input, protocol, .. } = packet;
     let by = if table.starts_with("iptables") || table.starts_with("ip6tables") {
@@ -194,7 +192,7 @@ fn cure(manager: Option<FirewallManager>, table: &str, chain: &str, packet: &Pac
     } else {
         FirewallManager::Nft
     };
-    // What somebody has written beside a manager's rules, that manager does not open.
+    // A manager cannot open a port in rules that were written outside it.
     let its_own = |manager: &FirewallManager| match manager {
         FirewallManager::Firewalld if by == FirewallManager::Nft => table.ends_with(" firewalld"),
         _ => {
@@ -211,22 +209,22 @@ fn cure(manager: Option<FirewallManager>, table: &str, chain: &str, packet: &Pac
             "firewall-cmd --permanent --add-port={port}/{protocol} && firewall-cmd --reload (with \
              --zone=… if {interface} is not in the default zone)"
         ),
-        // In the file the rule stands without the command: with it the file would not load, and
-        // the machine would start without any firewall.
+        // The file needs the rule without the command. Otherwise it fails to load, and the machine
+        // boots with no firewall.
         FirewallManager::Nft => format!(
-            "`nft insert rule {table} {chain} {protocol} dport {port} accept`; to keep it, write \
-             `{protocol} dport {port} accept` into /etc/nftables.conf: as a line of its own in \
-             `table {table}`, `chain {chain}`, right below its line `type … hook …`. `nft -c -f \
-             /etc/nftables.conf` tells whether the file is in order"
+            "`nft insert rule {table} {chain} {protocol} dport {port} accept`; to persist it, \
+             add `{protocol} dport {port} accept` to /etc/nftables.conf on its own line in \
+             `table {table}`, `chain {chain}`, directly below `type … hook …`. Validate the file \
+             with `nft -c -f /etc/nftables.conf`"
         ),
         FirewallManager::Iptables => format!(
-            "{table} -I {chain} -p {protocol} --dport {port} -j ACCEPT; and keep it: \
+            "{table} -I {chain} -p {protocol} --dport {port} -j ACCEPT; to persist it: \
              netfilter-persistent save"
         ),
     }
 }
 
-/// References that cannot answer make a node believe that it is cut off.
+/// Blocked pings to reference hosts make a node consider itself isolated.
 fn references(config: &NodeConfig, tables: &[FirewallTable]) -> Option<(String, String)> {
     let host = config.references.hosts.iter().flatten().next()?;
     let v6 = matches!(host.parse(), Ok(IpAddr::V6(_)));
@@ -241,7 +239,10 @@ fn references(config: &NodeConfig, tables: &[FirewallTable]) -> Option<(String, 
     };
     let dropped = |packet: Packet| tables.iter().any(|table| table.dropped(&packet).is_some());
     [true, false].into_iter().any(|input| dropped(packet(input))).then(|| {
-        let what = format!("ping to the references ({host}) may be dropped");
-        (what, "let ICMP out, and answers in (ct state established,related accept)".to_owned())
+        let what = format!("pings to reference hosts ({host}) may be dropped");
+        (
+            what,
+            "allow outgoing ICMP and its replies (ct state established,related accept)".to_owned(),
+        )
     })
 }

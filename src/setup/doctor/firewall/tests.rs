@@ -234,7 +234,7 @@ fn the_line_for_the_file_is_no_command() {
         cure.starts_with("`nft insert rule inet filter input udp dport 694 accept`; "),
         "{cure}"
     );
-    let line = "write `udp dport 694 accept` into /etc/nftables.conf: as a line of its own in \
-                `table inet filter`, `chain input`";
+    let line = "add `udp dport 694 accept` to /etc/nftables.conf on its own line in `table inet \
+         filter`, `chain input`";
     assert!(cure.contains(line), "{cure}");
 }
