@@ -1,34 +1,33 @@
 //! Detection of look-alike and invisible characters. They come with text that was pasted from a web
 //! page or a word processor.
 //!
-//! A blank that only looks like one is read as a blank. What changes the meaning is named, since
-//! nobody can see it. [`plain`] keeps every byte's place, so that messages show the line as it is.
+//! Look-alike spaces are read as spaces. Invisible characters that change the meaning are reported.
+//! [`plain`] preserves byte offsets, so that messages can show the original line.
 
-/// How a file is written.
+/// The syntax of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Syntax {
-    /// `latido.toml`: texts in quotes, which may have any letters.
+    /// `latido.toml`: quoted strings, which may contain any character.
     Toml,
-    /// Words between blanks; `#` starts a comment anywhere.
+    /// Whitespace-separated words; `#` starts a comment anywhere.
     Words,
 }
 
-/// A place in a text, in bytes, and what stands there.
+/// A byte offset and the character there.
 pub(super) type CharAt = (usize, char);
 
-/// A text as the parsers want it.
+/// Text normalised for the parsers.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct PlainText {
     /// As long as the original.
     pub(super) text: String,
-    /// Typographic quotes that stood for straight ones.
+    /// Typographic quotes used in place of straight ones.
     pub(super) quotes: Vec<CharAt>,
-    /// Invisible characters within a word or a text.
+    /// Invisible characters within a word or a string.
     pub(super) hidden: Vec<CharAt>,
 }
 
-/// What people call a character that is not what it looks like, and what was meant by it: `None` is
-/// nothing at all.
+/// The name of a look-alike or invisible character, and the intended character, if any.
 pub(super) fn odd(c: char) -> Option<(&'static str, Option<char>)> {
     const CYRILLIC: [(char, char); 20] = [
         ('а', 'a'),
@@ -55,18 +54,18 @@ pub(super) fn odd(c: char) -> Option<(&'static str, Option<char>)> {
     Some(match c {
         '\u{a0}' | '\u{2007}' | '\u{202f}' => ("a no-break space", Some(' ')),
         '\u{1680}' | '\u{2000}'..='\u{200a}' | '\u{205f}' | '\u{3000}' => {
-            ("a space of another width", Some(' '))
+            ("a non-standard space", Some(' '))
         }
-        '\u{2028}' | '\u{2029}' | '\u{85}' => ("an invisible line end", Some(' ')),
+        '\u{2028}' | '\u{2029}' | '\u{85}' => ("an invisible line break", Some(' ')),
         '\u{200b}' => ("a zero-width space", None),
         '\u{feff}' => ("a byte-order mark", None),
-        '\u{ad}' => ("a soft hyphen, which is not shown", None),
+        '\u{ad}' => ("an invisible soft hyphen", None),
         '\u{200c}'..='\u{200f}'
         | '\u{202a}'..='\u{202e}'
         | '\u{2060}'..='\u{2064}'
         | '\u{2066}'..='\u{2069}' => ("an invisible character", None),
-        '\u{300}'..='\u{36f}' => ("an accent apart from its letter, as on Macs,", None),
-        '\u{b}' | '\u{c}' => ("a line end for printers", Some(' ')),
+        '\u{300}'..='\u{36f}' => ("a combining accent (common on macOS)", None),
+        '\u{b}' | '\u{c}' => ("a form feed or vertical tab", Some(' ')),
         c if c.is_control() && !matches!(c, '\t' | '\n') => ("a control character", None),
         '“' | '”' | '„' | '‟' | '«' | '»' | '″' | '＂' => {
             ("a typographic quote", Some('"'))
@@ -74,7 +73,7 @@ pub(super) fn odd(c: char) -> Option<(&'static str, Option<char>)> {
         '‘' | '’' | '‚' | '‛' | '′' | '´' | '＇' => ("a typographic quote", Some('\'')),
         '–' => ("an en dash", Some('-')),
         '—' | '―' => ("an em dash", Some('-')),
-        '‐' | '‑' | '‒' | '−' | '﹣' | '－' => ("no plain hyphen", Some('-')),
+        '‐' | '‑' | '‒' | '−' | '﹣' | '－' => ("a non-ASCII hyphen", Some('-')),
         '！'..='～' => {
             ("a full-width character", char::from_u32(u32::from(c).wrapping_sub(0xfee0)))
         }
@@ -90,42 +89,42 @@ pub(super) fn explain(text: &str) -> Option<String> {
     let (c, (name, meant)) = text.chars().find_map(|c| Some((c, odd(c)?)))?;
     let code = u32::from(c);
     Some(match meant {
-        Some(' ') | None => format!("there is {name} in it (U+{code:04X}): type it again"),
+        Some(' ') | None => format!("it contains {name} (U+{code:04X}): retype it"),
         Some(meant) => format!("the {c} in it is {name} (U+{code:04X}): type {meant}"),
     })
 }
 
-/// Whether it only looks like a blank, or like nothing.
+/// Whether it is a look-alike space or invisible.
 fn unseen(c: char) -> bool {
     hidden(c).is_some()
 }
 
-/// What people call a character that only looks like a blank, or like nothing.
+/// The name of a look-alike space or invisible character.
 pub(super) fn hidden(c: char) -> Option<&'static str> {
     odd(c).filter(|(_, meant)| matches!(meant, None | Some(' '))).map(|(name, _)| name)
 }
 
-/// How many bytes it has if such a character is the first of these.
+/// The length of the look-alike space or invisible character that `bytes` starts with, if any.
 pub(super) fn false_blank(bytes: &[u8]) -> Option<usize> {
     let first = |length: usize| std::str::from_utf8(bytes.get(..length)?).ok()?.chars().next();
     (2..=3).find(|length| first(*length).is_some_and(unseen))
 }
 
-/// What the reader is in the middle of.
+/// The scanner's state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ScanState {
     Between,
     Comment,
-    /// A text that ends with this quote, or with its line.
+    /// In a string that ends at this quote or at the end of the line.
     Text(char),
-    /// The same after a typographic quote: it ends with any.
+    /// In a string opened by a typographic quote; either style closes it.
     Typographic(char),
-    /// A text of several lines that ends with three of this quote.
+    /// In a multi-line string that ends with three of this quote.
     Long(char),
 }
 
-/// The text with blanks for what looks like blanks, and straight quotes for typographic ones where
-/// those cannot be meant.
+/// Replaces look-alike spaces with spaces, and typographic quotes with straight ones where they
+/// cannot be intended.
 pub(super) fn plain(text: &str, syntax: Syntax) -> PlainText {
     let mut reader = CharScanner {
         text,
@@ -165,7 +164,7 @@ struct CharScanner<'a> {
     text: &'a str,
     syntax: Syntax,
     state: ScanState,
-    /// The last typographic quote within a text.
+    /// The last typographic quote within a string.
     last: Option<CharAt>,
     plain: PlainText,
 }
@@ -191,7 +190,7 @@ impl CharScanner<'_> {
             (ScanState::Between, _) if self.syntax == Syntax::Toml && quote.is_some() => {
                 let straight = quote.unwrap_or('"');
                 self.state = ScanState::Typographic(straight);
-                // Blanks before an opening quote, and after a closing one, mean nothing.
+                // Padding before an opening quote or after a closing one is harmless.
                 self.fill(c.len_utf8() - 1);
                 self.plain.text.push(straight);
                 self.plain.quotes.push((at, c));
@@ -220,7 +219,7 @@ impl CharScanner<'_> {
         self.plain.text.push(c);
     }
 
-    /// A text that began with a straight quote and has not ended: a typographic one was to end it.
+    /// Closes an unterminated string at its last typographic quote.
     fn end_of_line(&mut self) {
         if let (ScanState::Text(open), Some((at, c))) = (self.state, self.last.take()) {
             let pad = " ".repeat(c.len_utf8() - 1);
@@ -234,17 +233,17 @@ impl CharScanner<'_> {
     }
 
     fn is_hidden(&self, at: usize, c: char) -> bool {
-        // These join letters of other scripts, and the parts of pictures.
+        // These joiners are legitimate in non-Latin scripts and emoji.
         let joins = matches!(c, '\u{200c}' | '\u{200d}')
             && self.text[..at].chars().next_back().is_some_and(|before| !before.is_ascii());
         !joins && (unseen(c) || c == char::REPLACEMENT_CHARACTER)
     }
 
-    /// Whether a blank stands beside it, or the line ends there.
+    /// Whether it is next to whitespace or to either end of the line.
     fn at_edge(&self, at: usize, c: char) -> bool {
         let blank = |c: Option<char>| c.is_none_or(|c| c.is_whitespace() || unseen(c));
         let after = self.text[at + c.len_utf8()..].chars().next();
-        // What stands for a letter, or changes one, is no blank.
+        // Replacement characters and combining accents are not spaces.
         let letter = matches!(c, char::REPLACEMENT_CHARACTER | '\u{300}'..='\u{36f}');
         !(letter || c.is_control()) && (blank(self.text[..at].chars().next_back()) || blank(after))
     }
@@ -271,7 +270,7 @@ mod tests {
         toml("a = ‘b’", "a =   'b'  ", 1, 0);
         toml("a = \"b”\nc = 1", "a = \"b\"  \nc = 1", 1, 0);
         toml("a\u{a0}= 1\u{200b}\n", "a  = 1   \n", 0, 0);
-        // What stands in a text may be meant, or not be seen.
+        // Strings are left unchanged; invisible characters in them are reported.
         toml("a = \"O’Brien – “B”\" # “\n", "a = \"O’Brien – “B”\" # “\n", 0, 0);
         toml("a = \"b\u{200b}\" # \u{200b}", "a = \"b\u{200b}\" # \u{200b}", 0, 1);
         toml("a = \"\\\"“\"\n", "a = \"\\\"“\"\n", 0, 0);
@@ -296,7 +295,9 @@ mod tests {
     fn explained() {
         let said = explain("assume–dead").expect("odd");
         assert_eq!(said, "the – in it is an en dash (U+2013): type -");
-        assert!(explain("a\u{200b}").expect("odd").contains("a zero-width space in it (U+200B)"));
+        assert!(
+            explain("a\u{200b}").expect("odd").contains("contains a zero-width space (U+200B)")
+        );
         assert_eq!(explain("contraseña"), None);
     }
 }

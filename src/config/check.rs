@@ -1,4 +1,4 @@
-//! Validation that the parts of a configuration fit together. Only this makes a [`NodeConfig`].
+//! Consistency checks across a whole configuration. Only this module creates a [`NodeConfig`].
 mod direct;
 mod order;
 mod pins;
@@ -19,16 +19,16 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::time::Duration;
 
-/// Longest time that a start or stop of a service or script may take, unless written.
+/// Default start and stop timeout of a service or script.
 pub const SERVICE_TIMEOUT: Duration = Duration::from_secs(60);
-/// The same for an address.
+/// Default start and stop timeout of an address.
 pub(super) const ADDRESS_TIMEOUT: Duration = Duration::from_secs(5);
-/// Resources of one group.
+/// Maximum number of resources in a group.
 const RESOURCES_MAX: usize = 512;
-/// Bytes of a usual frame on a serial line, framing included.
+/// Size in bytes of a typical frame on a serial line, including framing.
 const SERIAL_FRAME_BYTES: u64 = 150;
-/// What a condition may be called.
-pub const CONDITION_NAME: &str = "1 to 64 bytes without blanks, such as `uplink`";
+/// The rule for condition names, for use in messages.
+pub const CONDITION_NAME: &str = "1 to 64 bytes without spaces, such as `uplink`";
 
 /// Whether a condition may have this name.
 pub fn is_condition(name: &str) -> bool {
@@ -36,12 +36,12 @@ pub fn is_condition(name: &str) -> bool {
     (1..=64).contains(&name.len()) && !name.contains(odd)
 }
 
-/// Scripts and agents that bring a disk.
+/// Scripts and agents that provide storage.
 pub(super) const DISKS: [&str; 8] =
     ["Filesystem", "drbddisk", "drbdupper", "LVM", "LVM-activate", "Raid1", "mdraid", "ServeRAID"];
 
-/// Scripts and agents that have their work done by another daemon or by the kernel: it goes on when
-/// their own processes are killed.
+/// Scripts and agents that delegate to another daemon or the kernel, so the resource stays active
+/// when their own processes are killed.
 const ELSEWHERE: [&str; 18] = [
     "VirtualDomain",
     "Xen",
@@ -63,7 +63,7 @@ const ELSEWHERE: [&str; 18] = [
     "portblock",
 ];
 
-/// Whether nothing is left of what this script or agent does when its processes are killed.
+/// Whether killing the processes of this script or agent stops the resource completely.
 pub(super) fn ends_by_kill(script: &str) -> bool {
     !DISKS.contains(&script) && !ELSEWHERE.contains(&script)
 }
@@ -141,36 +141,40 @@ fn check_nodes(raw: &Raw, report: &mut Diagnostics) {
     let (count, voters) = (raw.nodes.len(), raw.nodes.len() + raw.witnesses.len());
     let at = raw.nodes.last().map_or(raw.whole, |node| node.at);
     match count {
-        0 => report.error(raw.whole, "no nodes", "name both nodes, as `uname -n` prints them"),
-        1 => report.error(at, "one node is no cluster", "name the other node too"),
+        0 => report.error(
+            raw.whole,
+            "no nodes are configured",
+            "list both nodes, as `uname -n` prints them",
+        ),
+        1 => report.error(at, "a cluster needs at least two nodes", "add the other node"),
         2 if raw.rule == Rule::Majority && voters == 2 => report.error(
             at,
-            "`majority` with two voters never takes over: one of two is no majority",
-            "add a witness (`[[witness]]` and `name = \"…\"`: see `latido witness --help`), or \
-             add a third node, or write `rule = \"assume-dead\"` if a silent node may be presumed \
-             dead, or \"fencing\" if each can switch the other off",
+            "`majority` with two voters can never take over: one of two is not a majority",
+            "add a witness (`[[witness]]` and `name = \"…\"`: see `latido witness --help`) or a \
+             third node; or write `rule = \"assume-dead\"` if a silent node may be assumed dead, \
+             or \"fencing\" if each can power the other off",
         ),
         3..=VOTERS_MAX if raw.rule != Rule::Majority => report.error(
             at,
-            format!("{count} nodes: the rule {} works with exactly two", rule_name(raw.rule)),
+            format!("{count} nodes: the rule {} requires exactly two", rule_name(raw.rule)),
             "keep two; more nodes need the rule `majority`, in a latido.toml",
         ),
         2..=VOTERS_MAX if voters > VOTERS_MAX => {
-            let message = format!("{voters} voters, witnesses among them: at most {VOTERS_MAX}");
+            let message = format!("{voters} voters including witnesses: the limit is {VOTERS_MAX}");
             report.error(at, message, "remove some");
         }
         2..=VOTERS_MAX if raw.rule == Rule::Majority && voters.is_multiple_of(2) => {
             let message = format!(
-                "{voters} voters survive the loss of {}, and so would {} voters",
+                "{voters} voters tolerate the loss of {}, the same as {} voters",
                 voters / 2 - 1,
                 voters - 1
             );
             let add = if voters == VOTERS_MAX { "" } else { "add or " };
-            let cure = format!("{add}remove one, so that their number is odd");
+            let cure = format!("{add}remove one to get an odd number");
             report.warning(at, message, cure);
         }
         2..=VOTERS_MAX => {}
-        _ => report.error(at, format!("{count} nodes: at most {VOTERS_MAX}"), "remove some"),
+        _ => report.error(at, format!("{count} nodes: the limit is {VOTERS_MAX}"), "remove some"),
     }
 }
 
@@ -178,17 +182,17 @@ fn check_witnesses(raw: &Raw, report: &mut Diagnostics) {
     for (index, witness) in raw.witnesses.iter().enumerate() {
         let name = &witness.value;
         if raw.nodes.iter().any(|node| node.value == *name) {
-            let cure = "give it a name of its own: a node has a vote already";
+            let cure = "give the witness a different name: a node already has a vote";
             report.error(witness.at, format!("{name} is a node"), cure);
         }
         if raw.witnesses[..index].iter().any(|other| other.value == *name) {
-            report.error(witness.at, format!("witness {name} is there twice"), "name it once");
+            report.error(witness.at, format!("witness {name} appears twice"), "list it once");
         }
     }
     if let Some(first) = raw.witnesses.first()
         && raw.rule != Rule::Majority
     {
-        let message = format!("the rule {} asks no witness", rule_name(raw.rule));
+        let message = format!("the rule {} does not use witnesses", rule_name(raw.rule));
         report.error(first.at, message, "write `rule = \"majority\"`, or remove [[witness]]");
     }
 }
@@ -205,34 +209,34 @@ fn check_timing(timing: &RawTiming, report: &mut Diagnostics) {
         return;
     }
     if dead.value > Duration::from_secs(86_400) {
-        report.error(dead.at, "a node that is silent for a day is dead", "at most 24h");
+        report.error(dead.at, "dead is longer than a day", "at most 24h");
     } else if dead.value <= interval.value * 2 {
         let message = format!(
             "dead ({}) must be more than two intervals ({})",
             show(dead.value),
             show(interval.value)
         );
-        let cure = format!("dead = {} or more is advised", show(interval.value * 5));
+        let cure = format!("use dead = {} or more", show(interval.value * 5));
         report.error(dead.at, message, cure);
     } else if dead.value < interval.value * 5 {
         let intervals = dead.value.as_secs_f64() / interval.value.as_secs_f64();
         let message = format!(
-            "dead ({}) is only {intervals:.1} intervals: {} lost heartbeats in a row end in a \
+            "dead ({}) is only {intervals:.1} intervals: {} lost heartbeats in a row cause a \
              takeover",
             show(dead.value),
             (intervals.ceil() as u64).saturating_sub(1)
         );
-        let cure = format!("{} or more, or a shorter interval", show(interval.value * 5));
+        let cure = format!("use {} or more, or a shorter interval", show(interval.value * 5));
         report.warning(dead.at, message, cure);
     }
     if warn.value <= interval.value || warn.value >= dead.value {
         let message = format!(
-            "warn ({}) must lie between interval ({}) and dead ({})",
+            "warn ({}) must be between interval ({}) and dead ({})",
             show(warn.value),
             show(interval.value),
             show(dead.value)
         );
-        report.error(warn.at, message, "half of dead is usual");
+        report.error(warn.at, message, "half of dead is typical");
     }
     if initial_dead.value < dead.value {
         let message = format!(
@@ -240,27 +244,27 @@ fn check_timing(timing: &RawTiming, report: &mut Diagnostics) {
             show(initial_dead.value),
             show(dead.value)
         );
-        report.error(initial_dead.at, message, "as long as the slower machine needs to start");
+        report.error(initial_dead.at, message, "allow enough time for the slower machine to boot");
     }
     if initial_dead.value > Duration::from_secs(86_400)
         || failback_delay.value > Duration::from_secs(86_400)
     {
         let longer =
             if initial_dead.value > failback_delay.value { initial_dead } else { failback_delay };
-        report.error(longer.at, "longer than a day", "at most 24h");
+        report.error(longer.at, "this duration is longer than a day", "at most 24h");
     }
 }
 
-/// What a heartbeat wire can say matters to one rule only.
+/// Only the rule `assume-dead` uses heartbeat wires.
 fn check_wires(raw: &Raw, report: &mut Diagnostics) {
     if let Some(first) = raw.wires.first()
         && raw.rule != Rule::AssumeDead
     {
         let message = format!(
-            "a heartbeat wire carries no votes: the rule {} asks it nothing",
+            "a heartbeat wire cannot carry votes: the rule {} does not use it",
             rule_name(raw.rule)
         );
-        report.error(first.at, message, "use a serial null-modem, which carries frames");
+        report.error(first.at, message, "use a serial null-modem cable, which carries frames");
     }
 }
 
@@ -273,10 +277,10 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
             }
             _ => "add a line such as `bcast eth0` or `serial /dev/ttyS0`",
         };
-        report.error(raw.whole, "no links: the nodes cannot hear each other", cure);
+        report.error(raw.whole, "no links: the nodes cannot communicate", cure);
     }
     if let Some(extra) = media.get(LINKS_MAX) {
-        let message = format!("{} links: at most {LINKS_MAX}", media.len());
+        let message = format!("{} links: the limit is {LINKS_MAX}", media.len());
         report.error(extra.at, message, "remove some");
     }
     for (index, link) in media.iter().enumerate() {
@@ -284,7 +288,11 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
             media[..index].iter().find(|other| same_path(&other.value, &link.value))
         {
             let line = report.line(first.at);
-            report.error(link.at, format!("the same link as in line {line}"), "remove one of them");
+            report.error(
+                link.at,
+                format!("duplicate of the link in line {line}"),
+                "remove one of them",
+            );
         }
         serial::check(link, raw, report);
     }
@@ -294,15 +302,13 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
         && paths.iter().all(|path| path == first)
     {
         let cost = match raw.rule {
-            Rule::AssumeDead => "both nodes will own every group",
-            Rule::Fencing => "one node switches the other off, though both work",
+            Rule::AssumeDead => "both nodes run every group (split brain)",
+            Rule::Fencing => "one node fences the other, although both are healthy",
             Rule::Majority => "no node has a majority, and every group is stopped",
         };
-        let message = format!(
-            "a single path: everything goes over {}; when it is cut, {cost}",
-            first.display()
-        );
-        let cure = "add a second, different one: a crossover cable or a null-modem cable";
+        let message =
+            format!("a single path: all heartbeats use {}; if it fails, {cost}", first.display());
+        let cure = "add an independent link: a crossover cable or a null-modem cable";
         report.warning(media[0].at, message, cure);
     }
     let mut links = name_links(media.iter().map(|link| &link.value));
@@ -315,7 +321,7 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
     links
 }
 
-/// What has to be cut to cut the link.
+/// The interface or device that the link depends on.
 fn path_of(medium: &Medium) -> &Path {
     match medium {
         Medium::Serial { device, .. } => device,
@@ -340,14 +346,14 @@ fn same_path(a: &Medium, b: &Medium) -> bool {
 }
 
 impl Medium {
-    /// Which of the heartbeats a link carries, for a usual pair: every one, or every n-th if it is
-    /// too slow.
+    /// The n for which this link carries every n-th heartbeat of a typical pair: 1 unless it is too
+    /// slow.
     pub fn every(&self, interval: Duration) -> u8 {
         self.every_of(interval, SERIAL_FRAME_BYTES)
     }
 }
 
-/// Names the links: interface and kind; port and group only where they tell two apart.
+/// Names the links by interface and type, adding port and group only to disambiguate.
 pub(super) fn name_links<'a>(media: impl Iterator<Item = &'a Medium> + Clone) -> Vec<Link> {
     let short = |medium: &Medium| match medium {
         Medium::Broadcast { interface, .. } => format!("{interface} broadcast"),
@@ -381,22 +387,22 @@ pub(super) fn name_links<'a>(media: impl Iterator<Item = &'a Medium> + Clone) ->
 
 fn check_groups(raw: &Raw, report: &mut Diagnostics) {
     let groups = &raw.groups;
-    // If some could not be read, that has been said.
+    // Groups that could not be read have already been reported.
     if groups.is_empty() && report.errors() == 0 {
         let cure = "add `[[group]]` to latido.toml, or a line to haresources";
         report.warning(raw.whole, "no groups: there is nothing to take over", cure);
     }
     if let Some(extra) = groups.get(GROUPS_MAX) {
-        let message = format!("{} groups: at most {GROUPS_MAX}", groups.len());
-        report.error(extra.name.at, message, "join some: what moves together is one group");
+        let message = format!("{} groups: the limit is {GROUPS_MAX}", groups.len());
+        report.error(extra.name.at, message, "merge groups that move together");
     }
     let mut seen: Vec<(&RawResource, usize)> = Vec::new();
     for (index, group) in groups.iter().enumerate() {
         let name = &group.name;
         if let Some(first) = groups[..index].iter().find(|other| other.name.value == name.value) {
             let line = report.line(first.name.at);
-            let message = format!("group {} is in line {line} already", name.value);
-            report.error(name.at, message, "join the two, or give one another name");
+            let message = format!("group {} is already defined in line {line}", name.value);
+            report.error(name.at, message, "merge the two, or rename one");
         }
         if group.resources.is_empty() {
             let cure = "add `resources = [{ address = \"192.168.0.20/24\" }]`, or remove the group";
@@ -408,7 +414,7 @@ fn check_groups(raw: &Raw, report: &mut Diagnostics) {
         }
         check_preference(group, &raw.nodes, report);
         for condition in group.needs.iter().filter(|one| !is_condition(&one.value)) {
-            let message = format!("`{}` is no name of a condition", condition.value);
+            let message = format!("`{}` is not a valid condition name", condition.value);
             report.error(condition.at, message, CONDITION_NAME);
         }
         for resource in &group.resources {
@@ -428,10 +434,10 @@ fn check_preference(group: &RawGroup, nodes: &[Located<String>], report: &mut Di
         if !known.contains(&node.value.as_str()) {
             let all = format!("write one of the nodes: {}", known.join(", "));
             let cure = did_you_mean(&node.value, &known, &all);
-            report.error(node.at, format!("there is no node {}", node.value), cure);
+            report.error(node.at, format!("unknown node {}", node.value), cure);
         }
         if group.prefer[..index].iter().any(|other| other.value == node.value) {
-            report.error(node.at, format!("{} is there twice", node.value), "name it once");
+            report.error(node.at, format!("{} appears twice", node.value), "list it once");
         }
     }
     if group.prefer.len() == 1 && known.len() > 1 {
@@ -439,7 +445,7 @@ fn check_preference(group: &RawGroup, nodes: &[Located<String>], report: &mut Di
         report.warning(
             group.prefer[0].at,
             message,
-            "name the other node as well, or nobody takes over",
+            "add the other node, or no takeover is possible",
         );
     }
 }
@@ -448,7 +454,7 @@ fn check_address(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     if let Some(why) = unusable(address.address, address.prefix) {
         let cure = match hosts(address.address, address.prefix) {
             Some((first, last)) => {
-                format!("choose one that no machine has, from {first} to {last}")
+                format!("choose an unused address from {first} to {last}")
             }
             None => "give the address that clients use, such as 192.168.0.20/24".to_string(),
         };
@@ -456,29 +462,29 @@ fn check_address(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     }
     if let Some(label) = &address.label {
         if label.contains(|c: char| c.is_whitespace() || c.is_control() || c == '/') {
-            report.error(at, format!("`{label}` is no label"), "such as `eth0:0`");
+            report.error(at, format!("`{label}` is not a valid label"), "for example `eth0:0`");
         }
         if label.len() > INTERFACE_MAX {
             let message = format!("the label {label} is longer than {INTERFACE_MAX} bytes");
             report.error(at, message, "shorten what comes after the `:`");
         }
         if address.address.is_ipv6() {
-            report.error(at, "an IPv6 address has no label", "remove the label");
+            report.error(at, "an IPv6 address cannot have a label", "remove the label");
         }
         if let Some(interface) = &address.interface
             && label.strip_prefix(interface.as_str()).is_none_or(|rest| !rest.starts_with(':'))
         {
-            let message = format!("the label {label} does not name the interface {interface}");
+            let message = format!("the label {label} does not match the interface {interface}");
             report.error(at, message, format!("write it as `{interface}:0`"));
         }
         check_colons(label, at, report);
     }
     if address.virtual_mac.is_some() && address.label.is_some() {
-        let message = "a label names the interface, and with `virtual_mac` that is another one";
+        let message = "a label conflicts with `virtual_mac`, which uses a separate interface";
         report.error(at, message, "remove the label");
     }
     if address.virtual_mac.is_some() && address.interface.as_deref() == Some("lo") {
-        report.error(at, "the loopback interface has no Ethernet", "remove `virtual_mac`");
+        report.error(at, "the loopback interface has no MAC address", "remove `virtual_mac`");
     }
     if address.broadcast.is_some_and(|broadcast| !broadcast.is_ipv4() || address.address.is_ipv6())
     {
@@ -487,19 +493,19 @@ fn check_address(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     check_broadcast(address, at, report);
 }
 
-/// Warns of a label with nothing after its colon, and of one with two colons: what follows those
-/// was probably meant as a resource, and is not started.
+/// Warns about a label that ends with a colon or has two colons. The text after two colons was
+/// probably meant as a resource, and is not started.
 fn check_colons(label: &str, at: At, report: &mut Diagnostics) {
     let Some((device, rest)) = label.split_once(':') else { return };
     match rest.trim_start_matches(':') {
         "" => {
-            let message = format!("nothing stands after the colon of the label `{label}`");
+            let message = format!("the label `{label}` ends with a colon");
             report.warning(at, message, format!("write `{device}`, or `{device}:0` for a label"));
         }
         after if rest.starts_with(':') => {
-            let message = format!("`{label}` is taken for a label, though it has two colons");
+            let message = format!("`{label}` is treated as a label, although it has two colons");
             let cure = format!(
-                "if {after} is a resource, write it by itself: `{device} {after}`; a label has \
+                "if {after} is a resource, write it separately: `{device} {after}`; a label has \
                  one colon: `{device}:{after}`"
             );
             report.warning(at, message, cure);
@@ -508,7 +514,7 @@ fn check_colons(label: &str, at: At, report: &mut Diagnostics) {
     }
 }
 
-/// A mask and a broadcast address of two different networks: one of them is mistyped.
+/// Warns if the netmask and the broadcast address disagree, which indicates a typo.
 fn check_broadcast(address: &AddressConfig, at: At, report: &mut Diagnostics) {
     let (IpAddr::V4(own), Some(IpAddr::V4(broadcast)), Some(bits @ 1..=30)) =
         (address.address, address.broadcast, address.prefix)
@@ -520,17 +526,17 @@ fn check_broadcast(address: &AddressConfig, at: At, report: &mut Diagnostics) {
         return;
     }
     let message = format!("{broadcast} is not the broadcast address of {own}/{bits}");
-    // Of several that fit, the usual one.
+    // If several prefix lengths fit, prefer /24.
     let cure = match [24].into_iter().chain(1..=30).find(|bits| of(*bits) == broadcast) {
         Some(fits) => {
-            format!("is it {own}/{fits}? The mask is that of the interface: `ip address`")
+            format!("did you mean {own}/{fits}? Use the interface's netmask: see `ip address`")
         }
-        None => format!("leave it out: it follows from the mask and is {}", of(bits)),
+        None => format!("omit it: the netmask implies {}", of(bits)),
     };
     report.warning(at, message, cure);
 }
 
-/// An address in two places is an error, a service in two groups is doubtful.
+/// A duplicate address is an error; a service in two groups is a warning.
 fn check_unique(
     resource: &RawResource,
     group: usize,
@@ -553,25 +559,25 @@ fn check_unique(
     let owner = groups.get(*other).map_or("", |group| &group.name.value);
     match resource.kind {
         ResourceSpec::Address(_) => {
-            let message = format!("{name} belongs to group {owner} already (line {line})");
-            report.error(resource.at, message, "an address belongs to one group");
+            let message = format!("{name} already belongs to group {owner} (line {line})");
+            report.error(resource.at, message, "an address can be in only one group");
         }
-        // Heartbeat's files go on as they did.
+        // Heartbeat configurations are exempt, for compatibility.
         ResourceSpec::Mount(_) | ResourceSpec::Drbd(_)
             if group != *other && resource.replaces.is_none() =>
         {
             let message =
-                format!("{name}: its disk belongs to group {owner} already (line {line})");
-            let cure = "two nodes that write to one disk destroy it: put both into one group";
+                format!("{name}: its disk already belongs to group {owner} (line {line})");
+            let cure = "two nodes writing to one disk corrupt it: put both in one group";
             report.error(resource.at, message, cure);
         }
         _ if group == *other => {
             let message = format!("{name} is in this group twice (line {line})");
-            report.error(resource.at, message, "name it once");
+            report.error(resource.at, message, "list it once");
         }
         _ => {
-            let message = format!("{name} is in group {owner} too (line {line})");
-            let cure = "where one node owns both groups, stopping one stops it for the other: \
+            let message = format!("{name} is also in group {owner} (line {line})");
+            let cure = "on a node that runs both groups, stopping either one stops this resource: \
                         put both addresses in one group";
             report.warning(resource.at, message, cure);
         }
@@ -605,8 +611,8 @@ fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
     GroupConfig { name: group.name.value, prefer, failback, resources, needs, objective }
 }
 
-/// How long a start or stop may take unless something else is written. What `replaces` a script has
-/// the time of a script: nodes that run that one compare it.
+/// The default start and stop timeout. A resource that `replaces` a script gets a script's timeout,
+/// because nodes that still run the script compare the value.
 pub(super) fn default_timeout(kind: &ResourceSpec, replaces: Option<&str>) -> Duration {
     match kind {
         _ if replaces.is_some() => SERVICE_TIMEOUT,
@@ -617,7 +623,7 @@ pub(super) fn default_timeout(kind: &ResourceSpec, replaces: Option<&str>) -> Du
     }
 }
 
-/// How people call a resource.
+/// The display name of a resource.
 pub(super) fn resource_name(kind: &ResourceSpec) -> String {
     match kind {
         ResourceSpec::Address(AddressConfig { address, prefix, .. }) => {

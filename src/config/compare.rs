@@ -1,7 +1,7 @@
-//! The differences between two nodes' configurations, in words.
+//! Human-readable differences between two nodes' configurations.
 //!
-//! Two nodes must agree on what is cluster-wide: nodes, times, rule, groups. Links, devices, paths
-//! and the log are each node's own, as long as the nodes hear each other.
+//! Nodes must agree on the cluster-wide settings: nodes, timing, rule and groups. Links, devices,
+//! paths and logging may differ, as long as the nodes can communicate.
 mod links;
 
 pub use links::{LinkMismatch, deaf_links};
@@ -15,17 +15,17 @@ use super::{
 use latido_platform::sort::SharedSort;
 
 impl NodeConfig {
-    /// Tells this cluster's frames from another's; from the name alone.
+    /// The tag that identifies this cluster's frames, derived from its name only.
     pub fn cluster_tag(&self) -> u32 {
         tag_of(&self.cluster)
     }
 
-    /// The names of all who vote.
+    /// The names of all voters.
     pub fn voters(&self) -> impl Iterator<Item = &str> {
         self.nodes.iter().chain(&self.witnesses).map(String::as_str)
     }
 
-    /// How many vote by one of two configurations only.
+    /// The number of voters that appear in only one of two configurations.
     pub fn voters_apart(&self, other: &NodeConfig) -> usize {
         let alone = |one: &NodeConfig, other: &NodeConfig| {
             one.voters().filter(|name| !other.voters().any(|known| known == *name)).count()
@@ -34,8 +34,8 @@ impl NodeConfig {
     }
 }
 
-/// The name with this tag, if it is `name` in another spelling. A tag is only a hash: others have
-/// to be asked for theirs.
+/// The spelling variant of `name` that has this tag, if any. A tag is a hash, so unrelated names
+/// cannot be recovered from it.
 pub fn other_spelling(name: &str, tag: u32) -> Option<String> {
     let lower = name.to_lowercase();
     let mut letters = lower.chars();
@@ -53,7 +53,7 @@ pub fn other_spelling(name: &str, tag: u32) -> Option<String> {
     all.find(|other| other != name && tag_of(other) == tag)
 }
 
-/// How a rule is written.
+/// The rule's name in the configuration file.
 pub fn rule_name(rule: Rule) -> &'static str {
     match rule {
         Rule::AssumeDead => "assume-dead",
@@ -62,7 +62,7 @@ pub fn rule_name(rule: Rule) -> &'static str {
     }
 }
 
-/// How it is written.
+/// The value's name in the configuration file.
 pub(crate) fn stop_failure_name(stop_failure: StopFailure) -> &'static str {
     match stop_failure {
         StopFailure::Release => "release",
@@ -72,7 +72,7 @@ pub(crate) fn stop_failure_name(stop_failure: StopFailure) -> &'static str {
     }
 }
 
-/// How it is written.
+/// The value's name in the configuration file.
 pub(crate) fn failback_name(failback: Failback) -> &'static str {
     match failback {
         Failback::Auto => "auto",
@@ -80,7 +80,7 @@ pub(crate) fn failback_name(failback: Failback) -> &'static str {
     }
 }
 
-/// A resource in words; directories of scripts are left out, they are each node's own.
+/// Describes a resource. Script directories are omitted because they are node-specific.
 pub fn describe(resource: &Resource) -> String {
     let text = match &resource.kind {
         ResourceSpec::Address(address) => describe_address(address),
@@ -91,7 +91,7 @@ pub fn describe(resource: &Resource) -> String {
         ResourceSpec::Mount(mount) => {
             format!("mount {} on {}", mount.device, mount.directory.display())
         }
-        // Not its name: that may be a script's whose place it takes.
+        // `resource.name` may be the name of a replaced script.
         kind @ (ResourceSpec::Drbd(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_)) => {
             resource_name(kind)
         }
@@ -99,8 +99,8 @@ pub fn describe(resource: &Resource) -> String {
     with_limits(resource, text)
 }
 
-/// The same for a comparison: what takes the place of a script is called as the script is, because
-/// the other file may have that.
+/// Describes a resource for comparison. A replacement is named after its script, because the other
+/// file may still use the script.
 fn compared(resource: &Resource) -> String {
     match &resource.replaces {
         Some(script) => with_limits(resource, format!("script {script}")),
@@ -135,7 +135,7 @@ fn describe_address(address: &AddressConfig) -> String {
     text
 }
 
-/// How people read the name of a setting.
+/// The display name of a setting.
 fn label(setting: Setting<'_>) -> String {
     let label = match setting {
         Setting::Cluster => "cluster",
@@ -150,9 +150,9 @@ fn label(setting: Setting<'_>) -> String {
         Setting::StopFailure => "stop failure",
         Setting::Probe => "probe before a takeover",
         Setting::References => "references",
-        Setting::ReferencesInterval => "interval of references",
-        Setting::ReferencesDead => "dead of references (deadping)",
-        Setting::ReferencesSettle => "settle of references",
+        Setting::ReferencesInterval => "reference interval",
+        Setting::ReferencesDead => "reference dead time (deadping)",
+        Setting::ReferencesSettle => "reference settle time",
         Setting::FenceDelay => "fence delay",
         Setting::Groups => "groups, in this order",
         Setting::Prefer(group) => return format!("preferred nodes of group {group}"),
@@ -162,7 +162,7 @@ fn label(setting: Setting<'_>) -> String {
     label.to_owned()
 }
 
-/// How people read its value.
+/// The display form of a setting's value.
 fn show(value: &SettingValue<'_>) -> String {
     match value {
         SettingValue::Word(word) => (*word).to_owned(),
@@ -186,9 +186,9 @@ fn show(value: &SettingValue<'_>) -> String {
 /// Something that two nodes' configurations disagree on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Disagreement {
-    /// What it is, with both values and the files that have them.
+    /// The setting, with both values and their files.
     pub what: String,
-    /// What to do about it.
+    /// How to fix it.
     pub cure: String,
 }
 
@@ -197,7 +197,7 @@ pub fn differences(a: &NodeConfig, b: &NodeConfig) -> Vec<String> {
     disagreements(a, b).into_iter().map(|found| found.what).collect()
 }
 
-/// The same with the cures.
+/// Like [`differences`], with a fix for each.
 pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
     let (here, there) = (a.source.path().display(), b.source.path().display());
     let theirs = b.agreed();
@@ -208,11 +208,11 @@ pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
         found.push(Disagreement { what, cure: cure.to_owned() });
     };
     for (setting, value) in a.agreed() {
-        // Heartbeat's clusters are called after their nodes, which have a line of their own.
+        // A Heartbeat cluster is named after its nodes, which are compared separately.
         if heartbeat && setting == Setting::Cluster {
             continue;
         }
-        // A group that only one has shows in the list of groups.
+        // A group that is missing on one side shows up in the list of groups.
         let other = theirs.iter().find(|(other, _)| *other == setting);
         if let Some((_, other)) = other.filter(|(_, other)| other.hashed() != value.hashed()) {
             let (what, value, other) = (label(setting), show(&value), show(other));
@@ -226,8 +226,8 @@ pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
             names.join(", ")
         };
         let line = format!(
-            "the order of the links: `{}` in {here}, but `{}` in {there}; a link is known by its \
-             place in the list",
+            "the order of the links: `{}` in {here}, but `{}` in {there}; links are identified \
+             by position",
             names(a),
             names(b)
         );
@@ -241,22 +241,22 @@ pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
 fn heartbeats_cure(setting: Setting<'_>) -> &'static str {
     match setting {
         Setting::Nodes => {
-            "write the same `node` lines in ha.cf of both nodes: each name as `uname -n` prints it \
-             on that machine. Until then the nodes do not hear each other, for their frames are \
-             sealed with keys that follow from these names"
+            "write the same `node` lines in ha.cf of both nodes: each name as `uname -n` prints \
+             it on that machine. Until then the nodes cannot communicate, because their keys are \
+             derived from these names"
         }
         Setting::Failback(_) => "write the same `auto_failback` line in ha.cf of both nodes",
         Setting::Groups | Setting::Prefer(_) | Setting::Resources(_) => {
             "use the same haresources on both nodes"
         }
-        _ => "write the same lines for it in ha.cf of both nodes",
+        _ => "use the same setting in ha.cf of both nodes",
     }
 }
 
 /// Whether one of the nodes sends with a key that the other one does not accept.
 fn other_keys(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
-    // With Heartbeat's files keys follow from the names of the nodes, too: where those differ,
-    // nothing can be said about the secrets.
+    // With Heartbeat's files, keys also depend on the node names. If those differ, the secrets
+    // cannot be compared.
     let heartbeat = a.source.is_heartbeat() && b.source.is_heartbeat();
     if heartbeat && a.cluster != b.cluster {
         return Vec::new();
@@ -267,17 +267,17 @@ fn other_keys(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
             two.keys.keys.iter().any(|key| one.keys.keys.contains(key) && key.0 == one.keys.active);
         if !accepted {
             let (one, two) = (one.source.path().display(), two.source.path().display());
-            let what = format!("keys: {two} does not accept the key that {one} sends with");
+            let what = format!("keys: {two} does not accept the active key of {one}");
             let file = if heartbeat { "authkeys" } else { "the key file" };
-            let cure = format!("copy {file} from one node to the other, with its mode 0600");
+            let cure = format!("copy {file} from one node to the other, keeping mode 0600");
             found.push(Disagreement { what, cure });
         }
     }
     found
 }
 
-/// Whether both list the same links, but in another order: each would take a peer's word on one
-/// for its word on another. Links that only one of them has are its own affair.
+/// Whether both list the same links in a different order, so that each would attribute the peer's
+/// reports to the wrong link. Links that only one node has are allowed.
 fn another_order(a: &NodeConfig, b: &NodeConfig) -> bool {
     let differ = |mut ours: Vec<String>, mut theirs: Vec<String>| {
         let differ = ours != theirs;
@@ -286,7 +286,7 @@ fn another_order(a: &NodeConfig, b: &NodeConfig) -> bool {
         differ && ours == theirs
     };
     let names = |config: &NodeConfig| config.links.iter().map(|link| link.name.clone()).collect();
-    // Interfaces and devices may be called otherwise there.
+    // Interfaces and devices may have different names on the peer.
     let ends =
         |config: &NodeConfig| config.links.iter().map(|link| both_ends(&link.medium)).collect();
     differ(names(a), names(b)) || differ(ends(a), ends(b))

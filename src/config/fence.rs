@@ -1,4 +1,4 @@
-//! Fencing: devices that switch a node's power off, and what a machine does to itself.
+//! Fencing: devices that power a node off, and self-fencing.
 use super::diagnostic::{At, Diagnostics, Located};
 use super::raw::Raw;
 use super::suggest::did_you_mean;
@@ -9,52 +9,52 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// How long one try may take unless something else is written.
+/// Default timeout of one attempt.
 pub const TIMEOUT: Duration = Duration::from_secs(10);
-/// How often a device is tried unless something else is written.
+/// Default number of attempts per device.
 pub const TRIES: u32 = 1;
-/// Between two self-tests unless something else is written.
+/// Default interval between self-tests.
 pub(super) const TEST_EVERY: Duration = Duration::from_secs(600);
-/// How long the self-fence command takes at most unless something else is written.
+/// Default for the longest time that the self-fence command takes.
 pub(super) const TAKES: Duration = Duration::from_secs(1);
-/// How long what is stored in a node keeps it running unless something else is written.
+/// Default for how long a node keeps running on stored energy after a power cut.
 pub(super) const SETTLE: Duration = Duration::from_secs(1);
 /// How long a witness takes to switch a relay, to see that the power is off, and to answer.
 const WITNESS_TAKES: Duration = Duration::from_secs(2);
-/// Devices of one configuration.
+/// Maximum number of fence devices.
 const DEVICES_MAX: usize = 32;
 
-/// Everything about fencing.
+/// The fencing configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fencing {
     /// The devices, in the order in which they are tried.
     pub devices: Vec<FenceDevice>,
-    /// How long the node that is not the first to shoot waits.
+    /// How long the lower-priority node waits before it fences.
     pub delay: Duration,
-    /// How this machine ends itself when a resource cannot be stopped.
+    /// How this machine fences itself when a resource cannot be stopped.
     pub own: Option<SelfFence>,
 }
 
-/// Something that switches the power of nodes.
+/// A device that switches the power of nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FenceDevice {
-    /// Whose power: indices into [`NodeConfig::nodes`].
+    /// The target nodes: indices into [`NodeConfig::nodes`].
     pub nodes: Vec<usize>,
-    /// What it is.
+    /// The device type.
     pub kind: DeviceKind,
-    /// How it makes sure that a node runs nothing.
+    /// The fencing method.
     pub method: Method,
-    /// How long one try may take: switching off and the confirmation.
+    /// The timeout of one attempt, covering power-off and confirmation.
     pub timeout: Duration,
-    /// How often it is tried before the next device is.
+    /// The number of attempts before the next device is tried.
     pub tries: u32,
-    /// Between two self-tests.
+    /// The interval between self-tests.
     pub test_every: Duration,
     /// Whether the node is switched on again.
     pub on: bool,
 }
 
-/// What is called.
+/// The type of a fence device.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DeviceKind {
     /// An external command (docs/fencing.md).
@@ -75,7 +75,7 @@ pub enum DeviceKind {
     },
     /// A relay on a pin of this machine.
     Gpio(Relay),
-    /// A relay of the witness of this name: each node has its own there.
+    /// A relay on the named witness, which has one per node.
     Witness(String),
 }
 
@@ -84,7 +84,7 @@ pub enum DeviceKind {
 pub struct Relay {
     /// The pin that drives it.
     pub pin: String,
-    /// The power comes back by itself after so long; `None`: it is held off until it is to come.
+    /// Power returns automatically after this time; `None`: it stays off until switched on.
     pub pulse: Option<Duration>,
     /// The pin that reads active while the node has power.
     pub sense: Option<String>,
@@ -92,17 +92,17 @@ pub struct Relay {
     pub settle: Duration,
 }
 
-/// How a device makes sure that a node runs nothing.
+/// How a device fences a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Method {
-    /// Off, confirmed, then on.
+    /// Power off, confirm, power on.
     #[default]
     Off,
-    /// One action that does all of it, for devices that know no other.
+    /// A single reset action, for devices that support nothing else.
     Reset,
 }
 
-/// Names and values; among them are passwords, so that they never show.
+/// Option names and values. `Debug` hides the values, which may be passwords.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct DeviceOptions(pub Vec<(String, String)>);
 
@@ -133,23 +133,23 @@ impl fmt::Debug for Parameters {
     }
 }
 
-/// How this machine ends itself.
+/// How this machine fences itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SelfFence {
     /// Full path and arguments.
     pub command: Vec<String>,
-    /// The machine runs nothing any more so long after the command began.
+    /// The longest time from the start of the command until the machine is down.
     pub takes: Duration,
 }
 
-/// What was written about fencing.
+/// The fencing configuration before validation.
 pub(super) struct RawFencing {
     pub(super) devices: Vec<RawDevice>,
-    /// There are more that could not be read, which has been reported.
+    /// Some devices could not be read; their errors have been reported.
     pub(super) unread: bool,
     pub(super) delay: Option<Located<Duration>>,
     pub(super) own: Option<SelfFence>,
-    /// Where `stop_failure` or the rule stands.
+    /// The source locations of `stop_failure` and `rule`.
     pub(super) stop_failure_at: At,
     pub(super) rule_at: At,
 }
@@ -172,12 +172,12 @@ impl RawFencing {
 pub(super) struct RawDevice {
     pub(super) at: At,
     pub(super) nodes: Vec<Located<String>>,
-    /// Its nodes are not known yet: the indices have no meaning.
+    /// Its `nodes` are not resolved yet.
     pub(super) device: FenceDevice,
 }
 
-/// The `stop_failure` that holds if none is written: it keeps the promise of the rule by the means
-/// that this machine has.
+/// The default `stop_failure`: it upholds the rule's guarantee with the means available on this
+/// machine.
 pub(super) fn default_stop_failure(rule: Rule, self_fence: bool) -> StopFailure {
     match rule {
         Rule::AssumeDead => StopFailure::Release,
@@ -188,7 +188,7 @@ pub(super) fn default_stop_failure(rule: Rule, self_fence: bool) -> StopFailure 
 }
 
 impl FenceDevice {
-    /// How people call it; without anything secret.
+    /// The display name, which contains no secrets.
     pub fn name(&self) -> String {
         match &self.kind {
             DeviceKind::Command(command) => command.first().cloned().unwrap_or_default(),
@@ -211,7 +211,8 @@ impl FenceDevice {
         }
     }
 
-    /// The program of others that is called, by its name; `None`: the device is ours or the user's.
+    /// The name of the third-party agent or plug-in; `None` for built-in devices and custom
+    /// commands.
     fn program(&self) -> Option<&str> {
         match &self.kind {
             DeviceKind::Agent { agent, .. } => Some(agent),
@@ -220,7 +221,7 @@ impl FenceDevice {
         }
     }
 
-    /// Why its word proves nothing, if it is a device of that kind.
+    /// Why its success does not prove that the node is off, if that is the case.
     pub fn proves_nothing(&self) -> Option<&'static str> {
         self.program().and_then(fence_agents::no_proof).map(|why| why.english())
     }
@@ -231,22 +232,22 @@ impl FenceDevice {
         Some(Message::new(why.id(), why.english(), &[]))
     }
 
-    /// Whether what it confirms lets a group start elsewhere: not where it switches no power.
+    /// Whether its confirmation permits a takeover. False if it does not switch power.
     pub fn counts(&self) -> bool {
         self.program().is_none_or(fence_agents::counts)
     }
 
-    /// Whether it proves something by a reset alone.
+    /// Whether only its reset action proves that the node was fenced.
     pub fn proves_by_reset(&self) -> bool {
         self.program().is_some_and(fence_agents::proves_by_reset)
     }
 
-    /// Whether nobody here knows what it does: its word is taken on trust.
+    /// Whether the agent is unknown to Latido, so that its result is taken on trust.
     pub fn is_taken_on_trust(&self) -> bool {
         self.program().is_some_and(|name| !fence_agents::is_known(name))
     }
 
-    /// The longest time until it has confirmed or failed for good.
+    /// The longest time until it succeeds or its last attempt fails.
     pub fn longest(&self) -> Duration {
         self.timeout.saturating_mul(self.tries)
     }
@@ -258,14 +259,14 @@ impl NodeConfig {
         self.fencing.devices.iter().filter(move |device| device.nodes.contains(&node))
     }
 
-    /// Whether `node` is switched off and on under `majority` once nobody hears it any more.
+    /// Whether `node` is power-cycled under `majority` when no node can reach it.
     pub fn is_cycled(&self, node: usize) -> bool {
         let proves = |device: &FenceDevice| device.proves_nothing().is_none();
         self.rule == Rule::Majority && self.devices_of(node).any(proves)
     }
 
-    /// Whether `group` is started only when the other nodes that can be switched off are stopped or
-    /// off: something of it may go on there when the daemon was killed or hangs.
+    /// Whether `group` starts only once the other fenceable nodes are stopped or off. Its resources
+    /// may keep running there if the daemon is killed or hangs.
     pub fn waits_for_power(&self, group: &GroupConfig) -> bool {
         let lasts = group.resources.iter().any(|resource| !resource.is_address());
         let cycled = (0..self.nodes.len()).any(|node| self.is_cycled(node));
@@ -283,13 +284,14 @@ impl NodeConfig {
     }
 }
 
-/// Checks what was written.
+/// Validates the settings.
 pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
     let fencing = &raw.fencing;
     let known: Vec<&str> = raw.nodes.iter().map(|node| node.value.as_str()).collect();
     let witnesses: Vec<&str> = raw.witnesses.iter().map(|one| one.value.as_str()).collect();
     if let Some(extra) = fencing.devices.get(DEVICES_MAX) {
-        let message = format!("{} devices: at most {DEVICES_MAX}", fencing.devices.len());
+        let message =
+            format!("{} fence devices: the limit is {DEVICES_MAX}", fencing.devices.len());
         report.error(extra.at, message, "remove some");
     }
     let before = report.errors();
@@ -303,7 +305,7 @@ pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
     match raw.rule {
         Rule::Fencing if !errors => {
             for node in &without {
-                let message = format!("nothing can switch {node} off: no device names it");
+                let message = format!("node {node} has no fence device");
                 report.error(fencing.rule_at, message, cure);
             }
             if without.is_empty() {
@@ -313,26 +315,25 @@ pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
         Rule::Fencing => {}
         Rule::AssumeDead | Rule::Majority => {
             if let Some(delay) = &fencing.delay {
-                let message = "`fence_delay` means nothing without the rule fencing";
+                let message = "`fence_delay` requires the rule fencing";
                 report.error(delay.at, message, "remove it, or write `rule = \"fencing\"`");
             }
         }
     }
     if let (Rule::AssumeDead, Some(first)) = (raw.rule, fencing.devices.first()) {
-        let message = "under assume-dead nobody is fenced before a takeover: this device is used \
-                       only by hand, with `latido fence`";
-        report.warning(first.at, message, "write `rule = \"fencing\"` to be safe in a partition");
+        let message = "assume-dead does not fence before a takeover: this device is used only \
+                       manually, with `latido fence`";
+        report.warning(first.at, message, "write `rule = \"fencing\"` to prevent split brain");
     }
     match raw.stop_failure {
         StopFailure::Reset if fencing.own.is_none() && raw.watchdog.is_none() => {
-            let message = "stop_failure = \"reset\", but nothing says how this machine resets";
+            let message = "stop_failure = \"reset\", but no reset method is configured";
             let cure = "add `[watchdog]`, or `[self_fence]` with a command such as \
                         `[\"/sbin/reboot\", \"-f\", \"-n\"]`";
             report.error(fencing.stop_failure_at, message, cure);
         }
         StopFailure::Fence if raw.rule != Rule::Fencing => {
-            let message = "stop_failure = \"fence\" needs the rule fencing: under this one nobody \
-                           shoots";
+            let message = "stop_failure = \"fence\" requires the rule fencing";
             let cure = "write \"reset\" (this machine resets itself) or \"block\"";
             report.error(fencing.stop_failure_at, message, cure);
         }
@@ -351,10 +352,10 @@ fn check_device(raw: &RawDevice, known: &[&str], witnesses: &[&str], report: &mu
         if !known.contains(&node.value.as_str()) {
             let all = format!("write one of the nodes: {}", known.join(", "));
             let cure = did_you_mean(&node.value, known, &all);
-            report.error(node.at, format!("there is no node {}", node.value), cure);
+            report.error(node.at, format!("unknown node {}", node.value), cure);
         }
         if raw.nodes[..index].iter().any(|other| other.value == node.value) {
-            report.error(node.at, format!("{} is there twice", node.value), "name it once");
+            report.error(node.at, format!("{} appears twice", node.value), "list it once");
         }
     }
     let name = match &raw.device.kind {
@@ -365,14 +366,14 @@ fn check_device(raw: &RawDevice, known: &[&str], witnesses: &[&str], report: &mu
         DeviceKind::Stonith { plugin, .. } => plugin,
     };
     let power =
-        "use a device that cuts power: an outlet, a relay or a management board (docs/fencing.md)";
+        "use a device that cuts power: a switched outlet, a relay or a BMC (docs/fencing.md)";
     if let Some(what) = fence_agents::not_power(name) {
-        let message = format!("{name} {what}: the node keeps its power and goes on running");
+        let message = format!("{name} {what}: the node stays powered and keeps running");
         report.error(raw.at, message, power);
     }
     if let Some(what) = raw.device.proves_nothing() {
-        let then = if raw.device.counts() { "" } else { ". Nobody takes over on its word" };
-        report.warning(raw.at, format!("{name} proves nothing: {what}{then}"), power);
+        let then = if raw.device.counts() { "" } else { ". Its result does not permit a takeover" };
+        report.warning(raw.at, format!("{name} cannot confirm power-off: {what}{then}"), power);
     }
 }
 
@@ -388,18 +389,18 @@ fn check_witness(
             all => format!("write one of the witnesses: {}", all.join(", ")),
         };
         let cure = did_you_mean(name, witnesses, &all);
-        report.error(raw.at, format!("there is no witness {name}"), cure);
+        report.error(raw.at, format!("unknown witness {name}"), cure);
     }
     if nodes.len() > RELAYS {
         let message = format!("a witness has relays for {RELAYS} nodes, not for {}", nodes.len());
-        report.error(raw.at, message, "use an outlet or a management board (docs/fencing.md)");
+        report.error(raw.at, message, "use a switched outlet or a BMC (docs/fencing.md)");
     }
     if raw.device.timeout < WITNESS_TAKES {
         let message = format!(
-            "the time limit ({}) ends before a witness can say that the power is off",
+            "the timeout ({}) expires before a witness can confirm power-off",
             format_duration(raw.device.timeout)
         );
-        let cure = format!("`timeout`: {} or more", format_duration(WITNESS_TAKES));
+        let cure = format!("set `timeout` to {} or more", format_duration(WITNESS_TAKES));
         report.error(raw.at, message, cure);
     }
 }
@@ -408,21 +409,21 @@ fn check_relay(raw: &RawDevice, relay: &Relay, report: &mut Diagnostics) {
     let takes = relay.settle + relay.pulse.unwrap_or_default();
     if raw.device.timeout <= takes {
         let message = format!(
-            "the time limit ({}) ends before the relay has done its work ({})",
+            "the timeout ({}) expires before the relay has finished ({})",
             format_duration(raw.device.timeout),
             format_duration(takes)
         );
-        report.error(raw.at, message, "a longer `timeout`, or a shorter `settle` or `pulse`");
+        report.error(raw.at, message, "increase `timeout`, or shorten `settle` or `pulse`");
     }
     if relay.sense.is_none() {
-        let message = "nothing tells whether this relay has cut the power: that it was switched \
-                       counts as the proof";
-        let cure = "wire the node's power to a pin and name it as `sense`";
+        let message =
+            "this relay cannot confirm power-off: switching it is assumed to cut the power";
+        let cure = "wire the node's power to a pin and set `sense` to that pin";
         report.warning(raw.at, message, cure);
     }
 }
 
-/// Two that shoot each other leave nobody.
+/// Checks that the delay keeps the nodes from fencing each other.
 fn check_delay(raw: &Raw, report: &mut Diagnostics) {
     let Some(delay) = &raw.fencing.delay else { return };
     if !raw.timing.readable {
@@ -431,19 +432,19 @@ fn check_delay(raw: &Raw, report: &mut Diagnostics) {
     let (least, sum) = least_delay(raw);
     let dead = raw.timing.dead.value;
     let show = format_duration;
-    let cure = format!("{} or more, or leave it out", show(least + dead));
+    let cure = format!("use {} or more, or omit it", show(least + dead));
     if delay.value <= least {
         let message = format!(
-            "fence_delay ({}) must exceed the longest fence and two intervals, {sum} = {}, or the \
-             nodes may shoot each other",
+            "fence_delay ({}) must exceed the longest fencing time plus two intervals, {sum} = \
+             {}, or the nodes may fence each other",
             show(delay.value),
             show(least)
         );
         report.error(delay.at, message, cure);
     } else if delay.value < least + dead {
         let message = format!(
-            "fence_delay ({}) is shorter than the longest fence, two intervals and dead ({} + {}): \
-             a node that notices late may be shot by the one that it is about to shoot",
+            "fence_delay ({}) is shorter than the longest fencing time plus two intervals plus \
+             dead ({} + {}): if one node detects a failure late, they may fence each other",
             show(delay.value),
             show(least),
             show(dead)
@@ -452,7 +453,7 @@ fn check_delay(raw: &Raw, report: &mut Diagnostics) {
     }
 }
 
-/// What the delay must exceed, and the sum in words.
+/// The time that the delay must exceed, and its calculation as text.
 fn least_delay(raw: &Raw) -> (Duration, String) {
     let of = |node: &Located<String>| {
         let devices: Vec<&FenceDevice> = raw
@@ -475,7 +476,7 @@ fn least_delay(raw: &Raw) -> (Duration, String) {
     (time + interval * 2, format!("{words} + 2 x {}", format_duration(interval)))
 }
 
-/// The checked fencing. `nodes` are sorted.
+/// Builds the validated fencing configuration. `nodes` are sorted.
 pub(super) fn make(raw: &Raw, nodes: &[String]) -> Fencing {
     let delay = match (&raw.fencing.delay, raw.rule) {
         (Some(delay), _) => delay.value,

@@ -1,23 +1,23 @@
-//! The fence programs of other projects, and which of them really switch a machine's power.
+//! Third-party fence agents, and which of them really switch a machine's power.
 //!
-//! Complete for fence-agents 4.7 to 4.16 and cluster-glue 1.0.12, which Debian 11 to 13 ship. Taken
-//! from the programs themselves: what their `off` does, and what their `status` looks at.
+//! Complete for fence-agents 4.7 to 4.16 and cluster-glue 1.0.12, which Debian 11 to 13 ship. Based
+//! on what each program's `off` does and what its `status` checks.
 use latido_messages::{Template, ids};
 
 /// Agents of fence-agents that leave the machine running, and what they do instead. A configuration
 /// with one of them is refused.
 const NOT_POWER: [(&str, &str); 9] = [
-    ("fence_ifmib", "cuts a network"),
-    ("fence_brocade", "cuts a storage network"),
-    ("fence_cisco_mds", "cuts a storage network"),
-    ("fence_sanbox2", "cuts a storage network"),
-    ("fence_scsi", "takes disks away"),
-    ("fence_mpath", "takes disks away"),
+    ("fence_ifmib", "cuts network access"),
+    ("fence_brocade", "cuts storage network access"),
+    ("fence_cisco_mds", "cuts storage network access"),
+    ("fence_sanbox2", "cuts storage network access"),
+    ("fence_scsi", "revokes disk access"),
+    ("fence_mpath", "revokes disk access"),
     ("fence_kdump", "only waits for a crash"),
-    ("fence_heuristics_ping", "only asks"),
-    ("fence_ack_manual", "only asks: that is `latido confirm-dead`"),
+    ("fence_heuristics_ping", "only pings"),
+    ("fence_ack_manual", "only asks for confirmation (use `latido confirm-dead`)"),
 ];
-/// Devices that answer "done" although nothing is proven: their word does not count.
+/// Devices that report success without proving that the node is off. Their result is ignored.
 const NO_PROOF: [(&str, Template); 10] = [
     ("fence_dummy", ids::fence_agent_for_tests),
     ("null", ids::fence_agent_for_tests),
@@ -30,10 +30,10 @@ const NO_PROOF: [(&str, Template); 10] = [
     ("external/kdumpcheck", ids::fence_agent_kdump),
     ("suicide", ids::fence_agent_suicide),
 ];
-/// It proves as much as the person who answers it: that counts as `latido confirm-dead` does.
+/// Relies on an administrator's confirmation, which counts like `latido confirm-dead`.
 const ASKS: (&str, Template) = ("meatware", ids::fence_agent_person);
 
-/// Agents that switch power, a virtual machine's too; `fence_` stands before each.
+/// Agents that switch the power of a physical or virtual machine, without the `fence_` prefix.
 const AGENTS: &str = "\
      aliyun alom amt apc apc_snmp aws azure_arm bladecenter cdu cisco_ucs cyberpower_ssh \
      docker drac drac5 eaton_snmp eaton_ssh ecloud emerson eps epsr2 gce hds_cb hpblade \
@@ -50,7 +50,7 @@ const PLUGINS: &str = "\
      external/ippower9258 external/libvirt external/nut external/rackpdu external/riloe \
      external/vcenter external/vmware external/xen0 external/xen0-ha";
 
-/// A program by its name: without its directory, and without the plug-in that calls it.
+/// A program's name without its directory or the plug-in that calls it.
 fn plain(name: &str) -> &str {
     match name.strip_prefix("external/") {
         Some(_) => name,
@@ -62,7 +62,7 @@ fn find<T: Copy>(list: &[(&str, T)], name: &str) -> Option<T> {
     list.iter().find(|(known, _)| *known == plain(name)).map(|(_, what)| *what)
 }
 
-/// What it does instead of switching power, so that it cannot be used at all.
+/// For an unusable agent, what it does instead of switching power.
 pub(super) fn not_power(name: &str) -> Option<&'static str> {
     find(&NOT_POWER, name)
 }
@@ -77,14 +77,14 @@ pub(super) fn counts(name: &str) -> bool {
     find(&NO_PROOF, name).is_none()
 }
 
-/// Whether only its `reboot` proves something. `fence_sbd` leaves a message on a disk: `status`,
-/// and a second `off`, say that the node is off as soon as the message is there, `reboot` waits
-/// until the node must have obeyed.
+/// Whether only its `reboot` is proof. `fence_sbd` writes a message to a disk. `status` and a
+/// second `off` report the node as off once the message is written; `reboot` waits until the node
+/// must have acted on it.
 pub(super) fn proves_by_reset(name: &str) -> bool {
     plain(name) == "fence_sbd"
 }
 
-/// Whether the program stands in these lists.
+/// Whether the program is in any of these lists.
 pub(super) fn is_known(name: &str) -> bool {
     let name = plain(name);
     let agent = name.strip_prefix("fence_");

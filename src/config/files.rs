@@ -1,5 +1,5 @@
-//! File reading: regular ones only, of bounded size, with their permissions looked at, and whatever
-//! editor has saved them.
+//! The reader for configuration files: it checks type and size, records permissions and handles the
+//! encodings that editors use.
 use super::characters::{self, Syntax, odd};
 use super::diagnostic::{At, Diagnostics};
 use super::encoding;
@@ -11,12 +11,12 @@ use std::path::Path;
 /// Largest configuration file, in bytes.
 pub(super) const FILE_MAX: u64 = 1 << 17;
 
-/// What is wrong with a file of secrets that is not private; its mode follows.
-pub(super) const NOT_PRIVATE: &str = "others than its owner may read or change it";
+/// The message for a file of secrets with unsafe permissions; its mode follows.
+pub(super) const NOT_PRIVATE: &str = "other users can read or modify this file";
 
 /// A file's content and its permission bits.
 pub(super) struct Content {
-    /// UTF-8, or letters of one byte; lines end with LF.
+    /// UTF-8 or a single-byte encoding, with LF line endings.
     pub(super) bytes: Vec<u8>,
     pub(super) mode: u32,
     /// It was saved as UTF-16.
@@ -28,33 +28,33 @@ pub(super) fn read(path: &Path) -> Result<Content, String> {
     read_up_to(path, FILE_MAX)
 }
 
-/// The same for a file that may have so many bytes.
+/// Reads a file of at most `largest` bytes.
 pub(super) fn read_up_to(path: &Path, largest: u64) -> Result<Content, String> {
     let say = |error: std::io::Error| match error.kind() {
-        std::io::ErrorKind::NotFound => "there is no such file".to_string(),
+        std::io::ErrorKind::NotFound => "the file does not exist".to_string(),
         std::io::ErrorKind::PermissionDenied => {
-            "this user may not read it: run as root, or look at its permissions".to_string()
+            "permission denied: run as root, or check the file's permissions".to_string()
         }
-        _ => format!("it cannot be read: {error}"),
+        _ => format!("cannot read the file: {error}"),
     };
     // A FIFO in its place must not block the program.
     let nonblocking = rustix::fs::OFlags::NONBLOCK.bits() as i32;
     let file = File::options().read(true).custom_flags(nonblocking).open(path).map_err(say)?;
     let metadata = file.metadata().map_err(say)?;
     if !metadata.is_file() {
-        return Err("it is not a regular file".to_string());
+        return Err("not a regular file".to_string());
     }
     let mut bytes = Vec::new();
     file.take(largest + 1).read_to_end(&mut bytes).map_err(say)?;
     if bytes.len() as u64 > largest {
-        return Err(format!("it is larger than {largest} bytes"));
+        return Err(format!("the file is larger than {largest} bytes"));
     }
     let (bytes, converted) = encoding::decode(bytes);
     Ok(Content { bytes, mode: metadata.permissions().mode() & 0o7777, converted })
 }
 
-/// Reads a text file and registers it as it is. The text that is returned is as long, and plain:
-/// what cannot be seen and has a meaning was reported.
+/// Reads a text file and registers its original text. Returns normalised text of the same length,
+/// and reports invisible characters that affect the meaning.
 pub(super) fn text(
     report: &mut Diagnostics,
     path: &Path,
@@ -82,13 +82,16 @@ pub(super) fn text(
 /// Warns of a file that is saved as UTF-16: Latido reads it, but other programs may not.
 pub(super) fn say_converted(report: &mut Diagnostics, file: usize, content: &Content) {
     if content.converted {
-        let cure =
-            "save it as UTF-8: other programs, and older versions of this one, cannot read it";
-        report.warning(At::file(file), "it is saved as UTF-16 (Notepad calls that Unicode)", cure);
+        let cure = "save it as UTF-8: other programs and older Latido versions cannot read it";
+        report.warning(
+            At::file(file),
+            "the file is saved as UTF-16 (Notepad calls that Unicode)",
+            cure,
+        );
     }
 }
 
-/// The text as the parsers want it; what is hidden in it is reported.
+/// Normalises text for the parsers, and reports hidden characters.
 pub(super) fn plain(report: &mut Diagnostics, file: usize, text: &str, syntax: Syntax) -> String {
     let found = characters::plain(text, syntax);
     let line_of = |at: usize| {
@@ -108,7 +111,7 @@ pub(super) fn plain(report: &mut Diagnostics, file: usize, text: &str, syntax: S
                     _ => c,
                 })
                 .collect();
-            let message = format!("{c} is a typographic quote, as word processors make them");
+            let message = format!("{c} is a typographic quote, as inserted by word processors");
             let cure = format!("type straight quotes: `{}`", straight.trim());
             report.error(At::span(file, *at, at + c.len_utf8()), message, cure);
         }
@@ -118,12 +121,12 @@ pub(super) fn plain(report: &mut Diagnostics, file: usize, text: &str, syntax: S
         match odd(*c) {
             Some((name, _)) => {
                 let message = format!("{name} (U+{:04X}) is hidden here", u32::from(*c));
-                report.warning(place, message, "delete this word, and type it again");
+                report.warning(place, message, "delete this word and retype it");
             }
             None => {
-                let cure = "save the file as UTF-8, on every node: with other letters a name is \
-                            another name";
-                report.warning(place, "this letter is not UTF-8 but, it seems, Latin-1", cure);
+                let cure = "save the file as UTF-8 on every node: names in different encodings do \
+                            not match";
+                report.warning(place, "this character is not UTF-8, probably Latin-1", cure);
             }
         }
     }

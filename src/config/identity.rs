@@ -2,20 +2,20 @@
 use super::{ConfigSource, NodeConfig, files};
 use std::path::{Path, PathBuf};
 
-/// The configuration's usual place.
+/// The default configuration file.
 pub const LATIDO_TOML: &str = "/etc/latido/latido.toml";
-/// Heartbeat's usual directory, read when there is no [`LATIDO_TOML`].
+/// Heartbeat's default directory, read when there is no [`LATIDO_TOML`].
 pub const HA_DIR: &str = "/etc/ha.d";
 
 impl ConfigSource {
-    /// What was asked for, else `/etc/latido/latido.toml`, else `/etc/ha.d`.
+    /// The given path, otherwise `/etc/latido/latido.toml`, otherwise `/etc/ha.d`.
     ///
     /// The error says what to do.
     pub fn find(config: Option<PathBuf>, ha_dir: Option<PathBuf>) -> Result<ConfigSource, String> {
         match (config, ha_dir) {
-            (Some(_), Some(_)) => Err("--config and --ha-dir: choose one".to_string()),
+            (Some(_), Some(_)) => Err("use either --config or --ha-dir".to_string()),
             (Some(path), None) if path.is_dir() => Err(format!(
-                "{} is a directory: name the file in it, or use --ha-dir for Heartbeat's files",
+                "{} is a directory: specify a file, or use --ha-dir for Heartbeat's files",
                 path.display()
             )),
             (Some(path), None) => Ok(ConfigSource::Latido(path)),
@@ -27,15 +27,15 @@ impl ConfigSource {
                 Ok(ConfigSource::Heartbeat(PathBuf::from(HA_DIR)))
             }
             (None, None) => Err(format!(
-                "no configuration: there is neither {LATIDO_TOML} nor {HA_DIR}/ha.cf. `latido init \
-                 --peer NAME --address ADDRESS/BITS` writes one; one that is elsewhere is named \
-                 with --config FILE or --ha-dir DIR"
+                "no configuration: neither {LATIDO_TOML} nor {HA_DIR}/ha.cf exists. Create one \
+                 with `latido init --peer NAME --address ADDRESS/BITS`, or specify one with \
+                 --config FILE or --ha-dir DIR"
             )),
         }
     }
 
-    /// The same with the scripts of a Heartbeat directory run, where they are `preferred`, instead
-    /// of what Latido has of its own.
+    /// If `preferred`, makes a Heartbeat directory use its scripts instead of Latido's built-in
+    /// replacements.
     #[must_use]
     pub fn with_scripts(self, preferred: bool) -> ConfigSource {
         match self {
@@ -44,7 +44,7 @@ impl ConfigSource {
         }
     }
 
-    /// Whether scripts are run also where Latido has something of its own for them.
+    /// Whether scripts are run even if Latido has a built-in replacement.
     pub fn prefers_scripts(&self) -> bool {
         matches!(self, ConfigSource::HeartbeatScripts(_))
     }
@@ -68,8 +68,8 @@ impl NodeConfig {
     pub fn local_node(&self, name: Option<&str>) -> Result<usize, String> {
         self.find_node(name).map_err(|who| {
             format!(
-                "this machine is {who}, which is no node of {}: the nodes are {}; name \
-                 it with --node, or correct the configuration",
+                "this machine is {who}, which is not a node in {}: the nodes are {}; select one \
+                 with --node, or correct the configuration",
                 self.source.path().display(),
                 self.nodes.join(", ")
             )
@@ -91,7 +91,7 @@ impl NodeConfig {
         let lower = name.trim().to_ascii_lowercase();
         let place = |wanted: &str| self.nodes.iter().position(|node| node == wanted);
         let short = lower.split('.').next().unwrap_or("");
-        // The same short name twice, in two domains, tells nothing.
+        // A short name that occurs in two domains is ambiguous.
         let mut long = self.nodes.iter().enumerate().filter(|(_, node)| {
             !lower.contains('.') && node.split_once('.').is_some_and(|(host, _)| host == lower)
         });

@@ -7,15 +7,16 @@ use latido_platform::sort::SharedSort;
 use sha2::Sha256;
 use std::path::Path;
 
-/// Most keys of a file.
+/// Maximum number of keys in a file.
 pub(super) const KEYS_MAX: usize = 16;
 /// Number of the one key of an unauthenticated cluster.
 pub const UNAUTHENTICATED_ID: u8 = 0;
-/// The "key" of a cluster without secrets. Public: it seals against accidents, not against people.
+/// The "key" of an unauthenticated cluster. It is public, so it protects against accidents, not
+/// attackers.
 pub const UNAUTHENTICATED_KEY: [u8; 32] = *b"latido: unauthenticated, no key!";
 
-const FORM: &str = "lines are `use N` and `N` followed by 64 hexadecimal digits; \
-                    `latido keygen` makes such a file";
+const FORM: &str = "each line is `use N`, or `N` followed by 64 hexadecimal digits; `latido \
+                    keygen` creates such a file";
 
 /// The frame key of a Heartbeat secret:
 /// HKDF-SHA256 (RFC 5869, no salt, info = `latido frame key v1` followed by the cluster's name).
@@ -30,24 +31,24 @@ pub fn derive(secret: &[u8], cluster: &str) -> [u8; 32] {
     key
 }
 
-/// The key by which the desks of a cluster know each other: who has it can read what they say, and
-/// cannot seal a heartbeat.
+/// The key with which a cluster's web companions authenticate each other. It can decrypt their
+/// traffic, but cannot forge a heartbeat.
 pub fn desk_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido desk key v1", frame_key)
 }
 
-/// The same for nodes that tell each other the public keys by which they copy files.
+/// The key for exchanging the public keys used by file replication.
 pub fn sync_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido sync key v1", frame_key)
 }
 
-/// The same for nodes that tell each other what they know of watched services.
+/// The key for exchanging the state of watched services.
 pub fn monitor_key(frame_key: &[u8; 32]) -> [u8; 32] {
     key_for(b"latido monitor key v1", frame_key)
 }
 
 impl ClusterKeys {
-    /// The keys of a companion, made by one of these functions; the active one first.
+    /// A companion's keys, derived with one of these functions; the active key comes first.
     pub fn derived(&self, make: fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])> {
         let mut keys: Vec<_> = self.keys.iter().map(|(number, key)| (*number, make(key))).collect();
         keys.shared_sort_by_key(|(number, _)| *number != self.active);
@@ -63,7 +64,7 @@ fn key_for(purpose: &[u8], frame_key: &[u8; 32]) -> [u8; 32] {
     key
 }
 
-/// The public key that a cluster without secrets uses.
+/// The publicly known key of an unauthenticated cluster.
 pub(super) fn unauthenticated() -> ClusterKeys {
     ClusterKeys {
         authenticated: false,
@@ -83,10 +84,10 @@ pub fn key_file(keys: &ClusterKeys) -> String {
     text
 }
 
-/// Overwrites a secret before its memory is given back.
+/// Overwrites a secret before its memory is freed.
 pub(super) fn wipe(secret: &mut [u8]) {
     secret.fill(0);
-    // Without this the compiler may leave the stores out, because nobody reads them.
+    // Keeps the compiler from eliminating the dead stores.
     std::hint::black_box(secret);
 }
 
@@ -96,14 +97,12 @@ pub(super) fn read(report: &mut Diagnostics, path: &Path) -> Option<ClusterKeys>
         Ok(content) => content,
         Err(message) => {
             let file = report.file(path, "");
-            // Nobody but root may read a key file.
+            // Only root may read a key file.
             let hidden = std::fs::File::open(path)
                 .is_err_and(|error| error.kind() == std::io::ErrorKind::PermissionDenied);
             let cure = match hidden {
                 true => "run this as root",
-                false => {
-                    "copy it from a node that has it; the first one is made with `latido keygen`"
-                }
+                false => "copy it from another node, or create the first one with `latido keygen`",
             };
             report.error(At::file(file), message, cure);
             return None;
@@ -136,35 +135,35 @@ fn parse(report: &mut Diagnostics, file: usize, text: &str) -> Option<ClusterKey
             ["use", number] => match (number.parse(), active) {
                 (_, Some((_, first))) => {
                     let line = report.line(first);
-                    let message = format!("line {line} has said already which key is used");
+                    let message = format!("line {line} already sets the active key");
                     report.error(at, message, "remove one of the two lines");
                 }
                 (Ok(id), None) => active = Some((id, at)),
-                (Err(_), None) => report.error(at, "key numbers go from 0 to 255", FORM),
+                (Err(_), None) => report.error(at, "key numbers range from 0 to 255", FORM),
             },
             [number, hex] => match (number.parse::<u8>(), parse_hex(hex)) {
                 (Ok(id), Some(_)) if keys.iter().any(|key| key.0 == id) => {
-                    report.error(at, format!("key {id} is there twice"), "number them differently");
+                    report.error(at, format!("key {id} appears twice"), "number them differently");
                 }
                 (Ok(_), Some(key)) if key == [0; 32] => {
-                    report.error(at, "a key of zeros is no secret", FORM);
+                    report.error(at, "a key must not be all zeros", FORM);
                 }
                 (Ok(id), Some(key)) => keys.push((id, key)),
                 (Ok(id), None) => {
                     report.error(at, format!("key {id} is not 64 hexadecimal digits"), FORM);
                 }
-                (Err(_), _) => report.error(at, "this line is not understood", FORM),
+                (Err(_), _) => report.error(at, "cannot parse this line", FORM),
             },
-            _ => report.error(at, "this line is not understood", FORM),
+            _ => report.error(at, "cannot parse this line", FORM),
         }
     }
     if keys.len() > KEYS_MAX {
         report.error(At::file(file), format!("more than {KEYS_MAX} keys"), "remove old ones");
     }
     match active {
-        None => report.error(At::file(file), "no line says which key is used", FORM),
+        None => report.error(At::file(file), "no active key: `use N` is missing", FORM),
         Some((id, at)) if !keys.iter().any(|key| key.0 == id) => {
-            report.error(at, format!("key {id} is to be used, but is not in the file"), FORM);
+            report.error(at, format!("active key {id} is not in the file"), FORM);
         }
         Some((active, _)) if report.errors() == errors => {
             return Some(ClusterKeys { authenticated: true, active, keys });
@@ -229,15 +228,15 @@ mod tests {
     fn faults_are_named_and_secrets_are_not() {
         let key = "5".repeat(64);
         for (text, expected) in [
-            (format!("1 {key}"), "no line says which key is used"),
-            (format!("use 2\n1 {key}"), "key 2 is to be used, but is not in the file"),
-            (format!("use 1\n1 {key}\n1 {key}"), "key 1 is there twice"),
-            (format!("use 1\nuse 1\n1 {key}"), "line 1 has said already"),
+            (format!("1 {key}"), "no active key: `use N` is missing"),
+            (format!("use 2\n1 {key}"), "active key 2 is not in the file"),
+            (format!("use 1\n1 {key}\n1 {key}"), "key 1 appears twice"),
+            (format!("use 1\nuse 1\n1 {key}"), "line 1 already sets"),
             (format!("use 1\n1 {}", &key[1..]), "key 1 is not 64 hexadecimal digits"),
             (format!("use 1\n1 {}", "0".repeat(64)), "zeros"),
             (format!("use 300\n1 {key}"), "0 to 255"),
-            (format!("use 1\n1 {key} x"), "not understood"),
-            (format!("use 1\nkey1 {key}"), "not understood"),
+            (format!("use 1\n1 {key} x"), "cannot parse"),
+            (format!("use 1\nkey1 {key}"), "cannot parse"),
         ] {
             let (keys, said) = parsed(&text);
             assert_eq!(keys, None, "{text}");

@@ -1,5 +1,4 @@
-//! The lease of a group and its worst takeover, and where each part of them comes from
-//! (docs/protocol.md, rule 8).
+//! A group's lease and worst-case takeover time, broken down into parts (docs/protocol.md, rule 8).
 use super::diagnostic::{Diagnostics, Located};
 use super::{GroupConfig, NodeConfig, Resource, Rule, StopFailure, Timing, format_duration, span};
 
@@ -9,21 +8,21 @@ use std::time::Duration;
 /// lifetime in the kernel, and the pause until the kernel checks it.
 pub const KERNEL_LIFETIME: Duration = Duration::from_millis(1300);
 
-/// What silences a group's addresses at the end of its lease, whatever has become of the daemon.
+/// The mechanism that disables a group's addresses when its lease expires, even without the daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Silencer {
-    /// The kernel's lease gate, at that very moment.
+    /// The kernel's lease gate, immediately.
     Gate,
     /// Their lifetime in the kernel, [`KERNEL_LIFETIME`] after it was last renewed.
     Lifetime,
 }
 
-/// A part of a time.
+/// One part of a duration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimePart {
-    /// What it is called.
+    /// Its name.
     pub name: &'static str,
-    /// How long it is.
+    /// Its length.
     pub span: Duration,
     /// Where it comes from.
     pub source: String,
@@ -35,10 +34,10 @@ impl TimePart {
     }
 }
 
-/// A time, part by part.
+/// A duration and its breakdown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Account {
-    /// All of it.
+    /// The total duration.
     pub total: Duration,
     /// Its parts; their sum is the total.
     pub parts: Vec<TimePart>,
@@ -47,13 +46,13 @@ pub struct Account {
 /// What has to happen before a lease ends.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Endings {
-    /// What is stopped, and the time it may take.
+    /// The time allowed for stopping the resources.
     stop: Duration,
     /// Where that comes from.
     stop_source: String,
     /// The reset of this machine after a stop that hangs.
     reset: Option<Duration>,
-    /// The timeout of a watchdog that ends what nobody stops.
+    /// The timeout of the watchdog, which resets the machine if nothing else stops the resources.
     watchdog: Option<Duration>,
 }
 
@@ -61,9 +60,9 @@ impl Endings {
     /// The parts, in the order in which they happen.
     fn parts(&self) -> Vec<TimePart> {
         let mut parts = vec![TimePart::new("stop", self.stop, &*self.stop_source)];
-        let takes = "until a machine that cannot stop it has reset itself";
+        let takes = "time for a machine to reset itself after a failed stop";
         parts.extend(self.reset.map(|span| TimePart::new("reset", span, takes)));
-        let bites = "its timeout: the kernel pets it once more for a daemon that is killed";
+        let bites = "its timeout: the kernel feeds it once more if the daemon is killed";
         parts.extend(self.watchdog.map(|span| TimePart::new("watchdog", span, bites)));
         parts
     }
@@ -72,24 +71,28 @@ impl Endings {
 /// The lease with these endings.
 fn lease(timing: &Timing, endings: &Endings) -> Account {
     let mut parts = vec![
-        TimePart::new("dead", timing.dead, "[timing] dead: silence until an owner is given up"),
+        TimePart::new(
+            "dead",
+            timing.dead,
+            "[timing] dead: silence until the owner is declared dead",
+        ),
         TimePart::new("interval", timing.interval, "[timing] interval: between two claims"),
-        TimePart::new("round trip", timing.interval, "claim and grant on their way: an interval"),
+        TimePart::new("round trip", timing.interval, "claim and grant in transit: one interval"),
     ];
     parts.extend(endings.parts());
     let needed: Duration = parts.iter().map(|part| part.span).sum();
     let total = Duration::from_micros(latido_core::Config::lease_for(span(needed)).micros());
-    let source = "2/98 of the lease: two clocks, each up to 1 % wrong";
+    let source = "2/98 of the lease: two clocks, each drifting up to 1 %";
     parts.push(TimePart::new("clocks", total - needed, source));
     Account { total, parts }
 }
 
 impl NodeConfig {
-    /// The longest time that a stop of `group` takes, until nothing of it can be in two places.
+    /// The longest time needed to stop `group`, so that no resource can run on two nodes.
     ///
-    /// Addresses end by themselves: at the end of the lease, or their lifetime after they were last
-    /// renewed. An orderly stop that is still under way at the end of the lease is broken off, and
-    /// the processes are killed: so only the time for that counts.
+    /// Addresses expire by themselves, at the end of the lease or of their lifetime. A graceful
+    /// stop that is still running at the end of the lease is aborted and the processes are killed,
+    /// so only the time to kill them counts.
     pub fn stop_budget(&self, group: &GroupConfig, silencer: Silencer) -> Duration {
         self.endings(group, silencer).stop
     }
@@ -107,14 +110,14 @@ impl NodeConfig {
         let stop = killed + undone;
         let mut parts = Vec::new();
         if !killed.is_zero() {
-            parts.push(format!("{} to kill what runs", format_duration(killed)));
+            parts.push(format!("{} to kill processes", format_duration(killed)));
         }
         let others = group.resources.iter().filter(|one| !one.ends_by_kill());
         let time =
             |one: &Resource| Some(format!("{} {}", one.name, format_duration(one.kill_timeout()?)));
         parts.extend(others.filter_map(time));
         let mut source = match parts.is_empty() {
-            true => "nothing but addresses".to_owned(),
+            true => "addresses only".to_owned(),
             false => parts.join(" + "),
         };
         let reset = self.reset_budget(group);
@@ -123,7 +126,7 @@ impl NodeConfig {
         let mut ends = Endings { stop, reset, watchdog, ..Endings::default() };
         match silencer {
             Silencer::Gate if has_address => {
-                source.push_str("; the lease gate silences addresses at the lease's end");
+                source.push_str("; the lease gate blocks addresses when the lease expires");
             }
             Silencer::Lifetime if has_address && stop < KERNEL_LIFETIME => {
                 let lifetime = format_duration(KERNEL_LIFETIME);
@@ -135,9 +138,9 @@ impl NodeConfig {
         Endings { stop_source: source, ..ends }
     }
 
-    /// How long a grant of `group` binds a voter: dead, an interval, a round trip (taken for an
-    /// interval) and what must have ended before, and 2/98 of it for two clocks that may each be
-    /// wrong by 1 %.
+    /// How long a grant of `group` binds a voter: dead, an interval, a round trip (counted as an
+    /// interval) and the time to stop, plus 2/98 of the lease for two clocks that may each drift by
+    /// 1 %.
     ///
     /// The same as [`latido_core::Config::lease`].
     pub fn lease(&self, group: &GroupConfig, silencer: Silencer) -> Account {
@@ -155,24 +158,24 @@ impl NodeConfig {
                         self.timing.dead,
                         "[timing] dead: silence until presumed dead",
                     ),
-                    under_way("[timing] interval: its last heartbeat is under way for so long"),
+                    under_way("[timing] interval: its last heartbeat in transit"),
                 ];
                 parts.extend(self.probing(group));
                 parts
             }
             Rule::Fencing => {
-                let off = "until its power is off: every try of its devices but the last fails";
+                let off = "until it is powered off, if only the last fence attempt succeeds";
                 vec![
                     TimePart::new(
                         "dead",
                         self.timing.dead,
                         "[timing] dead: silence until it is fenced",
                     ),
-                    under_way("[timing] interval: its last heartbeat is under way for so long"),
+                    under_way("[timing] interval: its last heartbeat in transit"),
                     TimePart::new(
                         "delay",
                         self.fencing.delay,
-                        "fence_delay: the other one may shoot",
+                        "fence_delay: the peer may fence first",
                     ),
                     TimePart::new("fence", self.longest_fence(), off),
                 ]
@@ -182,12 +185,10 @@ impl NodeConfig {
                 let mut parts = vec![
                     TimePart::new("lease", lease, "voters are bound by the owner's last claim"),
                     TimePart::new("slow clock", lease / 99, "a voter's clock may be 1 % slow"),
-                    under_way(
-                        "the owner's last claim, or the last grant, is under way for so long",
-                    ),
+                    under_way("the owner's last claim, or the last grant, in transit"),
                 ];
                 if self.waits_for_power(group) {
-                    let off = "its services may go on until its power is off: see [[fence]]";
+                    let off = "its services may run until it is powered off: see [[fence]]";
                     parts.push(TimePart::new("fence", self.longest_fence(), off));
                 }
                 parts
@@ -196,7 +197,7 @@ impl NodeConfig {
         Account { total: parts.iter().map(|part| part.span).sum(), parts }
     }
 
-    /// Refuses what takes longer than the operator has said it may.
+    /// Reports groups whose takeover can exceed `takeover_max`.
     pub(super) fn check_takeover(&self, limit: &Located<Duration>, report: &mut Diagnostics) {
         let show = |span: Duration| format_duration(whole_ms(span));
         for group in &self.groups {
@@ -212,7 +213,7 @@ impl NodeConfig {
                      {most}",
                     show(ungated)
                 );
-                let cure = "see that every node has the gate (docs/gate.md)";
+                let cure = "make sure every node has the lease gate (docs/gate.md)";
                 report.warning(limit.at, message, cure);
                 continue;
             }
@@ -222,8 +223,8 @@ impl NodeConfig {
             };
             let Some(part) = parts.iter().max_by_key(|part| part.span) else { continue };
             let message = format!(
-                "group {name}: a takeover takes up to {}, longer than {most}; most of it: {} {} \
-                 ({})",
+                "group {name}: a takeover takes up to {}, longer than {most}; largest part: {} \
+                 {} ({})",
                 show(gated),
                 part.name,
                 show(part.span),
@@ -231,9 +232,9 @@ impl NodeConfig {
             );
             let cure = match part.name {
                 "stop" => "shorten its kill_timeout, or raise takeover_max",
-                "watchdog" => "a watchdog with a shorter timeout, or raise takeover_max",
-                "delay" | "fence" => "a quicker device or fewer tries, or raise takeover_max",
-                "reset" => "a quicker reset, or raise takeover_max",
+                "watchdog" => "use a shorter watchdog timeout, or raise takeover_max",
+                "delay" | "fence" => "use a faster device or fewer tries, or raise takeover_max",
+                "reset" => "use a faster reset, or raise takeover_max",
                 _ => "shorten [timing] dead and interval, or raise takeover_max",
             };
             report.error(limit.at, message, cure);
@@ -248,12 +249,12 @@ impl NodeConfig {
         let window = Duration::from_micros(window.micros());
         let beyond = (timing.warn + window).saturating_sub(timing.dead);
         let asked = self.probe && group.has_address() && !beyond.is_zero();
-        let source = "whether somebody still answers for its addresses is asked from `warn` on";
+        let source = "checks whether its addresses are still in use, starting at `warn`";
         asked.then(|| TimePart::new("probe", beyond, source))
     }
 }
 
-/// A time as people want to read it: in whole milliseconds, rounded up.
+/// Rounds a duration up to whole milliseconds, for display.
 pub fn whole_ms(span: Duration) -> Duration {
     let ms = span.as_nanos().div_ceil(1_000_000);
     Duration::from_millis(u64::try_from(ms).unwrap_or(u64::MAX))
@@ -273,7 +274,7 @@ mod tests {
         Duration::from_millis(ms)
     }
 
-    /// The lease of which so many milliseconds remain for slow clocks, in whole microseconds.
+    /// The lease that leaves `needed` milliseconds after clock drift, in whole microseconds.
     fn leased(needed: u64) -> Duration {
         Duration::from_micros(needed * 1000 * 98 / 96)
     }
@@ -283,7 +284,7 @@ mod tests {
         Resource { stop_timeout: ms(stop), ..Resource::new(kind) }
     }
 
-    /// A service that is killed within so long.
+    /// A service with this kill timeout.
     fn service(kill: u64) -> Resource {
         let kind = ResourceSpec::Service { name: "httpd".into(), script_dirs: Vec::new() };
         let monitoring = Monitoring { kill_timeout: Some(ms(kill)), ..Monitoring::default() };
@@ -350,7 +351,7 @@ mod tests {
             (vec![address(5000), service(2000), service(300)], 2000, 2000),
             (vec![service(100), address(5000)], 100, lifetime),
             (vec![service(100)], 100, 100),
-            // A disk is unmounted when nobody uses it any more.
+            // A disk is unmounted after its users have stopped.
             (vec![disk(), service(1000), address(5000)], 6000, 6000),
         ] {
             let group = group(resources);
@@ -500,7 +501,7 @@ mod tests {
     fn a_silent_lan_is_asked_for_as_long_as_in_the_core() {
         for dead in [3, 20, 30, 1000, 4000, 30_000] {
             let group = group(vec![address(1)]);
-            // So late that the whole window lies beyond dead, but for a millisecond.
+            // With this `warn`, all but one millisecond of the window is after `dead`.
             let config = config(Rule::AssumeDead, [1, dead - 1, dead], vec![group.clone()]);
             let core = in_the_core(&config.timing, &Endings::default());
             let beyond = core.ask_window().micros() / 1000 - 1;

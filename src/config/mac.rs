@@ -1,8 +1,8 @@
-//! Ethernet addresses as people write them.
+//! MAC address parsing and formatting.
 use std::fmt;
 use std::str::FromStr;
 
-/// The Ethernet address of one machine's interface: neither a group's nor all zeros.
+/// A unicast MAC address: neither multicast nor all zeros.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Mac([u8; 6]);
 
@@ -16,7 +16,7 @@ impl Mac {
 impl FromStr for Mac {
     type Err = &'static str;
 
-    /// `52:54:00:12:34:56`, also with `-`. The error is the cure.
+    /// Parses `52:54:00:12:34:56`, also with `-`. The error suggests a fix.
     fn from_str(text: &str) -> Result<Mac, &'static str> {
         const FORM: &str = "write six bytes such as \"52:54:00:12:34:56\"; `ip link` shows them";
         let separator = if text.contains('-') { '-' } else { ':' };
@@ -31,10 +31,10 @@ impl FromStr for Mac {
             return Err(FORM);
         }
         if octets[0] & 1 != 0 {
-            return Err("it is the address of a group: without `peers` everybody is addressed");
+            return Err("it is a multicast address; without `peers`, the link uses broadcast");
         }
         if octets == [0; 6] {
-            return Err("all zeros is nobody's; `ip link` shows the address of each interface");
+            return Err("it is all zeros; `ip link` shows the address of each interface");
         }
         Ok(Mac(octets))
     }
@@ -73,7 +73,7 @@ mod tests {
             ("é2:54:00:12:34:56", "six bytes"),
             ("ff:ff:ff:ff:ff:ff", "without `peers`"),
             ("01:00:5e:00:00:01", "without `peers`"),
-            ("00:00:00:00:00:00", "nobody's"),
+            ("00:00:00:00:00:00", "all zeros"),
         ] {
             let refused = text.parse::<Mac>().expect_err(text);
             assert!(refused.contains(cure), "{text}: {refused}");

@@ -1,4 +1,4 @@
-//! A checked configuration as `latido.toml`.
+//! Serialisation of a validated configuration as `latido.toml`.
 mod fence;
 
 use super::check::{default_timeout, format_prefixed};
@@ -14,7 +14,7 @@ use std::path::Path;
 /// Where the keys of a migrated configuration are expected.
 pub const KEYS_FILE: &str = "/etc/latido/keys";
 
-/// The configuration as the text of a `latido.toml` that means the same.
+/// The text of an equivalent `latido.toml`.
 ///
 /// It names `/etc/latido/keys` as the key file (see [`super::key_file`]): a [`NodeConfig`] holds
 /// the keys, but not the path that they were read from.
@@ -25,7 +25,7 @@ pub fn migrate(config: &NodeConfig) -> String {
 /// The same, with the keys in another file.
 pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     let mut text = entry("realtime", OrFalse(config.realtime)).lines();
-    // Blanks after a key align the values.
+    // Spaces after a key align the values.
     text += &entry("name ", &config.cluster).put("nodes", &config.nodes).under("[cluster]");
     text.extend(config.witnesses.iter().map(|name| entry("name", name).under("[[witness]]")));
     let timing = &config.timing;
@@ -36,9 +36,9 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
         .put("failback_delay", timing.failback_delay)
         .under("[timing]");
     let meaning = match config.rule {
-        Rule::AssumeDead => "with every path cut, both nodes will own every group",
-        Rule::Fencing => "nobody takes over before the other's power is proven to be off",
-        Rule::Majority => "one owner in every partition",
+        Rule::AssumeDead => "if all links fail, both nodes run every group",
+        Rule::Fencing => "no takeover until the peer is confirmed to be powered off",
+        Rule::Majority => "at most one owner, even in a network partition",
     };
     text += &entry("rule", RawToml(format!("{}   # {meaning}", rule_name(config.rule).toml())))
         .put("stop_failure", stop_failure_name(config.stop_failure))
@@ -49,7 +49,7 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     if config.keys.authenticated {
         text += &entry("file", keys).under("[keys]");
     } else {
-        text += "\n[keys]\nauthenticated = false   # anybody can take the cluster over\n";
+        text += "\n[keys]\nauthenticated = false   # anyone can take control of the cluster\n";
     }
     text.extend(config.links.iter().map(link_table));
     text.extend(config.groups.iter().map(|group| group_table(config, group)));
@@ -93,10 +93,10 @@ fn link_table(link: &Link) -> String {
     medium.changed("direct", link.direct, false).under("[[link]]")
 }
 
-/// What is not as usual on a serial line.
+/// The non-default settings of a serial line.
 fn line_fields(line: &SerialLine) -> TomlEntries {
     if let Some(Bus { direction, slot, .. }) = &line.bus {
-        // The rest means nothing on a bus.
+        // The other settings do not apply to a bus.
         return entry("mode", "rs485")
             .put_if(*direction == Direction::Rts, "direction", "rts")
             .optional("slot", *slot);
@@ -112,7 +112,7 @@ fn line_fields(line: &SerialLine) -> TomlEntries {
 fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
     let prefer = group.prefer.iter().filter_map(|node| config.nodes.get(*node));
     let objective = group.objective.map(|objective| {
-        // Four decimals are more than anybody measures.
+        // Four decimals exceed any practical precision.
         let percent = format!("{:.4}", objective * 100.0);
         format!("{}%", percent.trim_end_matches('0').trim_end_matches('.'))
     });

@@ -8,24 +8,25 @@ use super::{Link, Medium, NodeConfig, ResourceSpec, Rule, Timing, format_duratio
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// References of one configuration; each is a host, or a list of hosts.
+/// Maximum number of references; each is a host or a list of hosts.
 const REFERENCES_MAX: usize = 16;
-/// Hosts of all references together.
+/// Maximum number of hosts in all references.
 const HOSTS_MAX: usize = 64;
-/// Routers answer echo requests when they have nothing better to do: below this time a missing
-/// answer says little. While a peer is late it is asked more often, whatever this time is.
+/// Routers answer echo requests at low priority, so a shorter silence means little. While a peer is
+/// late, reference hosts are pinged more often regardless.
 const DEAD_MIN: Duration = Duration::from_secs(1);
 const INTERVAL_MAX: Duration = Duration::from_secs(1);
-const CURE: &str = "name what both nodes should reach on the clients' side: a router, a switch";
+const CURE: &str =
+    "use a host on the client network that both nodes should reach: a router or switch";
 
-/// What tells whether this node is connected (Heartbeat's `ping` nodes).
+/// The reference hosts, which show whether this node is connected (Heartbeat's `ping` nodes).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct References {
-    /// The references; of each, one of its hosts (addresses or names) has to answer.
+    /// The references. Each is reachable if any of its hosts (addresses or names) responds.
     pub hosts: Vec<Vec<String>>,
-    /// Between two echo requests to a host.
+    /// The interval between echo requests to a host.
     pub interval: Duration,
-    /// Without an answer for so long, a host is out of reach (Heartbeat's `deadping`).
+    /// A host is unreachable after this long without a reply (Heartbeat's `deadping`).
     pub dead: Duration,
     /// How long another node must have reached more references before the groups go there;
     /// `None`: references only hold back takeovers (Heartbeat without `ipfail`).
@@ -33,16 +34,16 @@ pub struct References {
 }
 
 impl References {
-    /// How people call one of them: `192.168.0.1`, `192.168.0.2 or 192.168.0.3`.
+    /// The display name of a reference: `192.168.0.1`, `192.168.0.2 or 192.168.0.3`.
     pub fn name(&self, index: usize) -> String {
         self.hosts.get(index).map_or_else(String::new, |hosts| hosts.join(" or "))
     }
 }
 
-/// References as written; times that are not written have defaults.
+/// The references before validation; unset durations have defaults.
 #[derive(Default)]
 pub(super) struct RawReferences {
-    /// Where they stand, if they do.
+    /// Their source location, if they are configured.
     pub(super) at: Option<At>,
     pub(super) hosts: Vec<Vec<Located<String>>>,
     pub(super) interval: Option<Located<Duration>>,
@@ -50,15 +51,15 @@ pub(super) struct RawReferences {
     pub(super) settle: Settle,
 }
 
-/// When groups go to a node that reaches more references.
+/// When groups move to a node that reaches more references.
 #[derive(Default)]
 pub(super) enum Settle {
-    /// After the usual time.
+    /// After the default time.
     #[default]
     Usual,
     /// After this time.
     After(Located<Duration>),
-    /// They do not.
+    /// Never.
     Never,
 }
 
@@ -84,8 +85,8 @@ pub(super) fn check(
     let place = |time: &Option<Located<Duration>>| time.as_ref().map_or(at, |time| time.at);
     let show = format_duration;
     if interval < Duration::from_millis(1) || interval > Duration::from_secs(3600) {
-        let message = format!("references cannot be asked every {}", show(interval));
-        report.error(place(&raw.interval), message, "from 1ms to 1h; a fifth of `dead` is usual");
+        let message = format!("a reference interval of {} is out of range", show(interval));
+        report.error(place(&raw.interval), message, "from 1ms to 1h; a fifth of `dead` is typical");
     } else if dead <= interval * 2 {
         let message = format!(
             "the references' dead time ({}) must be more than two of their intervals ({})",
@@ -93,14 +94,18 @@ pub(super) fn check(
             show(interval)
         );
         let here = if raw.dead.is_some() { &raw.dead } else { &raw.interval };
-        report.error(place(here), message, "five intervals are usual");
+        report.error(place(here), message, "five intervals is typical");
     }
     if dead > Duration::from_secs(86_400) {
-        report.error(place(&raw.dead), "longer than a day", "at most 24h");
+        report.error(place(&raw.dead), "this duration is longer than a day", "at most 24h");
     }
     if let Settle::After(time) = &raw.settle {
         if time.value > Duration::from_secs(86_400) {
-            report.error(time.at, "longer than a day", "at most 24h; `settle = false`: never");
+            report.error(
+                time.at,
+                "this duration is longer than a day",
+                "at most 24h, or `settle = false` for never",
+            );
         } else if time.value < interval * 2 {
             let message = format!(
                 "settle ({}) is shorter than two of the references' intervals ({}): groups move \
@@ -108,7 +113,7 @@ pub(super) fn check(
                 show(time.value),
                 show(interval)
             );
-            report.warning(time.at, message, format!("{} or more", show(dead)));
+            report.warning(time.at, message, format!("use {} or more", show(dead)));
         }
     }
     let hosts = |list: &Vec<Located<String>>| list.iter().map(|host| host.value.clone()).collect();
@@ -122,7 +127,7 @@ fn check_hosts(
     report: &mut Diagnostics,
 ) {
     if lists.is_empty() {
-        report.error(at, "no references are named", CURE);
+        report.error(at, "no reference hosts are listed", CURE);
     }
     if lists.len() > REFERENCES_MAX || lists.iter().flatten().count() > HOSTS_MAX {
         let message = format!("more than {REFERENCES_MAX} references or {HOSTS_MAX} hosts");
@@ -131,19 +136,23 @@ fn check_hosts(
     let mut seen: Vec<&str> = Vec::new();
     for host in lists.iter().flatten() {
         if let Err(cure) = values::peer(&host.value) {
-            report.error(host.at, format!("`{}` is no address", host.value), cure);
+            report.error(host.at, format!("`{}` is not a valid address", host.value), cure);
         } else if let Some(why) = useless(&host.value, groups) {
-            report.error(host.at, format!("{} tells nothing: {why}", host.value), CURE);
+            report.error(
+                host.at,
+                format!("{} cannot be a reference host: {why}", host.value),
+                CURE,
+            );
         }
         if seen.contains(&host.value.as_str()) {
-            let message = format!("{} is there twice: it would count twice", host.value);
-            report.error(host.at, message, "name it once");
+            let message = format!("{} appears twice and would count twice", host.value);
+            report.error(host.at, message, "list it once");
         }
         seen.push(&host.value);
     }
 }
 
-/// References that are nodes, as far as a link shows it: they fall silent with the node.
+/// Warns about reference hosts that a link shows to be nodes: they fail together with the node.
 fn warn_of_nodes(lists: &[Vec<Located<String>>], links: &[Link], report: &mut Diagnostics) {
     for host in lists.iter().flatten() {
         let sends = |link: &&Link| match &link.medium {
@@ -152,8 +161,8 @@ fn warn_of_nodes(lists: &[Vec<Located<String>>], links: &[Link], report: &mut Di
         };
         if let Some(link) = links.iter().find(sends) {
             let message = format!(
-                "{} is a node of the cluster (link {} sends there): when that node is silent, it \
-                 does not count as a reference",
+                "{} is a cluster node (a peer of link {}): while that node is silent, it does \
+                 not count as a reference host",
                 host.value, link.name
             );
             report.warning(host.at, message, CURE);
@@ -161,19 +170,19 @@ fn warn_of_nodes(lists: &[Vec<Located<String>>], links: &[Link], report: &mut Di
     }
 }
 
-/// Why a host would say nothing about this node's connection.
+/// Why a host is unsuitable for testing this node's connectivity.
 fn useless(host: &str, groups: &[RawGroup]) -> Option<String> {
     let address: IpAddr = host.parse().ok()?;
     let moves =
         |kind: &ResourceSpec| matches!(kind, ResourceSpec::Address(own) if own.address == address);
     if address.is_loopback() || address.is_unspecified() {
-        return Some("with this address every machine reaches only itself".to_string());
+        return Some("this address always refers to the local machine".to_string());
     }
     if address.is_multicast() || address == IpAddr::from([255; 4]) {
-        return Some("it is not the address of one machine".to_string());
+        return Some("it is not a unicast address".to_string());
     }
     if matches!(address, IpAddr::V6(v6) if v6.is_unicast_link_local()) {
-        return Some("a link-local address is another machine on every interface".to_string());
+        return Some("a link-local address is ambiguous across interfaces".to_string());
     }
     let mut resources =
         groups.iter().flat_map(|group| group.resources.iter().map(move |one| (group, one)));
@@ -182,7 +191,7 @@ fn useless(host: &str, groups: &[RawGroup]) -> Option<String> {
     Some(format!("{name} moves with group {}", group.name.value))
 }
 
-/// Whether addresses are probed before a takeover, if nothing is written.
+/// Whether addresses are probed before a takeover by default.
 pub(super) fn probe_by_default(rule: Rule) -> bool {
     rule == Rule::AssumeDead
 }

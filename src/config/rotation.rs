@@ -1,5 +1,5 @@
-//! Changes of a key file, line by line, so that comments and order stay: Latido's own, or
-//! Heartbeat's `authkeys`. What is written was read again by the same code that the daemon uses.
+//! Line-based editing of Latido's key file or Heartbeat's `authkeys`, preserving comments and
+//! order. The daemon's own parser validates the result before it replaces the file.
 use super::characters::{self, Syntax};
 use super::diagnostic::Diagnostics;
 use super::{
@@ -9,14 +9,14 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// Which kind of file.
+/// The file format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum KeyFileFormat {
     Latido,
     Authkeys,
 }
 
-/// A key file as it stands, and as it is to be. Secrets leave it by [`KeyFile::line`] alone.
+/// A key file with its pending changes. Only [`KeyFile::line`] exposes secrets.
 pub struct KeyFile {
     path: PathBuf,
     form: KeyFileFormat,
@@ -30,7 +30,7 @@ impl Drop for KeyFile {
     }
 }
 
-/// Overwrites a secret text before its memory is given back.
+/// Overwrites a secret string before its memory is freed.
 fn wipe(text: String) {
     keys::wipe(&mut text.into_bytes());
 }
@@ -39,7 +39,7 @@ impl KeyFile {
     /// The key file of a configuration.
     ///
     /// # Errors
-    /// There is none, or it is faulty: what to do.
+    /// The file is missing or invalid; the message suggests a fix.
     pub fn of(source: &ConfigSource) -> Result<KeyFile, String> {
         let (path, form) = match source {
             ConfigSource::Heartbeat(dir) | ConfigSource::HeartbeatScripts(dir) => {
@@ -47,26 +47,26 @@ impl KeyFile {
             }
             ConfigSource::Latido(path) => (named(path)?, KeyFileFormat::Latido),
         };
-        // A link stays a link: what it leads to is changed.
+        // Edit the target of a symbolic link rather than replacing the link.
         let path = fs::canonicalize(&path).unwrap_or(path);
         let (text, keys) = read(&path, form)?;
         let file = KeyFile { path, form, text, keys };
         if !file.keys.authenticated {
             return Err(format!(
-                "{}: method crc: this cluster has no secret, so there is none to be changed; give \
-                 both nodes the same `auth 1` and `1 sha1 SECRET` while Latido is stopped on both",
+                "{}: method crc: this cluster has no secret to rotate; stop Latido on both nodes \
+                 and give both the same `auth 1` and `1 sha1 SECRET`",
                 file.path.display()
             ));
         }
         Ok(file)
     }
 
-    /// Where it is.
+    /// The file's path.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// The number of the key that seals.
+    /// The number of the active key.
     pub fn active(&self) -> u8 {
         self.keys.active
     }
@@ -98,12 +98,12 @@ impl KeyFile {
         }
     }
 
-    /// The line of a key, secret and all.
+    /// The line of a key, including its secret.
     pub fn line(&self, number: u8) -> Option<&str> {
         self.text.lines().find(|line| number_of(line) == Some(number)).map(str::trim)
     }
 
-    /// The one line of `text`, a part or a copy of such a file, whose number is not used here.
+    /// The single line of `text` (all or part of a key file) whose key number is new here.
     ///
     /// # Errors
     /// There is none, or there are several, or the number means another key here.
@@ -116,9 +116,9 @@ impl KeyFile {
                 Some(known) if words(known) == words(line) => {}
                 Some(_) => {
                     return Err(format!(
-                        "key {number} is another one in {}: on the node that made it, `latido \
-                         key retire {number}` and `latido key add --number N` with a number that \
-                         is free on all",
+                        "key {number} is different in {}: on the node that created it, run \
+                         `latido key retire {number}` and `latido key add --number N` with a \
+                         number that is free on all nodes",
                         self.path.display()
                     ));
                 }
@@ -126,10 +126,9 @@ impl KeyFile {
         }
         match news[..] {
             [line] => Ok(line.to_owned()),
-            [] => Err("it has no key that is not here already".to_owned()),
-            _ => {
-                Err("it has several new keys: add one at a time, from a file with its line".into())
-            }
+            [] => Err("it contains no new key".to_owned()),
+            _ => Err("it has several new keys: add one at a time, from a file with only that line"
+                .into()),
         }
     }
 
@@ -142,7 +141,9 @@ impl KeyFile {
         let number = number_of(line).filter(|number| *number <= last);
         let number = number.ok_or(format!("keys are numbered 0 to {last} in this file"))?;
         if self.line(number).is_some() {
-            return Err(format!("key {number} is there already; --number takes another number"));
+            return Err(format!(
+                "key {number} already exists; choose another number with --number"
+            ));
         }
         if !self.text.is_empty() && !self.text.ends_with('\n') {
             self.text.push('\n');
@@ -152,23 +153,22 @@ impl KeyFile {
         Ok(number)
     }
 
-    /// Seals with this key from now on.
+    /// Makes this the active key.
     ///
     /// # Errors
     /// It is not in the file.
     pub fn choose(&mut self, number: u8) -> Result<(), String> {
         if !self.numbers().contains(&number) {
             return Err(format!(
-                "there is no key {number} in {}: `latido key add` first, here and on every other \
-                 node",
+                "there is no key {number} in {}: first run `latido key add` on every node",
                 self.path.display()
             ));
         }
         let form = self.form;
-        // Of several `auth` the last one counts.
+        // The last `auth` line wins.
         let place = self.text.split_inclusive('\n').map(|line| chooses(line, form));
         let Some(place) = place.collect::<Vec<_>>().iter().rposition(|it| *it) else {
-            return Err("no line of the file says which key is used".to_owned());
+            return Err("the file does not set an active key".to_owned());
         };
         let lines = self.text.split_inclusive('\n').enumerate().map(|(index, line)| {
             if index == place { renumbered(line, number) } else { line.to_owned() }
@@ -181,12 +181,12 @@ impl KeyFile {
     /// Removes a key.
     ///
     /// # Errors
-    /// It is in use, or not there.
+    /// The key is active or does not exist.
     pub fn retire(&mut self, number: u8) -> Result<(), String> {
         if number == self.keys.active {
             return Err(format!(
-                "key {number} is in use: this node seals with it. First `latido key add` on every \
-                 node, then `latido key use N` on every node, then retire this one"
+                "key {number} is this node's active key. Run `latido key add` on every node, \
+                 then `latido key use N` on every node, then retire this one"
             ));
         }
         if self.line(number).is_none() {
@@ -198,14 +198,14 @@ impl KeyFile {
         Ok(())
     }
 
-    /// Writes it: complete or not at all, readable by nobody else at any moment, and only after the
-    /// daemon's own reader has taken it.
+    /// Writes the file atomically, after the daemon's parser has accepted it. It is never readable
+    /// by other users.
     ///
     /// # Errors
-    /// What it could not be done for; the file is as it was.
+    /// The reason for the failure; the file is unchanged.
     pub fn store(&mut self) -> Result<(), String> {
         let path = &self.path;
-        let say = |error: io::Error| format!("{} cannot be written: {error}", path.display());
+        let say = |error: io::Error| format!("cannot write {}: {error}", path.display());
         let owner = fs::metadata(path).map_err(say)?;
         let new = NewFile::write(path, self.text.as_bytes(), 0o600).map_err(say)?;
         let _ = std::os::unix::fs::fchown(new.file(), Some(owner.uid()), Some(owner.gid()));
@@ -218,22 +218,25 @@ impl KeyFile {
     }
 }
 
-/// The text and what the daemon's reader makes of it.
+/// The file's text and its keys, as parsed by the daemon.
 fn read(path: &Path, form: KeyFileFormat) -> Result<(String, ClusterKeys), String> {
     let mut report = Diagnostics::default();
     let keys = match form {
         KeyFileFormat::Latido => keys::read(&mut report, path),
-        // Which cluster it is does not matter to the form.
+        // The cluster name does not affect the syntax.
         KeyFileFormat::Authkeys => heartbeat::authkeys::read(path, "", &mut report),
     };
     let found = report.finish();
     if let Some(error) = found.iter().find(|found| found.severity == Severity::Error) {
         return Err(error.to_string());
     }
-    let keys = keys.ok_or_else(|| format!("{} holds no key", path.display()))?;
+    let keys = keys.ok_or_else(|| format!("{} contains no key", path.display()))?;
     let content = files::read(path).map_err(|why| format!("{}: {why}", path.display()))?;
     let text = String::from_utf8(content.bytes).map_err(|_| {
-        format!("{} is not UTF-8: what is in it would be lost; change it by hand", path.display())
+        format!(
+            "{} is not UTF-8, so rewriting it would lose data; edit it manually",
+            path.display()
+        )
     })?;
     let text = match form {
         KeyFileFormat::Latido => characters::plain(&text, Syntax::Words).text,
@@ -242,18 +245,18 @@ fn read(path: &Path, form: KeyFileFormat) -> Result<(String, ClusterKeys), Strin
     Ok((text, keys))
 }
 
-/// The key file that a latido.toml names.
+/// The key file configured in a latido.toml.
 fn named(path: &Path) -> Result<PathBuf, String> {
     let content = files::read(path).map_err(|why| format!("{}: {why}", path.display()))?;
     let text = characters::plain(&String::from_utf8_lossy(&content.bytes), Syntax::Toml).text;
     let table: toml::Table = text.parse().map_err(|_| {
-        format!("{} is not TOML: `latido check` shows what is wrong", path.display())
+        format!("{} is not valid TOML: run `latido check` for details", path.display())
     })?;
     let file = table.get("keys").and_then(|keys| keys.get("file")).and_then(toml::Value::as_str);
     let file = file.ok_or_else(|| {
         format!(
-            "{} names no key file: this cluster has no secret to be changed. Give every node a \
-             [keys] file (`latido keygen`) while Latido is stopped on all of them",
+            "{} has no key file: this cluster has no secret to rotate. Stop Latido on all nodes \
+             and give each a [keys] file (`latido keygen`)",
             path.display()
         )
     })?;
@@ -264,12 +267,12 @@ fn words(line: &str) -> Vec<&str> {
     line.split('#').next().unwrap_or("").split_ascii_whitespace().collect()
 }
 
-/// The number of the key in a line; `None`: it holds none.
+/// The key number on a line, if any.
 fn number_of(line: &str) -> Option<u8> {
     words(line).first()?.parse().ok()
 }
 
-/// Whether the line says which key is used.
+/// Whether the line sets the active key.
 fn chooses(line: &str, form: KeyFileFormat) -> bool {
     let first = words(line).first().copied().unwrap_or("");
     match form {
@@ -335,12 +338,12 @@ mod tests {
         let mut other = KeyFile::of(&source).expect("reads");
         other.text.clone_from(&text);
         assert_eq!(other.news(&added), Ok(format!("2 {}", "ab".repeat(32))));
-        assert!(other.news(&text).expect_err("nothing new").contains("not here already"));
+        assert!(other.news(&text).expect_err("nothing new").contains("no new key"));
         let clash = added.replace("ab", "cd");
-        assert!(file.news(&clash).expect_err("another").contains("key 2 is another one"));
+        assert!(file.news(&clash).expect_err("another").contains("key 2 is different"));
 
         assert!(file.choose(3).expect_err("none").contains("key add"));
-        assert!(file.retire(1).expect_err("in use").contains("key 1 is in use"));
+        assert!(file.retire(1).expect_err("in use").contains("key 1 is this node's active key"));
         file.choose(2).expect("there");
         file.store().expect("stored");
         assert_eq!(fs::read_to_string(&path).expect("text"), added.replace("use 1 ", "use 2 "));

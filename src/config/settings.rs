@@ -7,27 +7,27 @@ use latido_core::time::Duration;
 use latido_core::wire::NameHash;
 use latido_core::{ConfigError, GroupSettings, Settings};
 
-/// A voter that has lost its memory may have granted by a longer lease than its configuration says
-/// now: it grants nothing for at least so long.
+/// The minimum time for which a voter that lost its state grants nothing. It may have granted a
+/// longer lease than its current configuration implies.
 const BLACKOUT: Duration = Duration::from_millis(10_000);
 
-/// A fence that failed is tried again after so long.
+/// The delay before failed fencing is retried.
 const FENCE_RETRY: Duration = Duration::from_millis(10_000);
 
-/// The core's settings by a checked configuration, for tests that hold the two checks together.
+/// The core's settings for a validated configuration, for tests that compare both validations.
 ///
 /// # Errors
-/// What the configuration check should have refused.
+/// An error that validation should have caught.
 pub fn core_config(config: &NodeConfig, me: usize) -> Result<latido_core::Config, String> {
     settings(config, me, true, Silencer::Gate)
 }
 
-/// The core's settings for this node. `in_force`: the list of voters was shown by every node.
-/// `silencer`: what ends its addresses here; another node may have another, so every claim says how
-/// long its lease is.
+/// The core's settings for this node. `in_force`: every node has confirmed the list of voters.
+/// `silencer`: what disables addresses here. It may differ between nodes, so every claim states the
+/// length of its lease.
 ///
 /// # Errors
-/// What the configuration check should have refused.
+/// An error that validation should have caught.
 pub fn settings(
     config: &NodeConfig,
     me: usize,
@@ -76,7 +76,7 @@ pub fn settings(
         digest: config.digest(),
         voters_digest: config.voters_digest(),
         keys: Keys::new(config.keys.active, &config.keys.keys)
-            .ok_or("the active key is not among the keys")?,
+            .ok_or("the active key is missing")?,
     };
     let checked = latido_core::Config::new(settings).map_err(|error| {
         match error {
@@ -84,18 +84,18 @@ pub fn settings(
                 "rules assume-dead and fencing are for exactly two nodes, majority for three to \
                  eight voters"
             }
-            ConfigError::Node => "a group prefers a node that is none",
-            ConfigError::Times => "interval < warn < dead does not hold",
-            ConfigError::Reset => "a reset is asked for, but nothing can reset this node",
-            ConfigError::Link => "a link that never sends",
+            ConfigError::Node => "a group prefers an unknown node",
+            ConfigError::Times => "timing must satisfy interval < warn < dead",
+            ConfigError::Reset => "a reset is required, but this node has no reset method",
+            ConfigError::Link => "a link would never send",
         }
         .to_owned()
     })?;
     Ok(checked.with_outline(config.outline()))
 }
 
-/// How long a voter that lost its memory grants nothing. The claim that it forgot may be that of a
-/// node without the lease gate, whose lease is longer.
+/// How long a voter that lost its state grants nothing. The forgotten claim may be from a node
+/// without the lease gate, whose lease is longer.
 fn blackout(config: &NodeConfig) -> Duration {
     let longer = config.groups.iter().filter_map(|group| {
         let lease = |silencer| config.lease(group, silencer).total;
@@ -109,12 +109,12 @@ fn nodes_where(is: impl Fn(usize) -> bool) -> NodeSet {
     NodeId::all().filter(|node| is(node.index())).fold(NodeSet::EMPTY, NodeSet::with)
 }
 
-/// A time as the core counts it.
+/// Converts a duration to the core's type.
 pub fn span(span: std::time::Duration) -> Duration {
     Duration::from_micros(micros(span))
 }
 
-/// Whole microseconds; those of 584,000 years for all that is longer.
+/// Whole microseconds, saturating at about 584,000 years.
 pub fn micros(span: std::time::Duration) -> u64 {
     u64::try_from(span.as_micros()).unwrap_or(u64::MAX)
 }

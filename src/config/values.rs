@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::time::Duration;
 
-/// Longest time that can be written: ten years.
+/// Longest accepted duration: ten years.
 const DURATION_MAX_US: u128 = 10 * 366 * 86_400 * 1_000_000;
 /// Longest name of a network interface, in bytes (IFNAMSIZ less the final zero).
 pub(super) const INTERFACE_MAX: usize = 15;
@@ -18,8 +18,8 @@ pub(super) const FACILITIES: [&str; 20] = [
 
 /// A number with a unit: `100ms`, `1.5s`, `2m`, `1h`, `500us`.
 ///
-/// Without a unit the number counts seconds if `bare_seconds`, else it is an error. The error is
-/// the cure.
+/// A number without a unit means seconds if `bare_seconds`, and is an error otherwise. The error
+/// suggests a fix.
 pub(crate) fn duration(text: &str, bare_seconds: bool) -> Result<Duration, String> {
     const UNITS: &str = "write a number and a unit: `100ms`, `1s`, `1.5s`, `2m` or `1h`";
     let text = text.trim();
@@ -37,7 +37,7 @@ pub(crate) fn duration(text: &str, bare_seconds: bool) -> Result<Duration, Strin
         "m" | "min" | "mins" | "minute" | "minutes" => 60_000_000,
         "h" | "hour" | "hours" => 3_600_000_000,
         "" if bare_seconds => 1_000_000,
-        "" => return Err(format!("a time needs its unit: \"{text}s\" or \"{text}ms\"")),
+        "" => return Err(format!("a duration needs a unit: \"{text}s\" or \"{text}ms\"")),
         _ => return Err(UNITS.to_string()),
     };
     let parse = |digits: &str| digits.parse::<u128>().unwrap_or(0);
@@ -49,10 +49,10 @@ pub(crate) fn duration(text: &str, bare_seconds: bool) -> Result<Duration, Strin
     Ok(Duration::from_micros(micros as u64))
 }
 
-/// A time from the command line: a number without a unit counts seconds.
+/// Parses a duration from the command line; a number without a unit means seconds.
 ///
 /// # Errors
-/// How to write one.
+/// A hint on the correct syntax.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
     duration(text, true)
 }
@@ -80,17 +80,17 @@ fn decimal(value: u128, places: u32) -> String {
     text.trim_end_matches('0').trim_end_matches('.').to_string()
 }
 
-/// Checks an interface name as the kernel does, and a little more. The error is the cure.
+/// Validates an interface name, slightly more strictly than the kernel. The error suggests a fix.
 pub(super) fn interface(name: &str) -> Result<(), String> {
     if name.is_empty() {
-        return Err("name an interface, such as `eth0`".to_string());
+        return Err("specify an interface, such as `eth0`".to_string());
     }
     if let Some((device, _)) = name.split_once(':') {
-        let why = format!("`{name}` is an alias of an address, not an interface");
-        return Err(format!("{why}: `{device}`"));
+        let why = format!("`{name}` is an address alias, not an interface");
+        return Err(format!("{why}: use `{device}`"));
     }
     if name.trim() != name {
-        return Err(format!("there are blanks around it: write `{}`", name.trim()));
+        return Err(format!("remove the surrounding spaces: `{}`", name.trim()));
     }
     if name.len() > INTERFACE_MAX {
         let lists = "`ip link` lists them";
@@ -98,29 +98,33 @@ pub(super) fn interface(name: &str) -> Result<(), String> {
     }
     let odd = |c: char| c == '/' || c == '"' || c.is_whitespace() || c.is_control();
     if name == "." || name == ".." || name.contains(odd) {
-        return Err("interface names have no blanks and no `/`; `ip link` lists them".to_string());
+        return Err(
+            "interface names cannot contain spaces or `/`; `ip link` lists them".to_string()
+        );
     }
     Ok(())
 }
 
-/// Checks a node name. The error is the cure.
+/// Validates a node name. The error suggests a fix.
 pub(super) fn node_name(name: &str) -> Result<(), String> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_' || c == '.';
     if name.is_empty() || name.len() > NODE_MAX {
         return Err(format!("a node name has 1 to {NODE_MAX} bytes, as `uname -n` prints it"));
     }
     if name.contains(',') {
-        return Err("write each name by itself: `\"one\", \"other\"`".to_string());
+        return Err("write each name separately: `\"one\", \"other\"`".to_string());
     }
     if !name.chars().all(plain) {
-        return Err("a node name consists of letters, digits, `-`, `_` and `.`, as `uname -n` \
-                    prints it; patterns are not understood: write every name"
-            .to_string());
+        return Err(
+            "a node name consists of letters, digits, `-`, `_` and `.`, as `uname -n` prints it; \
+             patterns are not supported: list every name"
+                .to_string(),
+        );
     }
     Ok(())
 }
 
-/// Checks the name of a peer of a unicast link: an address or a host name. The error is the cure.
+/// Validates a unicast peer: an address or a host name. The error suggests a fix.
 pub(super) fn peer(name: &str) -> Result<(), String> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_' || c == '.';
     let numbers = name.chars().all(|c| c.is_ascii_digit() || c == '.');
@@ -130,9 +134,7 @@ pub(super) fn peer(name: &str) -> Result<(), String> {
     let address = name.split(['/', ' ', '%']).next().unwrap_or(name);
     let address = if is_ipv4(address) { address } else { address.split(':').next().unwrap_or("") };
     if is_ipv4(address) {
-        return Err(format!(
-            "write the address alone: `{address}`; the port has a line of its own"
-        ));
+        return Err(format!("write only the address: `{address}`; the port is a separate setting"));
     }
     if numbers || name.is_empty() || name.len() > 253 || !name.chars().all(plain) {
         return Err("write an address such as `192.168.0.21`, or a host name".to_string());
@@ -145,7 +147,7 @@ pub(super) fn is_ipv4(text: &str) -> bool {
     text.parse::<Ipv4Addr>().is_ok()
 }
 
-/// An address as it was probably meant: with blanks, commas, leading zeros, a port, a zone.
+/// Guesses the intended address from one with spaces, commas, leading zeros, a port or a zone.
 pub(super) fn address_meant(text: &str) -> Option<String> {
     let text = text.trim().replace(',', ".").replace(" /", "/").replace("/ ", "/");
     let (address, mask) = text.split_once(['/', ' ']).unwrap_or((&text, ""));
@@ -170,7 +172,7 @@ pub(super) fn address_meant(text: &str) -> Option<String> {
     Some(bits.map_or_else(|| address.to_string(), |bits| format!("{address}/{bits}")))
 }
 
-/// Why an address with leading zeros is none, and how it is written without them.
+/// Explains why an address with leading zeros is invalid, and gives the correct form.
 pub(super) fn explain_zeros(text: &str) -> Option<String> {
     let address = text.split('/').next()?;
     let zero = |part: &str| part.len() > 1 && part.starts_with('0');
@@ -179,19 +181,18 @@ pub(super) fn explain_zeros(text: &str) -> Option<String> {
     }
     let meant = address_meant(address)?;
     Some(format!(
-        "write `{meant}`, without leading zeros: some programs take such numbers for octal ones"
+        "write `{meant}`, without leading zeros: some programs read such numbers as octal"
     ))
 }
 
-/// Whether a text begins as an IPv4 address does, with two numbers and their dots. No service is
-/// called so.
+/// Whether a string starts like an IPv4 address, with two numbers and dots. No service name does.
 pub(super) fn looks_numeric(text: &str) -> bool {
     let number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let mut parts = text.split('.');
     parts.next().is_some_and(number) && parts.next().is_some_and(number) && parts.next().is_some()
 }
 
-/// A prefix length for `address`, also as a netmask (`255.255.255.0`). The error is the cure.
+/// Parses a prefix length or netmask (`255.255.255.0`) for `address`. The error suggests a fix.
 pub(super) fn prefix(text: &str, address: IpAddr) -> Result<u8, String> {
     let most = if address.is_ipv4() { 32 } else { 128 };
     if let (Ok(mask), true) = (text.parse::<Ipv4Addr>(), address.is_ipv4()) {
@@ -209,7 +210,7 @@ pub(super) fn prefix(text: &str, address: IpAddr) -> Result<u8, String> {
     }
 }
 
-/// First and last address of a machine in the network of an IPv4 address that can have some.
+/// The first and last host address in an IPv4 address's network, if it has a host range.
 pub(super) fn hosts(address: IpAddr, prefix: Option<u8>) -> Option<(Ipv4Addr, Ipv4Addr)> {
     let (IpAddr::V4(v4), Some(bits @ 1..=30)) = (address, prefix) else { return None };
     if v4.is_unspecified() || v4.is_loopback() || v4.is_multicast() || v4.is_broadcast() {
@@ -220,23 +221,23 @@ pub(super) fn hosts(address: IpAddr, prefix: Option<u8>) -> Option<(Ipv4Addr, Ip
     Some(((network + 1).into(), (network + mask - 1).into()))
 }
 
-/// Warns if the directory of a log file is not there.
+/// Warns if the directory of a log file does not exist.
 pub(super) fn directory_of_log(path: &str, at: At, report: &mut Diagnostics) {
     let dir = Path::new(path).parent().unwrap_or(Path::new("/"));
     if path.starts_with('/') && !dir.is_dir() {
-        let message = format!("there is no directory {} on this machine", dir.display());
+        let message = format!("directory {} does not exist on this machine", dir.display());
         report.warning(
             at,
             message,
-            format!("mkdir -p {}: without it nothing is written", dir.display()),
+            format!("run `mkdir -p {}`, or the log is not written", dir.display()),
         );
     }
 }
 
-/// Says what makes `address` useless as an address that moves; `None` if nothing does.
+/// Why `address` cannot be a floating address; `None` if it can.
 pub(super) fn unusable(address: IpAddr, prefix: Option<u8>) -> Option<&'static str> {
     if address.is_unspecified() {
-        return Some("is no address of a machine");
+        return Some("is not a host address");
     }
     if address.is_loopback() {
         return Some("is a loopback address: no client can reach it");
@@ -252,7 +253,7 @@ pub(super) fn unusable(address: IpAddr, prefix: Option<u8>) -> Option<&'static s
         let host = u32::from(v4) & host_mask;
         // RFC 3021: a /31 has neither a network nor a broadcast address.
         if bits <= 30 && host == 0 {
-            return Some("is the address of the network itself");
+            return Some("is the network address");
         }
         if bits <= 30 && host == host_mask {
             return Some("is the broadcast address of its network");

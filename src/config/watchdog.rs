@@ -6,12 +6,11 @@ use super::{NodeConfig, format_duration};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// The first device of the kernel.
+/// The kernel's first watchdog device.
 const DEVICE: &str = "/dev/watchdog0";
-/// Its timeout unless something else is written; every board's watchdog takes it.
+/// The default timeout; every board's watchdog supports it.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// A machine that cannot stop something is reset so long after that was noticed, where no
-/// `[self_fence]` says otherwise.
+/// The time from detecting a failed stop to the reset, unless `[self_fence]` overrides it.
 const RESET_TAKES: Duration = Duration::from_secs(1);
 /// Longest timeout that makes sense.
 const TIMEOUT_MAX: Duration = Duration::from_secs(3600);
@@ -21,13 +20,13 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(3600);
 pub struct WatchdogConfig {
     /// The device.
     pub device: PathBuf,
-    /// What is asked of it; once it runs, what it says itself.
+    /// The requested timeout; once the watchdog runs, the timeout that it reports.
     pub timeout: Duration,
-    /// The kernel is warned so long before the reset.
+    /// How long before the reset the kernel is warned.
     pub pretimeout: Option<Duration>,
-    /// Instead of the device: the pin that a watchdog chip watches.
+    /// The pin that feeds a watchdog chip, used instead of the device.
     pub gpio: Option<String>,
-    /// The pin that starts that chip and stops it.
+    /// The pin that enables and disables that chip.
     pub enable: Option<String>,
 }
 
@@ -38,7 +37,7 @@ impl Default for WatchdogConfig {
     }
 }
 
-/// What was written about it.
+/// The watchdog configuration before validation.
 pub(super) struct RawWatchdog {
     pub(super) at: At,
     pub(super) watchdog: WatchdogConfig,
@@ -51,7 +50,7 @@ impl NodeConfig {
         own.or(self.watchdog.as_ref().map(|_| RESET_TAKES))
     }
 
-    /// The `[watchdog]` table as `latido.toml` has it; empty without one.
+    /// The `[watchdog]` table in `latido.toml` syntax; empty without a watchdog.
     pub(super) fn watchdog_table(&self) -> String {
         let Some(watchdog) = &self.watchdog else { return String::new() };
         let device = match &watchdog.gpio {
@@ -66,19 +65,19 @@ impl NodeConfig {
     }
 }
 
-/// Checks what was written.
+/// Validates the settings.
 pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
     let Some(RawWatchdog { at, watchdog }) = &raw.watchdog else { return };
     let (show, timeout) = (format_duration, watchdog.timeout);
     if timeout < Duration::from_secs(1) || timeout > TIMEOUT_MAX {
-        let message = format!("a watchdog's timeout cannot be {}", show(timeout));
+        let message = format!("a watchdog timeout of {} is out of range", show(timeout));
         report.error(*at, message, "from 1s to 1h, in whole seconds; 10s suits most boards");
         return;
     }
     if let Some(span) = watchdog.pretimeout
         && (span >= timeout || span < Duration::from_secs(1))
     {
-        let message = format!("the pretimeout ({}) does not lie within the timeout", show(span));
+        let message = format!("the pretimeout ({}) is out of range", show(span));
         report.error(*at, message, format!("from 1s to less than {}", show(timeout)));
     }
     if !raw.timing.readable {
@@ -87,20 +86,20 @@ pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
     let (interval, dead) = (raw.timing.interval.value, raw.timing.dead.value);
     if timeout <= interval * 2 {
         let message = format!(
-            "the watchdog ({}) is petted with every heartbeat, once in {}: it would reset a sound \
+            "the watchdog ({}) is fed once per heartbeat, every {}: it would reset a healthy \
              machine",
             show(timeout),
             show(interval)
         );
-        let cure = format!("more than two intervals: {} or more", show(interval * 5));
+        let cure = format!("use more than two intervals: {} or more", show(interval * 5));
         report.error(*at, message, cure);
     } else if timeout < dead {
         let message = format!(
-            "the watchdog ({}) is quicker than dead ({}): a stall that costs no takeover resets \
-             this machine",
+            "the watchdog timeout ({}) is shorter than dead ({}): a stall too brief for a \
+             takeover resets this machine",
             show(timeout),
             show(dead)
         );
-        report.warning(*at, message, format!("`timeout`: {} or more is advised", show(dead)));
+        report.warning(*at, message, format!("set `timeout` to {} or more", show(dead)));
     }
 }

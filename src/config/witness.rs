@@ -8,13 +8,13 @@ use latido_core::limits::LINKS_MAX;
 use latido_core::witness::KEYS_MAX;
 use std::path::{Path, PathBuf};
 
-/// Clusters that one witness serves at most.
+/// Maximum number of clusters per witness.
 pub const CLUSTERS_MAX: usize = 16;
 
 /// A witness.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WitnessConfig {
-    /// Its name, as the clusters' configurations have it; lower-case.
+    /// Its name in the clusters' configurations, in lower case.
     pub name: String,
     /// The clusters that it serves.
     pub clusters: Vec<ServedCluster>,
@@ -34,12 +34,12 @@ pub struct ServedCluster {
 }
 
 impl WitnessConfig {
-    /// Reads the file, if one is given, adds what the command line says, and checks the whole.
+    /// Reads the file, if any, adds the command-line options, and validates the result.
     ///
-    /// Returns the configuration, and everything that was found wrong in the files.
+    /// Returns the configuration and the diagnostics for the files.
     ///
     /// # Errors
-    /// One line for people: what does not fit together, and the cure. If the files have errors, it
+    /// One line that describes the inconsistency and its fix. If the files have errors, it
     /// says only that nothing was started.
     pub fn load(
         file: Option<&Path>,
@@ -51,12 +51,12 @@ impl WitnessConfig {
         let config = WitnessConfig::read(file, name, (clusters, media), &mut report);
         let checked = match report.errors() {
             0 => config.check().map_err(|(what, cure)| format!("{what}: {cure}")),
-            _ => Err("nothing was started; the errors stand above".to_owned()),
+            _ => Err("nothing was started; see the errors above".to_owned()),
         };
         (checked.map(|()| config), report.finish())
     }
 
-    /// The same for a file alone: what does not fit together is one of the diagnostics.
+    /// Validates a file on its own; an inconsistency becomes one of the diagnostics.
     pub fn diagnose(file: &Path) -> (Option<WitnessConfig>, Vec<Diagnostic>) {
         let mut report = Diagnostics::default();
         let config = WitnessConfig::read(Some(file), None, (&[], &[]), &mut report);
@@ -90,17 +90,17 @@ impl WitnessConfig {
         WitnessConfig { name, clusters, links: name_links(links.iter()) }
     }
 
-    /// The error is what does not fit together, and the cure.
+    /// Checks consistency. The error is a message and a fix.
     fn check(&self) -> Result<(), (String, String)> {
         let refuse = |what: &str, cure: &str| Err((what.to_owned(), cure.to_owned()));
         if self.name.is_empty() {
             return refuse(
                 "this witness has no name",
-                "add --name, the name that stands under [[witness]] in the nodes' latido.toml",
+                "add --name, matching the name under [[witness]] in the nodes' latido.toml",
             );
         }
         if let Err(cure) = values::node_name(&self.name) {
-            return refuse(&format!("`{}` is no name of a witness", self.name), &cure);
+            return refuse(&format!("`{}` is not a valid witness name", self.name), &cure);
         }
         if self.clusters.is_empty() {
             return refuse(
@@ -118,12 +118,12 @@ impl WitnessConfig {
                 self.clusters[..index].iter().find(|other| tag_of(&other.cluster) == tag)
             {
                 let (one, other) = (&other.cluster, &ward.cluster);
-                let what = format!("clusters {one} and {other} cannot be told apart");
-                return refuse(&what, "name each once, and differently");
+                let what = format!("clusters {one} and {other} are indistinguishable");
+                return refuse(&what, "list each once, with a unique name");
             }
             if ward.keys.keys.len() > KEYS_MAX {
                 let what = format!("{} has more than {KEYS_MAX} keys", ward.file.display());
-                return refuse(&what, "remove those that nobody uses any more");
+                return refuse(&what, "remove unused keys");
             }
         }
         if self.links.is_empty() {
@@ -134,13 +134,13 @@ impl WitnessConfig {
         }
         for (index, link) in self.links.iter().enumerate() {
             if self.links[..index].iter().any(|other| other.medium == link.medium) {
-                return refuse(&format!("link {} is there twice", link.name), "name it once");
+                return refuse(&format!("link {} appears twice", link.name), "list it once");
             }
             if let Medium::Serial { line, .. } = &link.medium
                 && line.bus.is_some()
             {
-                let what = format!("{}: on an RS-485 bus only the nodes take turns", link.name);
-                return refuse(&what, "give the witness a line to each node");
+                let what = format!("{}: only nodes can send on an RS-485 bus", link.name);
+                return refuse(&what, "give the witness a serial line to each node");
             }
         }
         Ok(())
@@ -189,11 +189,11 @@ mod tests {
         assert_eq!(written.name, "pico");
         let (faulty, said) = WitnessConfig::load(Some(&file), None, &clusters[..1], &[]);
         let why = faulty.expect_err("ftp twice");
-        assert!(why.contains("ftp and ftp cannot be told apart"), "{why} {said:?}");
+        assert!(why.contains("ftp and ftp are indistinguishable"), "{why} {said:?}");
         assert_eq!(WitnessConfig::diagnose(&file).0, Some(written));
         fs::write(&file, text.replace("\"web\"", "\"ftp\"")).expect("file");
         let (faulty, said) = WitnessConfig::diagnose(&file);
-        assert_eq!((faulty, &*said[0].cure), (None, "name each once, and differently"));
+        assert_eq!((faulty, &*said[0].cure), (None, "list each once, with a unique name"));
         fs::write(&file, text.replace("keys =", "key =")).expect("file");
         let (faulty, said) = WitnessConfig::load(Some(&file), None, &[], &[]);
         assert!(faulty.is_err());

@@ -6,19 +6,20 @@ use std::net::IpAddr;
 
 const CURE: &str = "remove `direct = true`: it is for a cable without a switch";
 
-/// Reports what speaks against it: an error where it is certain that there is a switch, else a
-/// warning. Where `direct` is wrong the silence of a node is believed no sooner than without it.
+/// Reports signs of a switch: an error if there must be one, otherwise a warning. An incorrect
+/// `direct` does not cause a silent node to be declared dead any sooner.
 pub(super) fn check(link: &Link, at: At, raw: &Raw, report: &mut Diagnostics) {
     let name = &link.name;
     let ends = machines_named(&link.medium);
     if ends > 2 {
-        let message = format!("{name}: a cable has two ends, but `peers` names {ends} machines");
+        let message =
+            format!("{name}: a direct cable connects two machines, but `peers` lists {ends}");
         report.error(at, message, CURE);
         return;
     }
     if raw.nodes.len() > 2 {
         let message = format!(
-            "{name}: a cable from machine to machine has two ends, but there are {} nodes",
+            "{name}: a direct cable connects two machines, but there are {} nodes",
             raw.nodes.len()
         );
         report.warning(at, message, CURE);
@@ -38,8 +39,8 @@ pub(super) fn check(link: &Link, at: At, raw: &Raw, report: &mut Diagnostics) {
     }
 }
 
-/// How many machines the peers of a link are at least. A machine may have an address of IPv4 and
-/// one of IPv6, and a name may stand for any of them.
+/// The minimum number of machines among a link's peers. A machine may have both an IPv4 and an IPv6
+/// address, and a host name may resolve to any of them.
 fn machines_named(medium: &Medium) -> usize {
     match medium {
         Medium::Ethernet { peers, .. } => peers.len(),

@@ -5,7 +5,7 @@ use super::super::{ConfigSource, ResourceSpec};
 use super::DISKS;
 use latido_platform::sort::SharedSort;
 
-/// Scripts and agents that need no disk, and bring none.
+/// Scripts and agents that neither need nor provide storage.
 const HELPERS: [&str; 10] = [
     "IPaddr",
     "IPaddr2",
@@ -19,14 +19,14 @@ const HELPERS: [&str; 10] = [
     "WinPopup",
 ];
 
-/// What a resource has to do with disks.
+/// How a resource relates to storage.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum DiskRole {
-    /// It makes a disk usable: DRBD, a volume group, an array.
+    /// Provides a block device: DRBD, a volume group, a RAID array.
     Device,
-    /// It mounts one.
+    /// Mounts a file system.
     Mount,
-    /// It may keep its files there.
+    /// May store files on a mounted file system.
     User,
     Other,
 }
@@ -53,7 +53,7 @@ fn role(kind: &ResourceSpec) -> DiskRole {
     }
 }
 
-/// Only in the main table the kernel removes an IPv4 route together with its source address.
+/// The kernel removes an IPv4 route together with its source address only in the main table.
 fn check_route_source(resource: &RawResource, before: &[RawResource], report: &mut Diagnostics) {
     const MAIN: u32 = 254;
     let ResourceSpec::Route(route) = &resource.kind else { return };
@@ -71,7 +71,7 @@ fn check_route_source(resource: &RawResource, before: &[RawResource], report: &m
     }
 }
 
-/// Connections can only come from an address that is there already.
+/// A source address must be added before it can be used.
 fn check_sources(resources: &[RawResource], report: &mut Diagnostics) {
     for (place, resource) in resources.iter().enumerate() {
         check_route_source(resource, &resources[..place], report);
@@ -81,15 +81,15 @@ fn check_sources(resources: &[RawResource], report: &mut Diagnostics) {
             _ => false,
         };
         if !resources[..place].iter().any(is_it) {
-            let message = format!("no address {source} stands before {}", resource.name());
-            let cure = "put the address of this group that is meant before it";
+            let message = format!("address {source} is not listed before {}", resource.name());
+            let cure = "list that address earlier in this group";
             report.warning(resource.at, message, cure);
         }
     }
 }
 
-/// Warns of an order that cannot work, with the line as it should be. What stands in the file is
-/// what is done.
+/// Warns about an order that cannot work, and suggests a corrected line. Resources still start in
+/// the configured order.
 pub(super) fn check(group: &RawGroup, source: &ConfigSource, report: &mut Diagnostics) {
     let resources = &group.resources;
     check_sources(resources, report);
@@ -112,7 +112,7 @@ pub(super) fn check(group: &RawGroup, source: &ConfigSource, report: &mut Diagno
             let (mount, device) = (resources[mount].name(), resources[device].name());
             (
                 &order[0],
-                format!("{mount} is mounted before its device is there: {device} comes later"),
+                format!("{mount} is mounted before its device is ready: {device} comes later"),
             )
         }
         ([], None) => return,
@@ -140,7 +140,7 @@ pub(super) fn check(group: &RawGroup, source: &ConfigSource, report: &mut Diagno
     report.warning(at, message, format!("write it in this order, on both nodes: {meant}"));
 }
 
-/// A mount of a DRBD device before all that could make one usable, and what comes too late.
+/// Finds a DRBD mount that precedes all device resources; returns it and the first of those.
 fn mounted_too_early(resources: &[RawResource], roles: &[DiskRole]) -> Option<(usize, usize)> {
     let device = roles.iter().position(|role| *role == DiskRole::Device)?;
     let of_drbd = |one: &RawResource| match &one.kind {

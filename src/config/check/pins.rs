@@ -3,7 +3,7 @@ use super::super::DeviceKind;
 use super::super::diagnostic::{At, Diagnostics};
 use super::super::raw::Raw;
 
-/// A role as people know it, and the fence device that it belongs to.
+/// The display name of a role, and the fence device that it belongs to.
 type PinRole = (String, Option<usize>);
 
 struct PinUsage<'a> {
@@ -21,14 +21,14 @@ impl PinUsage<'_> {
         let meet = |other: Option<usize>| other.is_none() || device.is_none() || other == device;
         let known = self.taken.iter().find(|(known, (_, other))| *known == pin && meet(*other));
         if let Some((_, (other, _))) = known {
-            let message = format!("{pin} is {other} already: it cannot be {role} as well");
-            self.report.error(at, message, "give each of them a pin of its own");
+            let message = format!("{pin} is already {other} and cannot also be {role}");
+            self.report.error(at, message, "use a separate pin for each");
         }
         self.taken.push((pin, (role.to_owned(), device)));
     }
 }
 
-/// Complains of every pin that is to be two things.
+/// Reports every pin that has two roles.
 pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
     let mut pins = PinUsage { taken: Vec::new(), report };
     for (number, device) in raw.fencing.devices.iter().enumerate() {
@@ -39,7 +39,12 @@ pub(super) fn check(raw: &Raw, report: &mut Diagnostics) {
     }
     if let Some(written) = &raw.watchdog {
         pins.take(written.at, "the watchdog chip's input", None, written.watchdog.gpio.as_ref());
-        pins.take(written.at, "the watchdog chip's switch", None, written.watchdog.enable.as_ref());
+        pins.take(
+            written.at,
+            "the watchdog chip's enable pin",
+            None,
+            written.watchdog.enable.as_ref(),
+        );
     }
     for wire in &raw.wires {
         pins.take(wire.at, "a heartbeat wire's output", None, Some(&wire.value.drive));

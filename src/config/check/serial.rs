@@ -5,7 +5,7 @@ use super::super::raw::Raw;
 use super::super::values::format_duration;
 use super::super::{Flow, Medium};
 
-/// Fills in how many nodes are on each RS-485 bus, and how long their usual frame is.
+/// Fills in the number of nodes on each RS-485 bus, and their typical frame length.
 pub(super) fn complete_buses(raw: &mut Raw) {
     let (nodes, groups) = (raw.nodes.len(), raw.groups.len());
     let frame = frame_on_line(nodes + raw.witnesses.len(), raw.witnesses.len(), groups);
@@ -28,15 +28,15 @@ pub(super) fn check(link: &Located<Medium>, raw: &Raw, report: &mut Diagnostics)
         let pace = bus.pace(*baud);
         if dead <= pace.least_dead() {
             let message = format!(
-                "{shown}: with {} nodes at {baud} baud each has its turn once in {}: dead ({}) \
-                 must be longer than four of them",
+                "{shown}: with {} nodes at {baud} baud, each sends once every {}: dead ({}) must \
+                 exceed four such cycles",
                 pace.stations,
                 format_duration(super::super::lease::whole_ms(pace.turn())),
                 format_duration(dead)
             );
             let least = super::super::lease::whole_ms(pace.least_dead());
             let cure = format!(
-                "a higher speed on all nodes, a shorter `slot`, or dead above {}",
+                "raise the baud rate on all nodes, shorten `slot`, or set dead above {}",
                 format_duration(least)
             );
             report.error(link.at, message, cure);
@@ -45,8 +45,8 @@ pub(super) fn check(link: &Located<Medium>, raw: &Raw, report: &mut Diagnostics)
     if line.flow == Flow::RtsCts {
         report.warning(
             link.at,
-            format!("{shown}: with flow control a peer that is dead stops our own heartbeats"),
-            "leave `flow` away, unless the adapter loses bytes without it",
+            format!("{shown}: with flow control, a dead peer blocks this node's heartbeats"),
+            "remove `flow`, unless the adapter loses bytes without it",
         );
     }
     let frame =
@@ -55,22 +55,22 @@ pub(super) fn check(link: &Located<Medium>, raw: &Raw, report: &mut Diagnostics)
     let least = interval * u32::from(every) * 2;
     if every > 1 && dead <= least && line.bus.is_none() {
         let message = format!(
-            "{shown}: {baud} baud carry a heartbeat once in {}: dead ({}) must be longer than two \
-             of them, or this line alone cannot keep the nodes together",
+            "{shown}: {baud} baud allows one heartbeat every {}: dead ({}) must exceed twice \
+             that, or this line alone cannot keep the nodes connected",
             format_duration(interval * u32::from(every)),
             format_duration(dead)
         );
-        report.warning(link.at, message, "a higher speed on both ends, or a longer dead");
+        report.warning(link.at, message, "raise the baud rate on both ends, or increase dead");
     } else if every > 1 {
         let message = format!(
-            "{shown}: {baud} baud are too slow for a heartbeat every {}: it carries one in {every}",
+            "{shown}: {baud} baud is too slow for a heartbeat every {}: it carries one in {every}",
             format_duration(interval)
         );
-        report.warning(link.at, message, "a higher speed on both ends, or a longer interval");
+        report.warning(link.at, message, "raise the baud rate on both ends, or increase interval");
     }
 }
 
-/// A device that is not there may be plugged in later; what is there must be one.
+/// A missing device may be plugged in later, but an existing path must be a device.
 fn check_device(link: &Located<Medium>, report: &mut Diagnostics) {
     let Medium::Serial { device, .. } = &link.value else { return };
     let Ok(metadata) = device.metadata() else { return };
@@ -80,5 +80,5 @@ fn check_device(link: &Located<Medium>, report: &mut Diagnostics) {
         _ => return,
     };
     let message = format!("{} is {what}, not a serial line", device.display());
-    report.error(link.at, message, "name the device, such as /dev/ttyS0 or /dev/ttyUSB0");
+    report.error(link.at, message, "use a device path, such as /dev/ttyS0 or /dev/ttyUSB0");
 }

@@ -1,29 +1,28 @@
-//! Comparison of two nodes' links, to find out whether the nodes hear each other.
+//! Comparison of two nodes' links, to find out whether the nodes can communicate.
 //!
-//! What interfaces and devices are called is each node's own, and so are links that only one of
-//! them has. A port, a group or a speed is not: two sockets on different ports never hear each
-//! other.
+//! Interface and device names may differ, and a node may have extra links. Ports, multicast groups
+//! and baud rates must match.
 use super::super::{Link, Medium, NodeConfig, format_duration};
 use super::Disagreement;
 use std::mem::discriminant;
 use std::time::Duration;
 
-/// Two links that are meant to be the ends of one path and cannot be.
+/// Two links that should be the ends of one path, but are incompatible.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkMismatch {
     /// What is wrong, and what to do about it.
     pub difference: Disagreement,
     /// No other link connects the two nodes.
     pub alone: bool,
-    /// Where the second configuration says it: a port, a group, an interface.
+    /// The text to point at in the second configuration: a port, group or interface.
     pub word: String,
 }
 
-/// The links over which the nodes with these two configurations never hear each other.
+/// The links over which nodes with these two configurations cannot communicate.
 pub fn deaf_links(a: &NodeConfig, b: &NodeConfig) -> Vec<LinkMismatch> {
     let mut theirs: Vec<&Link> = b.links.iter().collect();
     let (mut unheard, mut pairs, mut connected) = (Vec::new(), Vec::new(), false);
-    // Where there are witnesses, the one peer that both name may be one of them.
+    // With witnesses, the single peer that both list may be a witness.
     let lonely = a.witnesses.is_empty() && b.witnesses.is_empty();
     for ours in &a.links {
         match take(&mut theirs, |link| ends(&link.medium) == ends(&ours.medium), ours) {
@@ -34,7 +33,7 @@ pub fn deaf_links(a: &NodeConfig, b: &NodeConfig) -> Vec<LinkMismatch> {
             None => unheard.push(ours),
         }
     }
-    // What is left on both sides belongs together if it is on the same interface or of one kind.
+    // Pair the remaining links by interface, then by type.
     for by_interface in [true, false] {
         unheard.retain(|ours| {
             let alike = |link: &Link| match by_interface {
@@ -49,7 +48,7 @@ pub fn deaf_links(a: &NodeConfig, b: &NodeConfig) -> Vec<LinkMismatch> {
             found.is_none()
         });
     }
-    // A switch may take a tag off or put it on, so a tag on one side alone can be right.
+    // A switch may add or strip a VLAN tag, so a tag on only one side can be correct.
     connected |= pairs.iter().any(|(one, other)| tag_alone(&one.medium, &other.medium));
     let mut found: Vec<LinkMismatch> =
         pairs.into_iter().map(|(ours, other)| deaf((a, ours), (b, other), !connected)).collect();
@@ -59,7 +58,7 @@ pub fn deaf_links(a: &NodeConfig, b: &NodeConfig) -> Vec<LinkMismatch> {
     found
 }
 
-/// Takes the link out of the list that fits: the one on the same interface, else the first.
+/// Removes and returns a matching link: the one on the same interface, otherwise the first.
 fn take<'a>(
     links: &mut Vec<&'a Link>,
     fits: impl Fn(&Link) -> bool,
@@ -71,7 +70,7 @@ fn take<'a>(
     Some(links.remove(place))
 }
 
-/// What both ends of a link must have alike to hear each other, in words.
+/// Describes the settings that must match at both ends of a link.
 fn ends(medium: &Medium) -> String {
     match medium {
         Medium::Broadcast { port, .. } => format!("broadcast, UDP port {port}"),
@@ -91,7 +90,7 @@ fn ends(medium: &Medium) -> String {
     }
 }
 
-/// Whether both send to one and the same peer only. One of them is that peer, and sends to nobody.
+/// Whether both list the same single peer. One of them is that peer, so it sends nothing.
 fn one_peer(a: &Medium, b: &Medium) -> bool {
     match (a, b) {
         (Medium::Unicast { peers, .. }, Medium::Unicast { peers: others, .. }) => {
@@ -133,14 +132,14 @@ fn deaf(
         }
         .unwrap_or_default();
         let what = format!(
-            "link {name}: both {here} and {there} send to {peer} alone. One of the nodes is that \
-             itself, so the other one never hears it{rest}"
+            "link {name}: both {here} and {there} send only to {peer}. That is one node's own \
+             address, so the other node receives nothing{rest}"
         );
-        let cure = "name the addresses of both nodes in both files: a node skips its own".into();
+        let cure = "list the addresses of both nodes in both files: a node skips its own".into();
         return LinkMismatch { difference: Disagreement { what, cure }, alone, word: peer };
     }
     let what = format!(
-        "link {name}: `{}` in {here}, but `{}` in {there}. The nodes never hear each other on \
+        "link {name}: `{}` in {here}, but `{}` in {there}. The nodes cannot communicate over \
          it{rest}",
         ends(&ours.medium),
         ends(&other.medium)
@@ -186,14 +185,14 @@ fn cure(a: &Medium, b: &Medium, heartbeat: bool) -> &'static str {
             "write the same `port` on both nodes"
         }
         (Medium::Ethernet { .. }, false) => {
-            "write the same `ethertype` and `vlan` on both nodes; a tag may stand on one side \
-             alone only where a switch between them takes it off"
+            "write the same `ethertype` and `vlan` on both nodes; a VLAN tag on just one side \
+             works only if a switch between them strips it"
         }
         (Medium::Serial { .. }, false) => "write the same `baud`, `mode` and `slot` on both nodes",
     }
 }
 
-/// The word of the second configuration that makes the difference.
+/// The differing value in the second configuration.
 fn word(a: &Medium, b: &Medium) -> String {
     match (a, b) {
         (Medium::Multicast { group, .. }, Medium::Multicast { group: other, .. })

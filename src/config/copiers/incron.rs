@@ -1,11 +1,11 @@
-//! incrontab(5): a path, what must happen there, and a command.
+//! The reader for incrontab(5): each line has a path, an event mask and a command.
 use super::super::suggest::did_you_mean;
 use super::rsync::{self, RsyncCommand, RsyncTarget};
 use super::{At, CopiedDir, Diagnostics, Dropped, full_path, say_deletes, say_moved};
 use std::path::Path;
 
-/// The events of a mask that Latido copies after, too. It never runs two copies of one file at
-/// once, and takes all directories.
+/// The events and flags that Latido's replication covers. It never runs two copies of one file at
+/// once, and includes all directories.
 const HONOURED: [&str; 16] = [
     "IN_ATTRIB",
     "IN_CLOSE_WRITE",
@@ -67,8 +67,8 @@ pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Cop
         match full_path(path) {
             Some(path) => sources.extend(copied(&path, command, at, &mut dropped)),
             None => {
-                let message = format!("`{path}` is no full path");
-                dropped.report.error(at, message, "a line begins with a path such as /var/www");
+                let message = format!("`{path}` is not an absolute path");
+                dropped.report.error(at, message, "start the line with a path such as /var/www");
             }
         }
     }
@@ -76,12 +76,12 @@ pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Cop
 }
 
 fn say_short(at: At, report: &mut Diagnostics) {
-    let cure = "such as `/var/www IN_MODIFY rsync -a $@/ host:/var/www/`";
-    report.error(at, "a line has three parts: a path, events and a command", cure);
+    let cure = "for example `/var/www IN_MODIFY rsync -a $@/ host:/var/www/`";
+    report.error(at, "a line needs three fields: path, events and command", cure);
 }
 
-/// Words between blanks. A backslash takes the meaning of what follows, and so do quotes, which
-/// incron itself does not know.
+/// Splits a line at whitespace. Handles backslash escapes, and also quotes, which incron itself
+/// does not support.
 fn words(line: &str) -> Vec<String> {
     let mut words = Vec::new();
     let (mut word, mut quote, mut begun) = (String::new(), None, false);
@@ -110,32 +110,32 @@ fn words(line: &str) -> Vec<String> {
 }
 
 fn say_events(events: &str, at: At, dropped: &mut Dropped) {
-    const ALWAYS: &str = "Latido copies after every change, and after nothing else";
+    const ALWAYS: &str = "Latido copies on every change and ignores other events";
     for event in events.split(',').filter(|event| !HONOURED.contains(event)) {
         if let Ok(mask) = event.parse::<u32>() {
             let mask = if mask & ALL_EVENTS == ALL_EVENTS { mask & !ALL_EVENTS } else { mask };
             let others = OTHERS.iter().filter(|(_, bit)| mask & bit != 0);
             others.for_each(|(name, _)| dropped.name(name, ALWAYS, at));
         } else if event == "recursive=false" {
-            let message = "only this directory was copied, and none below it (`recursive=false`)";
-            dropped.report.warning(at, message, "name in `exclude` those that are to be left out");
+            let message = "subdirectories were not copied (`recursive=false`)";
+            dropped.report.warning(at, message, "list any that should be skipped in `exclude`");
         } else if event.contains('=') || OTHERS.iter().any(|(name, _)| *name == event) {
             dropped.name(event, ALWAYS, at);
         } else {
-            let cure = did_you_mean(event, &HONOURED, "incrontab(5) names them all");
-            dropped.report.warning(at, format!("there is no event {event}"), cure);
+            let cure = did_you_mean(event, &HONOURED, "see incrontab(5)");
+            dropped.report.warning(at, format!("unknown event {event}"), cure);
         }
     }
 }
 
-/// What a line copies to another machine, if it does.
+/// The directories that a line copies to another machine, if any.
 fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec<CopiedDir> {
     let program = command[0].rsplit('/').next().unwrap_or_default();
     if !["rsync", "scp"].contains(&program) {
-        let message = format!("only {} itself knows what it does", command[0]);
+        let message = format!("cannot determine what {} does", command[0]);
         let cure = format!(
-            "if it copies files to the other node, write `paths = [\"{}\"]` into a [[sync]]; if it \
-             does more, leave that to incron",
+            "if it copies files to the other node, add `paths = [\"{}\"]` to a [[sync]]; keep \
+             anything else in incron",
             path.display()
         );
         dropped.report.warning(at, message, cure);
@@ -157,21 +157,21 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
     let host = rsync::host(&target).map(str::to_owned);
     let source = |place: &String| {
         if place.ends_with("/*") {
-            let message = format!("`{place}` left out the names that begin with a dot");
+            let message = format!("`{place}` skipped names that begin with a dot");
             report.warning(at, message, "Latido copies them, unless `exclude` has \"/.*\"");
         }
-        // The file that has changed, or all files, stand for what is in their directory.
+        // Both the changed file (`$#`) and `*` mean the contents of the directory.
         let place = place.strip_suffix("/*").map_or(place.clone(), |dir| format!("{dir}/"));
         let whole = place.strip_suffix("$#");
         let place = whole.map_or(&*place, |dir| if dir.is_empty() { "$@/" } else { dir });
         let place = place.replace("$@", &watched);
         let is_plain = !place.contains(['*', '?', '[', '{', '$', '`']);
         let Some(path) = full_path(&place).filter(|_| is_plain) else {
-            let message = format!("`{place}` is not the full path of one directory");
-            report.warning(at, message, "write the directories into `paths` by hand");
+            let message = format!("`{place}` is not the absolute path of one directory");
+            report.warning(at, message, "add the directories to `paths` manually");
             return None;
         };
-        // What the names of its files begin with, at the target and in patterns.
+        // The prefix of its file names, at the target and in patterns.
         let above = match whole.is_some() || place.ends_with('/') {
             _ if read.relative => path.display().to_string(),
             true => String::new(),
@@ -193,7 +193,7 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
     let is_watched = |it: &CopiedDir| it.path.starts_with(path) || path.starts_with(&it.path);
     if !sources.is_empty() && !sources.iter().any(is_watched) {
         let message = format!("the files were copied only when {watched} changed");
-        report.warning(at, message, "Latido copies each file as soon as it changes itself");
+        report.warning(at, message, "Latido copies each file as soon as it changes");
     }
     if !read.deletes {
         say_deletes("without `--delete`", at, report);
@@ -201,14 +201,14 @@ fn copied(path: &Path, command: &[String], at: At, dropped: &mut Dropped) -> Vec
     sources
 }
 
-/// The words of the first command of a line, without where a shell sends its output.
+/// The words of the first command on a line, without shell redirections.
 fn first_command(words: &[String], at: At, dropped: &mut Dropped) -> Vec<String> {
     let parts = |word: &String| ["&&", "||", "|", "&"].contains(&&**word) || word.ends_with(';');
     let end = words.iter().position(parts).map_or(words.len(), |place| place + 1);
     let (first, rest) = words.split_at(end);
     if !rest.is_empty() {
         let message = format!("`{}` is not run by Latido", rest.join(" "));
-        dropped.report.warning(at, message, "leave that to incron, if you need it");
+        dropped.report.warning(at, message, "keep it in incron if you need it");
     }
     let (mut own, mut first) = (Vec::new(), first.iter().map(|word| word.trim_end_matches(';')));
     while let Some(word) = first.next() {

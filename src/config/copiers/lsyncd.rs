@@ -1,20 +1,20 @@
 //! lsyncd's configuration: <https://lsyncd.github.io/lsyncd/manual/config/file/>
 //!
-//! Each field is either carried over or named, also one that is unknown here.
+//! Every field, even an unknown one, is either converted or reported.
 use super::lua::{self, LuaCall, LuaField, LuaValue};
 use super::rsync::{self, RsyncCommand, RsyncTarget};
 use super::{At, CopiedDir, Diagnostics, Dropped, full_path, say_deletes, say_moved};
 use std::path::PathBuf;
 
-/// How lsyncd copies by itself.
+/// lsyncd's built-in sync modes.
 const WAYS: [&str; 3] = ["default.rsync", "default.rsyncssh", "default.direct"];
-/// What concerns only lsyncd's own process, its connection and its pace.
+/// Settings that affect only lsyncd's own process, connection and timing.
 const OWN: &str = "logfile pidfile nodaemon statusFile statusInterval logfacility logident insist \
     inotifyMode maxProcesses maxDelays delay batchSizeLimit exitcodes rsyncExitCodes sshExitCodes \
     rsyncBinary ssh tunnel";
-const BY_HAND: &str = "write the [[sync]] by hand: `paths = [\"/var/www\"]`";
+const BY_HAND: &str = "write the [[sync]] manually: `paths = [\"/var/www\"]`";
 
-/// Reads the text of such a file, which is registered as `file`.
+/// Reads the text of an lsyncd configuration that is registered as `file`.
 pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<CopiedDir> {
     let mut sources = Vec::new();
     for call in lua::calls(text, file, &["settings", "sync"], report) {
@@ -27,12 +27,12 @@ pub(super) fn read(text: &str, file: usize, report: &mut Diagnostics) -> Vec<Cop
     sources
 }
 
-/// Of several with one key the last counts.
+/// Looks up a field; the last duplicate wins.
 fn field<'a>(fields: &'a [LuaField], key: &str) -> Option<&'a LuaField> {
     fields.iter().rfind(|field| field.key.as_deref() == Some(key))
 }
 
-/// Whether no later field has the same key; else that is said.
+/// Whether this is the last field with its key; warns if not.
 fn counts(one: &LuaField, fields: &[LuaField], dropped: &mut Dropped) -> bool {
     let Some(key) = &one.key else { return true };
     let is_last = field(fields, key).is_some_and(|last| std::ptr::eq(last, one));
@@ -43,7 +43,7 @@ fn counts(one: &LuaField, fields: &[LuaField], dropped: &mut Dropped) -> bool {
     is_last
 }
 
-/// Names a field that is not carried over.
+/// Reports a field that is not converted.
 fn drop_field(field: &LuaField, dropped: &mut Dropped) {
     let name = match (&field.key, &field.value) {
         (Some(name), _) | (None, LuaValue::Name(name) | LuaValue::Text(name)) => name.as_str(),
@@ -51,28 +51,30 @@ fn drop_field(field: &LuaField, dropped: &mut Dropped) {
     };
     let cure = match name {
         _ if OWN.split(' ').any(|own| own == name) => return dropped.needless(name, field.at),
-        "excludeFrom" => "write the patterns of that file into `exclude`",
-        "filter" | "filterFrom" => "Latido copies everything but what `exclude` names",
-        "init" | "crontab" | "full" => "Latido compares all files at each start, and each `full`",
+        "excludeFrom" => "copy the patterns from that file to `exclude`",
+        "filter" | "filterFrom" => "Latido copies everything not listed in `exclude`",
+        "init" | "crontab" | "full" => {
+            "Latido compares all files at startup and at every `full` interval"
+        }
         _ => Dropped::CURE,
     };
     dropped.name(name, cure, field.at);
 }
 
-/// Says that the value of a field is computed.
+/// Warns that the value of a field is computed.
 fn say_computed(key: &str, at: At, dropped: &mut Dropped) {
-    let message = format!("what `{key}` is here only the program knows");
-    dropped.report.warning(at, message, "compare it with the [[sync]] by hand");
+    let message = format!("`{key}` is computed at run time");
+    dropped.report.warning(at, message, "compare it with the [[sync]] manually");
 }
 
-/// A text, or a list of them, that says what is left out.
+/// A string, or a list of strings, that specifies exclusions.
 fn texts(field: &LuaField, key: &str, report: &mut Diagnostics) -> Vec<String> {
     match &field.value {
         LuaValue::Text(text) => vec![text.clone()],
         LuaValue::Table(fields) => fields.iter().flat_map(|it| texts(it, key, report)).collect(),
         _ => {
-            let message = format!("what is left out here only the program knows (`{key}`)");
-            report.warning(field.at, message, "write it into `exclude` by hand");
+            let message = format!("these exclusions are computed at run time (`{key}`)");
+            report.warning(field.at, message, "add them to `exclude` manually");
             Vec::new()
         }
     }
@@ -102,12 +104,12 @@ fn copied(call: &LuaCall, dropped: &mut Dropped) -> Option<CopiedDir> {
             ("targetdir", LuaValue::Text(there)) => say_moved(&path, there, *at, dropped.report),
             ("host", LuaValue::Text(name)) => host = rsync::host(name),
             ("delete", LuaValue::Text(when)) => {
-                let cure = "Latido deletes on the other nodes whatever the owner does not have, \
-                            both at a start and while it runs";
+                let cure = "Latido deletes files that the owner does not have from the other \
+                            nodes, both at startup and while running";
                 dropped.name(&format!("delete = '{when}'"), cure, one.at);
             }
             ("exclude", _) => command.leave_out(texts(one, key, dropped.report), one.at, dropped),
-            // As lsyncd 2.0 has them.
+            // The lsyncd 2.0 syntax.
             ("rsyncOpts" | "rsyncOps", _) => arguments(one, &mut command, dropped),
             ("rsync", LuaValue::Table(options)) => rsync_table(options, &mut command, dropped),
             ("target" | "targetdir" | "host" | "delete" | "rsync", _) => {
@@ -123,7 +125,7 @@ fn copied(call: &LuaCall, dropped: &mut Dropped) -> Option<CopiedDir> {
     Some(CopiedDir { path, exclude, bwlimit, host: host.map(str::to_owned), at: *at })
 }
 
-/// The directory that a `sync` copies to another machine; `None`: it has been said why not.
+/// The directory that a `sync` copies to another machine; for `None`, the reason is reported.
 fn source(call: &LuaCall, way: Option<&LuaField>, report: &mut Diagnostics) -> Option<PathBuf> {
     let at = call.at;
     match way.map(|field| &field.value) {
@@ -132,15 +134,15 @@ fn source(call: &LuaCall, way: Option<&LuaField>, report: &mut Diagnostics) -> O
             return None;
         }
         Some(LuaValue::Name(name)) if !WAYS.contains(&name.as_str()) => {
-            let message = format!("`{name}` is a program of this file's own");
-            let cure = "if it copies the files as they are, write the [[sync]] by hand; if it does \
-                        more, leave that to lsyncd";
+            let message = format!("`{name}` is a custom sync mode");
+            let cure = "if it copies the files unchanged, write the [[sync]] manually; keep \
+                        anything else in lsyncd";
             report.warning(at, message, cure);
             return None;
         }
         Some(LuaValue::Name(_)) | None => {}
         Some(_) => {
-            report.warning(at, "how this is copied only the program knows", BY_HAND);
+            report.warning(at, "the sync mode is computed at run time", BY_HAND);
             return None;
         }
     }
@@ -149,12 +151,12 @@ fn source(call: &LuaCall, way: Option<&LuaField>, report: &mut Diagnostics) -> O
         return None;
     };
     let LuaValue::Text(written) = &source.value else {
-        report.warning(source.at, "which directory this is only the program knows", BY_HAND);
+        report.warning(source.at, "the source directory is computed at run time", BY_HAND);
         return None;
     };
     let path = full_path(written);
     if path.is_none() {
-        report.warning(source.at, format!("`{written}` is no full path"), BY_HAND);
+        report.warning(source.at, format!("`{written}` is not an absolute path"), BY_HAND);
     }
     path
 }
@@ -187,7 +189,7 @@ fn rsync_table(options: &[LuaField], command: &mut RsyncCommand, dropped: &mut D
 fn arguments(list: &LuaField, command: &mut RsyncCommand, dropped: &mut Dropped) {
     let words = texts(list, list.key.as_deref().unwrap_or_default(), dropped.report);
     command.read(&words, false, list.at, dropped);
-    // lsyncd names the source and the target itself.
+    // lsyncd supplies the source and the target itself.
     let relative = std::mem::take(&mut command.relative).then(|| "--relative".to_owned());
     for word in command.places.drain(..).chain(relative) {
         dropped.name(&word, Dropped::CURE, list.at);

@@ -3,9 +3,9 @@
 use super::{At, Diagnostics};
 use std::collections::BTreeMap;
 
-/// Deeper tables are no configuration.
+/// Maximum nesting depth of tables.
 const DEPTH: usize = 16;
-/// Nor are longer lists.
+/// Maximum length of a list.
 const LIST_MAX: usize = 256;
 
 /// A value.
@@ -17,11 +17,11 @@ pub(super) enum LuaValue {
     Name(String),
     Table(Vec<LuaField>),
     Number(String),
-    /// What only a program knows.
+    /// A value computed at run time.
     Other,
 }
 
-/// What stands in a table: `key = value`, or a value alone.
+/// A table entry: `key = value`, or a positional value.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct LuaField {
     pub(super) key: Option<String>,
@@ -79,7 +79,7 @@ pub(super) fn calls(
         } else if reader.take('=') {
             match reader.value(0) {
                 LuaValue::Table(fields) if !is_list(&fields) => _ = reader.names.remove(name),
-                // More statements may have been passed over with it.
+                // Further statements may have been skipped with it.
                 LuaValue::Other => {
                     reader.names.remove(name);
                     program.get_or_insert(at);
@@ -91,8 +91,8 @@ pub(super) fn calls(
         program.get_or_insert(at);
     }
     if let Some(at) = program {
-        let message = "this is a program, and it is not run here";
-        let cure = "each `sync` in it is read once, as it stands; write by hand what it computes";
+        let message = "this Lua code is not executed";
+        let cure = "each `sync` in it is read once, literally; add computed values manually";
         report.warning(at, message, cure);
     }
     calls
@@ -101,12 +101,12 @@ pub(super) fn calls(
 struct LuaParser<'a> {
     tokens: &'a [(LuaToken, At)],
     next: usize,
-    /// Plain values, and lists of texts, that have a name.
+    /// Variables that hold plain values or lists of strings.
     names: BTreeMap<String, LuaValue>,
     end: At,
 }
 
-/// Whether it holds texts alone: lists that hold lists by their names could grow without end.
+/// Whether it holds only strings. Lists that include other lists by name could grow without bound.
 fn is_list(fields: &[LuaField]) -> bool {
     let is_text =
         |field: &LuaField| field.key.is_none() && matches!(field.value, LuaValue::Text(_));
@@ -128,7 +128,7 @@ impl LuaParser<'_> {
         found
     }
 
-    /// `{ … }`, or `(…)`: tables in it count as what stands in them.
+    /// Parses `{ … }` or `(…)`; table arguments are flattened into their fields.
     fn arguments(&mut self) -> Option<Vec<LuaField>> {
         if self.take('{') {
             return Some(self.fields('}', 0));
@@ -156,7 +156,7 @@ impl LuaParser<'_> {
             let key = self.key();
             let value = self.value(depth);
             fields.push(LuaField { key, value, at });
-            // Whatever it was, it is behind us.
+            // Always advance by at least one token.
             self.next = self.next.max(from + 1);
         }
         fields
@@ -211,7 +211,7 @@ impl LuaParser<'_> {
             if self.is_over() {
                 return LuaValue::Text(text);
             }
-            // Two texts are joined.
+            // String concatenation.
             if !(self.take('.') && self.take('.')) {
                 return self.computed();
             }
@@ -244,7 +244,7 @@ impl LuaParser<'_> {
         }
     }
 
-    /// Passes over what only a program knows, up to the end of the value.
+    /// Skips a computed expression, up to the end of the value.
     fn computed(&mut self) -> LuaValue {
         let mut depth = 0usize;
         while let Some(token) = self.peek() {
@@ -288,8 +288,8 @@ fn tokens(text: &str, file: usize, report: &mut Diagnostics) -> Vec<(LuaToken, A
         } else if first == '"' || first == '\'' {
             let (inner, length, closed) = quoted(rest, first);
             if !closed {
-                let cure = format!("end it with {first}");
-                report.error(at(length), "this text does not end in its line", cure);
+                let cure = format!("close it with {first}");
+                report.error(at(length), "unterminated string", cure);
             }
             tokens.push((LuaToken::Text(inner), at(length)));
             length
@@ -309,7 +309,7 @@ fn tokens(text: &str, file: usize, report: &mut Diagnostics) -> Vec<(LuaToken, A
     tokens
 }
 
-/// `[[…]]` and `[==[…]==]`: what stands in it, and how long all of it is.
+/// A long string, `[[…]]` or `[==[…]==]`: its content and its total length.
 fn long_text(text: &str) -> Option<(&str, usize)> {
     let rest = text.strip_prefix('[')?;
     let level = rest.len() - rest.trim_start_matches('=').len();
@@ -319,7 +319,7 @@ fn long_text(text: &str) -> Option<(&str, usize)> {
     Some((&inner[..length], (level + 2 + length + end.len()).min(text.len())))
 }
 
-/// A text in quotes: what it says, how long it is with them, and whether it ends.
+/// A quoted string: its content, its length including quotes, and whether it is terminated.
 fn quoted(text: &str, quote: char) -> (String, usize, bool) {
     let mut inner = String::new();
     let mut letters = text.char_indices().skip(1);

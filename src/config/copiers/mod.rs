@@ -1,5 +1,5 @@
-//! Files of other programs that copy files between machines, read as `[[sync]]` tables: incron's
-//! and lsyncd's. What Latido does otherwise, or not at all, is named line by line.
+//! Conversion of incron and lsyncd configurations to `[[sync]]` tables. Anything that Latido does
+//! differently or does not support is reported line by line.
 mod incron;
 mod lsyncd;
 mod lua;
@@ -21,17 +21,17 @@ pub enum Copier {
     Lsyncd,
 }
 
-/// What another program copies, as far as Latido does it, too.
+/// The result of a conversion.
 #[derive(Clone, Debug, Default)]
 pub struct Copied {
-    /// The tables. They name no group.
+    /// The tables, with no group set.
     pub syncs: Vec<FileSync>,
-    /// What is wrong with the file, and what Latido does otherwise.
+    /// Errors in the file, and differences in Latido's behaviour.
     pub diagnostics: Vec<Diagnostic>,
 }
 
 impl Copied {
-    /// The tables as `latido.toml` has them; `group`: whose owner has the truth.
+    /// The tables in `latido.toml` syntax. The owner of `group` has the authoritative copy.
     pub fn tables(&self, group: Option<&str>) -> String {
         let table = |sync: &FileSync| {
             let group = group.unwrap_or_default().to_owned();
@@ -47,28 +47,28 @@ struct CopiedDir {
     exclude: Vec<String>,
     /// In KiB per second.
     bwlimit: Option<u32>,
-    /// The machine that it went to.
+    /// The destination host.
     host: Option<String>,
     at: At,
 }
 
-/// Names the options of one command or table that are not carried over.
+/// Reports the options of one command or table that are not converted.
 struct Dropped<'a> {
     report: &'a mut Diagnostics,
-    /// Those that change no file, and where the first stands. They share one warning.
+    /// Options that affect no file, and the location of the first. They share one warning.
     needless: Option<(Vec<String>, At)>,
 }
 
 impl<'a> Dropped<'a> {
-    /// For an option of which nothing more is known.
-    const CURE: &'static str = "if you need it, leave this directory to the other program";
+    /// The fix for an option that has no specific advice.
+    const CURE: &'static str = "if you need it, keep the existing tool for this directory";
 
     fn new(report: &'a mut Diagnostics) -> Dropped<'a> {
         Dropped { report, needless: None }
     }
 
     fn name(&mut self, option: &str, cure: &str, at: At) {
-        self.report.warning(at, format!("`{option}` has no counterpart"), cure);
+        self.report.warning(at, format!("`{option}` has no equivalent"), cure);
     }
 
     fn needless(&mut self, option: &str, at: At) {
@@ -79,18 +79,18 @@ impl<'a> Dropped<'a> {
 impl Drop for Dropped<'_> {
     fn drop(&mut self) {
         if let Some((options, at)) = self.needless.take() {
-            let cure = "nothing to do: Latido has its own connection, pace and log";
+            let cure = "nothing to do: Latido has its own connection, timing and log";
             self.report.warning(at, format!("not carried over: {}", options.join(", ")), cure);
         }
     }
 }
 
-/// Reads such a file.
+/// Reads and converts an incron or lsyncd configuration.
 pub fn read_copier(copier: Copier, path: &Path) -> Copied {
     let mut report = Diagnostics::default();
     let cure = match copier {
-        Copier::Incron => "`incrontab -l > FILE` writes yours into one",
-        Copier::Lsyncd => "mostly it is /etc/lsyncd/lsyncd.conf.lua or /etc/lsyncd.conf",
+        Copier::Incron => "export your table with `incrontab -l > FILE`",
+        Copier::Lsyncd => "it is usually /etc/lsyncd/lsyncd.conf.lua or /etc/lsyncd.conf",
     };
     let Some((file, text)) = files::text(&mut report, path, Syntax::Toml, cure) else {
         return Copied { syncs: Vec::new(), diagnostics: report.finish() };
@@ -102,36 +102,36 @@ pub fn read_copier(copier: Copier, path: &Path) -> Copied {
     let hosts: BTreeSet<String> = sources.iter().filter_map(|it| it.host.clone()).collect();
     let syncs = gather(sources, &mut report);
     if !syncs.is_empty() && !hosts.is_empty() {
-        let message = format!("the files went to {}", Vec::from_iter(hosts).join(", "));
-        let cure = "Latido copies them to the other nodes of the group, and to no other machine";
+        let message = format!("the files were copied to {}", Vec::from_iter(hosts).join(", "));
+        let cure = "Latido copies them only to the other nodes of the group";
         report.warning(At::file(file), message, cure);
     }
     if !syncs.is_empty() {
         let message = "two programs that copy the same files undo each other's work";
-        let cure = "end the other one on all nodes before Latido has these tables";
+        let cure = "stop the other program on all nodes before you add these tables";
         report.warning(At::file(file), message, cure);
     }
     Copied { syncs, diagnostics: report.finish() }
 }
 
-/// One table for all directories: a group has no more. So all leave out the same.
+/// Merges all directories into one table, the limit for a group. They therefore share `exclude`.
 fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
     let mut kept: Vec<CopiedDir> = Vec::new();
     let bwlimit = sources.iter().filter_map(|source| source.bwlimit).min();
     for source in sources {
         if let Some(lowest) = bwlimit.filter(|_| source.bwlimit != bwlimit) {
             let message = format!("this directory gets the `bwlimit` of another one, {lowest}");
-            report.warning(source.at, message, "a group has one limit: look at `bwlimit`");
+            report.warning(source.at, message, "a group has one limit: review `bwlimit`");
         }
         let shown = source.path.display();
         if let Some(own) = own_place(&source.path) {
-            let message = format!("{shown} cannot be the same on all nodes: {own} is each one's");
-            report.warning(source.at, message, "name the directories that your services write to");
+            let message = format!("cannot replicate {shown}: {own} is specific to each node");
+            report.warning(source.at, message, "list the directories that your services write to");
         } else if source.path.is_file() {
-            let cure = "name the directory in which it lies, if all of that is to be the same";
-            report.warning(source.at, format!("{shown} is no directory"), cure);
+            let cure = "use its parent directory, if all of that should be replicated";
+            report.warning(source.at, format!("{shown} is not a directory"), cure);
         } else if let Some(outer) = kept.iter().find(|it| source.path.starts_with(&it.path)) {
-            // Others watch each directory for itself; Latido takes what is below it, too.
+            // Other tools watch each directory separately; Latido is recursive.
             say_within(&source, outer, report);
         } else {
             for inner in kept.extract_if(.., |other| other.path.starts_with(&source.path)) {
@@ -146,7 +146,7 @@ fn gather(sources: Vec<CopiedDir>, report: &mut Diagnostics) -> Vec<FileSync> {
     first.map(|first| FileSync { paths, exclude, bwlimit, ..first }).into_iter().collect()
 }
 
-/// The patterns of all directories. Names those that a directory did not have.
+/// The union of all exclude patterns. Warns about those that are new to a directory.
 fn united_excludes(dirs: &[CopiedDir], report: &mut Diagnostics) -> Vec<String> {
     let mut all: Vec<String> = Vec::new();
     for pattern in dirs.iter().flat_map(|dir| &dir.exclude) {
@@ -160,45 +160,46 @@ fn united_excludes(dirs: &[CopiedDir], report: &mut Diagnostics) -> Vec<String> 
         if !new.is_empty() {
             let (new, path) = (new.join(", "), dir.path.display());
             let message = format!("{new} will no longer be copied in {path}");
-            let cure = "`exclude` applies to all `paths`: remove or narrow what must be copied";
+            let cure = "`exclude` applies to all `paths`: remove or narrow patterns that match \
+                        needed files";
             report.warning(dir.at, message, cure);
         }
     }
     all
 }
 
-/// Says that a directory goes along with one above it, if that changes what is left out of it.
+/// Warns if a directory is merged into a parent that has different exclusions.
 fn say_within(inner: &CopiedDir, outer: &CopiedDir, report: &mut Diagnostics) {
     if inner.exclude != outer.exclude {
         let (path, above) = (inner.path.display(), outer.path.display());
-        let message = format!("{path} goes along with {above}, which leaves out something else");
-        let cure = "look at `exclude`: it may leave out this directory, or too little of it";
+        let message = format!("{path} is covered by {above}, which has different exclusions");
+        let cure = "review `exclude`: it may exclude this directory, or too little of it";
         report.warning(inner.at, message, cure);
     }
 }
 
-/// A full path without what does not belong into one; `None`: it is none.
+/// Normalises an absolute path; `None` if it is relative or contains `..` or NUL.
 fn full_path(text: &str) -> Option<PathBuf> {
     let path = Path::new(text);
     let plain = path.is_absolute() && path.components().all(|part| part != Component::ParentDir);
-    // Without a slash at its end, or two in a row.
+    // Removes trailing and repeated slashes.
     (plain && !text.contains('\0')).then(|| path.components().collect())
 }
 
-/// Says where files went that did not keep their path.
+/// Warns if the target path differs from the source path.
 fn say_moved(path: &Path, went: &str, at: At, report: &mut Diagnostics) {
     let went = went.trim_end_matches('/');
     if full_path(went).as_deref() != Some(path) {
-        let message = format!("{} went to {went} on the other machine", path.display());
-        let cure = "Latido has the same files at the same path on all nodes: move them there once";
+        let message = format!("{} was copied to {went} on the other machine", path.display());
+        let cure = "Latido uses the same path on all nodes: move the files there once";
         report.warning(at, message, cure);
     }
 }
 
-/// Says what becomes of files that are removed.
+/// Warns that Latido replicates deletions.
 fn say_deletes(why: &str, at: At, report: &mut Diagnostics) {
-    let message = format!("what was deleted here has stayed on the other machine, {why}");
-    let cure = "Latido deletes it there, too, and keeps no copy: if you need one, make backups";
+    let message = format!("deletions were not replicated {why}");
+    let cure = "Latido replicates deletions and keeps no copy: if you need one, make backups";
     report.warning(at, message, cure);
 }
 
@@ -207,7 +208,7 @@ mod tests {
     use super::*;
     use latido_testing::TempDir;
 
-    /// The tables, and a line for each thing that is said: `line: message`.
+    /// The tables, and each diagnostic as `line: message`.
     fn read(copier: Copier, text: &str) -> (String, Vec<String>) {
         let temp = TempDir::new();
         let path = temp.path("copier.conf");
@@ -241,7 +242,7 @@ mod tests {
         );
         let other = "4: `*.tmp` will no longer be copied in /srv/my files";
         let idle = ["2: not carried over: `-v`, `-z`", "3: not carried over: `-z`"];
-        let last = ["4: only this directory", "4: what was deleted here has stayed", other];
+        let last = ["4: subdirectories were not copied", "4: deletions were not replicated", other];
         says(&said, &[&idle[..], &last].concat());
     }
 
@@ -262,17 +263,17 @@ mod tests {
         says(
             &said,
             &[
-                "4: a line has three parts",
-                "1: /var/www went to /var/www/www on the other machine",
+                "4: a line needs three fields",
+                "1: /var/www was copied to /var/www/www on the other machine",
                 "1: not carried over: `-v`, `-z`",
                 "1: this directory gets the `bwlimit` of another one, 100",
                 "2: the target is on this machine",
-                "3: only /usr/local/bin/tell.sh itself knows",
-                "5: there is no event IN_MODFIY; did you mean `IN_MODIFY`?",
+                "3: cannot determine what /usr/local/bin/tell.sh does",
+                "5: unknown event IN_MODFIY; did you mean `IN_MODIFY`?",
                 "5: this directory gets the `bwlimit`",
                 "6: this directory gets the `bwlimit`",
-                "6: /etc/latido cannot be the same",
-                "7: only the other machine's rsyncd.conf says where",
+                "6: cannot replicate /etc/latido",
+                "7: the path of module/e is set in the remote rsyncd.conf",
                 "7: not carried over: `-e`",
             ],
         );
@@ -288,11 +289,11 @@ mod tests {
             ("$@/$# b:$@/$#", www.into(), &[]),
             ("$@/ b:/srv/www/ >> /var/log/sync.log 2>&1", www.into(), &["`>>/var/log/sync.log`"]),
             ("> log --exclude a $@/ b:$@", without("\"a\""), &["not carried over: `>log`"]),
-            ("-f '- a' -f'+ b' $@/ b:$@", without("\"a\""), &["`-f` has no counterpart"]),
+            ("-f '- a' -f'+ b' $@/ b:$@", without("\"a\""), &["`-f` has no equivalent"]),
             ("-e 'sshpass -p R' -essh $@/ b:$@", www.into(), &["over: `-e`, `-e`; nothing"]),
             ("--bwlimit 1.5m $@/ b:$@", format!("{www}bwlimit = 1536\n"), &[]),
-            ("--bwlimit=1 $@/ b:$@", www.into(), &["`--bwlimit` has no counterpart"]),
-            ("$@/ $@/*.php b:$@", www.into(), &["`/srv/www/*.php` is not the full path"]),
+            ("--bwlimit=1 $@/ b:$@", www.into(), &["`--bwlimit` has no equivalent"]),
+            ("$@/ $@/*.php b:$@", www.into(), &["`/srv/www/*.php` is not the absolute path"]),
             ("/srv/up b:/srv", "paths = [\"/srv/up\"]\n".into(), &["only when /srv/www changed"]),
             ("$@/ b:/srv/www/ && logger done", www.into(), &["`logger done` is not run"]),
             ("$@/ b:/srv/www/; logger done", www.into(), &["`logger done` is not run"]),
@@ -310,7 +311,7 @@ mod tests {
         }
         let (tables, said) = read(Copier::Incron, "/etc/passwd 2 rsync --delete $@ b:/etc/\n");
         assert_eq!(tables, "");
-        says(&said, &["/etc/passwd is no directory"]);
+        says(&said, &["/etc/passwd is not a directory"]);
     }
 
     #[test]
@@ -321,10 +322,7 @@ mod tests {
         let (tables, said) = read(Copier::Lsyncd, text);
         let table = "paths = [\"/srv/www\"]\nexclude = [\"wp-config.php\", \"uploads\"]\n";
         assert_eq!(tables, format!("\n[[sync]]\n{table}"));
-        says(
-            &said,
-            &["3: /srv/www/uploads goes along", "3: what is left out here only the program"],
-        );
+        says(&said, &["3: /srv/www/uploads is covered by", "3: these exclusions are computed"]);
     }
 
     #[test]
@@ -372,14 +370,14 @@ mod tests {
             &said,
             &[
                 "11: this `sync` has no source",
-                "2: this is a program",
-                "3: what `target` is here only the program knows",
+                "2: this Lua code is not executed",
+                "3: `target` is computed at run time",
                 "5: the target is on this machine",
-                "6: which directory this is only the program knows",
-                "8: `bash` is a program of this file's own",
-                "9: /srv/d went to /srv/e",
-                "9: what was deleted here has stayed",
-                "10: `filter` has no counterpart",
+                "6: the source directory is computed at run time",
+                "8: `bash` is a custom sync mode",
+                "9: /srv/d was copied to /srv/e",
+                "9: deletions were not replicated",
+                "10: `filter` has no equivalent",
             ],
         );
     }

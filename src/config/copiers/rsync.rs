@@ -1,18 +1,18 @@
-//! The command line of rsync (and of scp, which has few options), as far as it says what is copied
-//! where. An option that is not carried over is named, also one that is unknown here.
+//! A parser for rsync and scp command lines that extracts what is copied where. Every option that
+//! is not converted is reported, even an unknown one.
 use super::{At, Diagnostics, Dropped};
 
-/// rsync's letters, and the long options that they stand for.
+/// rsync's short options and their long equivalents.
 const LETTERS: &str = "v:verbose q:quiet c:checksum a:archive r:recursive R:relative b:backup \
     u:update d:dirs l:links L:copy-links k:copy-dirlinks K:keep-dirlinks H:hard-links p:perms \
     E:executability A:acls X:xattrs o:owner g:group D:devices t:times S:sparse n:dry-run \
     W:whole-file B:block-size e:rsh @:modify-window T:temp-dir y:fuzzy z:compress C:cvs-exclude \
     f:filter s:protect-args 8:8-bit-output h:human-readable P:progress i:itemize-changes \
     M:remote-option 4:ipv4 6:ipv6 x:one-file-system m:prune-empty-dirs";
-/// scp's letters, and the options of rsync that are most like them.
+/// scp's options and their closest rsync equivalents.
 const SCP_LETTERS: &str = "r:recursive p:perms l:bwlimit c:rsh D:rsh F:rsh i:rsh J:rsh o:rsh \
     P:port S:rsh X:rsh C:compress q:quiet v:verbose 4:ipv4 6:ipv6 B:quiet";
-/// Options whose value may stand in the next word.
+/// Options whose value may be the next argument.
 const VALUES: &str = "info debug stderr backup-dir suffix confine-root chmod checksum-choice cc \
     block-size rsh rsync-path max-delete max-size min-size max-alloc partial-dir usermap groupmap \
     chown timeout contimeout modify-window temp-dir compare-dest copy-dest link-dest \
@@ -21,49 +21,49 @@ const VALUES: &str = "info debug stderr backup-dir suffix confine-root chmod che
     remote-option out-format log-format log-file log-file-format password-file early-input \
     bwlimit stop-after time-limit stop-at write-batch only-write-batch read-batch protocol iconv \
     checksum-seed";
-/// What Latido always does.
+/// Options that Latido always applies.
 const ALWAYS: &str = "archive recursive links perms executability times owner group devices \
     specials hard-links acls xattrs sparse numeric-ids partial";
-/// Ways to delete what the source no longer has.
+/// Options that delete files missing from the source.
 const DELETES: &str = "del delete delete-before delete-during delete-delay delete-after";
-/// What concerns only the connection, the speed and the log.
+/// Options that affect only the connection, speed and logging.
 const TRANSPORT: &str = "verbose quiet info debug stderr no-motd whole-file block-size rsh \
     rsync-path binary timeout contimeout temp-dir partial-dir fuzzy compress compress-choice zc \
     compress-level zl compress-threads zt skip-compress protect-args secluded-args old-args \
     address port sockopts blocking-io outbuf stats 8-bit-output human-readable progress \
     itemize-changes out-format log-file log-file-format password-file ipv4 ipv6";
-/// Options without a counterpart, and what Latido does instead.
+/// Options without an equivalent, and what Latido does instead.
 const CURES: [(&str, &str); 9] = [
     (
         "copy-links copy-unsafe-links safe-links munge-links copy-dirlinks keep-dirlinks",
-        "Latido copies symbolic links as links: add the directories that they lead to to `paths`",
+        "Latido copies symbolic links as links: add their target directories to `paths`",
     ),
-    ("update", "the owner's files count, also where those of a standby are newer"),
-    ("exclude-from", "write the patterns of that file into `exclude`"),
+    ("update", "the owner's files win, even if a standby's are newer"),
+    ("exclude-from", "copy the patterns from that file to `exclude`"),
     (
         "include include-from filter files-from cvs-exclude max-size min-size one-file-system \
          existing ignore-non-existing ignore-existing prune-empty-dirs dirs",
-        "Latido copies everything but what `exclude` names",
+        "Latido copies everything not listed in `exclude`",
     ),
     (
         "chmod chown usermap groupmap copy-as fake-super",
-        "all nodes have the same modes and owners, and users go by their numbers",
+        "all nodes get the same permissions and owners, by numeric ID",
     ),
     (
         "backup backup-dir suffix link-dest max-delete",
-        "Latido is no backup: what is changed or deleted on the owner leaves no copy",
+        "Latido is not a backup: it keeps no copy of files changed or deleted on the owner",
     ),
-    ("delete-excluded", "Latido leaves what is excluded alone on each node"),
-    ("remove-source-files", "Latido moves no files away: all nodes keep them"),
-    ("dry-run list-only", "that command copied nothing, and Latido does: is that what you want?"),
+    ("delete-excluded", "Latido never touches excluded files on any node"),
+    ("remove-source-files", "Latido does not remove source files: all nodes keep them"),
+    ("dry-run list-only", "that command copied nothing, but Latido will: check that you want this"),
 ];
 
 /// What a command copies.
 #[derive(Debug, Default)]
 pub(super) struct RsyncCommand {
-    /// All words that are no options: what is copied, and last where to.
+    /// The positional arguments: the sources, then the target.
     pub(super) places: Vec<String>,
-    /// Patterns of what is left out.
+    /// Exclude patterns.
     pub(super) exclude: Vec<String>,
     /// In KiB per second.
     pub(super) bwlimit: Option<u32>,
@@ -72,12 +72,12 @@ pub(super) struct RsyncCommand {
     pub(super) relative: bool,
 }
 
-/// Where files go.
+/// The destination of a copy.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RsyncTarget<'a> {
     /// A path on another machine.
     Machine(&'a str),
-    /// What another machine's rsyncd.conf calls so.
+    /// A module in another machine's rsyncd.conf.
     Module(&'a str),
     /// A path on this machine.
     Here,
@@ -87,13 +87,13 @@ fn has(list: &str, name: &str) -> bool {
     list.split(' ').any(|known| known == name)
 }
 
-/// Whether Latido does what this option asks for, even if nobody asks.
+/// Whether Latido always behaves as if this option were set.
 pub(super) fn is_always_done(option: &str) -> bool {
     has(ALWAYS, option)
 }
 
 impl RsyncCommand {
-    /// Takes the arguments of rsync, or of scp.
+    /// Parses the arguments of rsync or scp.
     pub(super) fn read(&mut self, words: &[String], is_scp: bool, at: At, dropped: &mut Dropped) {
         let mut words = words.iter().map(String::as_str);
         while let Some(word) = words.next() {
@@ -112,7 +112,7 @@ impl RsyncCommand {
         }
     }
 
-    /// `-avze ssh`. The value of a letter is the rest of its word, or else the next one.
+    /// Parses short options, as in `-avze ssh`. A value is the rest of the word, or the next word.
     fn letters<'a>(
         &mut self,
         (letters, words): (&'a str, &mut dyn Iterator<Item = &'a str>),
@@ -138,8 +138,8 @@ impl RsyncCommand {
         }
     }
 
-    /// Takes one option by its long name; `shown`: as the file has it. No value is shown, because
-    /// it may hold a password.
+    /// Applies one option by its long name; `shown` is its spelling in the file. Values are never
+    /// shown, because they may contain a password.
     pub(super) fn take(
         &mut self,
         (name, value): (&str, Option<&str>),
@@ -153,7 +153,7 @@ impl RsyncCommand {
             ("filter", _, Some(pattern), _) => self.leave_out(vec![pattern.into()], at, dropped),
             ("bwlimit", Some("0"), ..) => self.bwlimit = None,
             ("bwlimit", _, _, Some(limit)) => self.bwlimit = Some(limit),
-            ("bwlimit", ..) => dropped.name(shown, "write `bwlimit`: 8 KiB per second or more", at),
+            ("bwlimit", ..) => dropped.name(shown, "set `bwlimit` to 8 KiB per second or more", at),
             ("relative", ..) => self.relative = true,
             _ if has(DELETES, name) => self.deletes = true,
             _ if has(ALWAYS, name) => {}
@@ -169,8 +169,8 @@ impl RsyncCommand {
     pub(super) fn leave_out(&mut self, patterns: Vec<String>, at: At, dropped: &mut Dropped) {
         for pattern in patterns {
             if ["*", "**", "/*", "/**", "/***"].contains(&pattern.as_str()) {
-                let message = format!("to exclude `{pattern}` alone would leave out everything");
-                dropped.report.warning(at, message, "name in `exclude` what is to be left out");
+                let message = format!("on its own, `{pattern}` would exclude everything");
+                dropped.report.warning(at, message, "list the files to skip in `exclude`");
             } else {
                 self.exclude.push(pattern);
             }
@@ -178,7 +178,7 @@ impl RsyncCommand {
     }
 }
 
-/// `100`, `1.5M`; `None`: `[[sync]]` cannot have it.
+/// Parses `100` or `1.5M`; `None` if `[[sync]]` does not support the rate.
 fn kib_per_second(rate: &str) -> Option<u32> {
     let number = rate.trim_end_matches(char::is_alphabetic);
     let unit = match rate[number.len()..].to_ascii_lowercase().as_str() {
@@ -191,7 +191,7 @@ fn kib_per_second(rate: &str) -> Option<u32> {
     (8.0..=f64::from(1 << 24)).contains(&kib).then_some(kib as u32)
 }
 
-/// What a shell makes of `{cache,*.log}`.
+/// Shell brace expansion of `{cache,*.log}`.
 fn alternatives(word: &str) -> Vec<String> {
     let list = word.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
     match list.filter(|list| list.contains(',')) {
@@ -200,7 +200,7 @@ fn alternatives(word: &str) -> Vec<String> {
     }
 }
 
-/// Where a target is: `user@host:/path`, `host::module`, `rsync://host/module`, `/path`.
+/// Parses a target: `user@host:/path`, `host::module`, `rsync://host/module`, `/path`.
 pub(super) fn target(text: &str) -> RsyncTarget<'_> {
     if let Some(rest) = text.strip_prefix("rsync://") {
         return RsyncTarget::Module(rest.split_once('/').map_or("", |(_, module)| module));
@@ -215,24 +215,23 @@ pub(super) fn target(text: &str) -> RsyncTarget<'_> {
     }
 }
 
-/// Says that files go to a place that Latido has no say in, or that cannot be known.
+/// Warns about a target that is local, or whose path is unknown.
 pub(super) fn say_elsewhere(target: &RsyncTarget<'_>, at: At, report: &mut Diagnostics) {
     match target {
         RsyncTarget::Here => {
-            let cure = "leave that to the program that does it: Latido copies to the other nodes";
+            let cure = "keep the existing tool for this: Latido copies to the other nodes";
             report.warning(at, "the target is on this machine", cure);
         }
         RsyncTarget::Module(module) => {
-            let message = format!("only the other machine's rsyncd.conf says where {module} is");
-            let cure =
-                "Latido has the same files at the same path on all nodes: look whether it is";
+            let message = format!("the path of {module} is set in the remote rsyncd.conf");
+            let cure = "Latido uses the same path on all nodes: check that it matches";
             report.warning(at, message, cure);
         }
         RsyncTarget::Machine(_) => {}
     }
 }
 
-/// The machine in a target, without the user.
+/// The host of a target, without the user.
 pub(super) fn host(text: &str) -> Option<&str> {
     let site = text.strip_prefix("rsync://").unwrap_or(text).split('/').next()?;
     let site = site.rsplit('@').next()?;

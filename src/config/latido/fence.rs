@@ -21,8 +21,8 @@ const OPTIONS_MAX: usize = 64;
 const OPTION_BYTES_MAX: usize = 3500;
 
 const KINDS: [&str; 5] = ["command", "agent", "stonith", "gpio", "witness"];
-const HOW: &str = "add `command = [\"/path\"]`, `agent = \"fence_ipmilan\"`, `stonith = \"external/ipmi\"`, \
-     `gpio = \"gpiochip0:17\"` or `witness = \"pico\"`";
+const HOW: &str = "add `command = [\"/path\"]`, `agent = \"fence_ipmilan\"`, `stonith = \
+                   \"external/ipmi\"`, `gpio = \"gpiochip0:17\"` or `witness = \"pico\"`";
 
 /// Reads all devices.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawDevice> {
@@ -108,8 +108,8 @@ fn read_method(table: &TomlTable, report: &mut Diagnostics) -> Method {
         "off" => Method::Off,
         "reset" => Method::Reset,
         other => {
-            let cure = "\"off\" (power off, confirm, power on) or \"reset\" (for devices that can only \
-                 reset)";
+            let cure = "\"off\" (power off, confirm, power on) or \"reset\" (for devices that can \
+                        only reset)";
             let cure = did_you_mean(other, &["off", "reset"], cure);
             report.error(text.at, format!("method cannot be \"{other}\""), cure);
             Method::Off

@@ -95,8 +95,8 @@ fn read_serial(table: &TomlTable, report: &mut Diagnostics) -> Option<Medium> {
     const OTHERS: [&str; 7] = ["interface", "port", "group", "ttl", "peers", "vlan", "ethertype"];
     refuse(table, &OTHERS, "serial", report);
     if table.has("direct") {
-        let message = "`direct` does not apply to a serial link: its modem lines detect a lost peer \
-             immediately";
+        let message = "`direct` does not apply to a serial link: its modem lines detect a lost \
+                       peer immediately";
         report.error(table.at("direct"), message, "remove it");
     }
     let device = table.string("serial", report)?;

@@ -192,9 +192,9 @@ fn read_timing(document: &TomlTable, report: &mut Diagnostics) -> RawTiming {
     RawTiming { readable, interval, warn, dead, initial_dead, failback_delay }
 }
 
-const MEANING: &str = "\"assume-dead\" for two nodes: a silent peer is assumed dead, so if all links fail both \
-     nodes run every group (split brain); \"fencing\" for two nodes that can power each other \
-     off; or \"majority\" for three to eight";
+const MEANING: &str = "\"assume-dead\" for two nodes: a silent peer is assumed dead, so if all \
+                       links fail both nodes run every group (split brain); \"fencing\" for two \
+                       nodes that can power each other off; or \"majority\" for three to eight";
 
 fn read_quorum(document: &TomlTable, report: &mut Diagnostics) -> (Rule, StopFailure, RawFencing) {
     let mut fencing = RawFencing::none(document.at);
@@ -204,8 +204,8 @@ fn read_quorum(document: &TomlTable, report: &mut Diagnostics) -> (Rule, StopFai
     fencing.own = fence::read_own(document, report);
     let Some(table) = document.table("quorum", "[quorum]", report) else {
         if !document.has("quorum") {
-            let cure = "add `[quorum]` and `rule = \"assume-dead\"`: a silent peer is assumed dead, so \
-                 if all links fail both nodes run every group (split brain)";
+            let cure = "add `[quorum]` and `rule = \"assume-dead\"`: a silent peer is assumed \
+                        dead, so if all links fail both nodes run every group (split brain)";
             report.error(document.at, "[quorum] is missing", cure);
         }
         return (Rule::AssumeDead, StopFailure::Release, fencing);
@@ -255,8 +255,8 @@ fn read_stop_failure(
         Some(text) => match text.value.as_str() {
             "release" if rule != Rule::AssumeDead => {
                 let cure = "remove it: by default a takeover waits until it is known to be safe";
-                let message = "with stop_failure = \"release\", a resource that fails to stop runs on two \
-                     nodes";
+                let message = "with stop_failure = \"release\", a resource that fails to stop \
+                               runs on two nodes";
                 report.warning(text.at, message, cure);
                 StopFailure::Release
             }
@@ -266,9 +266,9 @@ fn read_stop_failure(
             "fence" => StopFailure::Fence,
             other => {
                 let message = format!("stop_failure cannot be \"{other}\"");
-                let cure = "\"release\" (the other node takes over; favours availability), \"block\" \
-                     (no takeover until an administrator intervenes), \"reset\" (this machine \
-                     resets itself) or \"fence\" (the other node fences it)";
+                let cure = "\"release\" (the other node takes over; favours availability), \
+                            \"block\" (no takeover until an administrator intervenes), \"reset\" \
+                            (this machine resets itself) or \"fence\" (the other node fences it)";
                 let all = ["release", "block", "reset", "fence"];
                 report.error(text.at, message, did_you_mean(other, &all, cure));
                 StopFailure::Release

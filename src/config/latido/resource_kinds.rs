@@ -160,8 +160,8 @@ pub(super) fn ocf(
     let odd = |c: char| c == '/' || c == ':' || c.is_whitespace() || c.is_control();
     if [provider, agent].iter().any(|part| part.is_empty() || part.contains(odd)) {
         let message = format!("`{}` is not a valid OCF agent", title.value);
-        let cure = "use provider:name, such as \"heartbeat:Filesystem\"; `ls /usr/lib/ocf/resource.d/*` \
-             lists them";
+        let cure = "use provider:name, such as \"heartbeat:Filesystem\"; `ls \
+                    /usr/lib/ocf/resource.d/*` lists them";
         report.error(title.at, message, cure);
         return None;
     }

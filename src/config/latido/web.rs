@@ -251,8 +251,8 @@ fn mail(table: &TomlTable, report: &mut Diagnostics) -> Option<Mail> {
     let server = table.string("server", report);
     let own = server.is_none();
     for key in ["security", "user", "ca"].into_iter().filter(|key| own && table.has(key)) {
-        let cure = "add `server = \"smtp.example.org\"`, or remove this key: the local `sendmail` does \
-             not need it";
+        let cure = "add `server = \"smtp.example.org\"`, or remove this key: the local `sendmail` \
+                    does not need it";
         report.error(table.at(key), format!("`{key}` requires a mail server"), cure);
     }
     server.iter().for_each(|server| warn_unless_host(&server.value, "server", table, report));
