@@ -141,11 +141,7 @@ fn check_nodes(raw: &Raw, report: &mut Diagnostics) {
     let (count, voters) = (raw.nodes.len(), raw.nodes.len() + raw.witnesses.len());
     let at = raw.nodes.last().map_or(raw.whole, |node| node.at);
     match count {
-        0 => report.error(
-            raw.whole,
-            "no nodes are configured",
-            "list both nodes, as `uname -n` prints them",
-        ),
+        0 => report.error(raw.whole, "no nodes", "list both nodes, as `uname -n` prints them"),
         1 => report.error(at, "a cluster needs at least two nodes", "add the other node"),
         2 if raw.rule == Rule::Majority && voters == 2 => report.error(
             at,
@@ -288,11 +284,7 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
             media[..index].iter().find(|other| same_path(&other.value, &link.value))
         {
             let line = report.line(first.at);
-            report.error(
-                link.at,
-                format!("duplicate of the link in line {line}"),
-                "remove one of them",
-            );
+            report.error(link.at, format!("same link as in line {line}"), "remove one of them");
         }
         serial::check(link, raw, report);
     }
