@@ -1,4 +1,4 @@
-//! The other end of the control socket, for the command line.
+//! The client side of the control socket.
 use super::protocol::{ControlReply, ControlRequest, Order, REPLY_MAX, TOO_MANY};
 use super::report::Report;
 use super::web::DeskReport;
@@ -15,21 +15,21 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 /// How long to try again when there are too many clients.
 const CROWD_PATIENCE: Duration = Duration::from_secs(2);
-/// Between two such tries.
+/// Pause between those retries.
 const CROWD_PAUSE: Duration = Duration::from_millis(50);
 
-/// How long to wait for links whose state is too young to mean anything.
+/// How long to wait for the state of new links to settle.
 const SETTLING_PATIENCE: Duration = Duration::from_secs(5);
-/// Between two looks at them.
+/// Polling interval during that wait.
 const SETTLING_PAUSE: Duration = Duration::from_millis(20);
 
-/// Longest wait for the end of a trial of a key. Where the other nodes have the key it takes one
-/// heartbeat; where one lacks it, 24 heartbeats (at least two seconds) and the dead time.
+/// Timeout of a key trial. It takes one heartbeat if all peers have the key, and otherwise 24
+/// heartbeats (at least two seconds) plus the dead time.
 const TRIAL: Duration = Duration::from_secs(120);
-/// Between two looks at a trial.
+/// Polling interval during a trial.
 const LOOK: Duration = Duration::from_millis(10);
-/// After so many heartbeats every node has told its present state, even if one was lost and one was
-/// sent before the change.
+/// Every node has reported its current state after this many heartbeats, even if one was lost and
+/// one was sent before the change.
 pub const HEARD: u32 = 4;
 
 /// A connection to the daemon of one runtime directory.
@@ -39,16 +39,16 @@ pub struct Client {
     path: PathBuf,
 }
 
-/// Why the daemon could not be asked.
+/// Why a request failed.
 #[derive(Debug)]
 pub enum ClientError {
     /// No daemon runs there.
     NotRunning(PathBuf),
     /// The socket may not be opened: the caller is not root.
     NotPermitted(PathBuf),
-    /// The daemon has ended, or does not answer.
+    /// The daemon has exited or is not responding.
     Lost(PathBuf, io::Error),
-    /// The daemon said no.
+    /// The daemon refused the request.
     Refused(ControlReply),
 }
 
@@ -57,15 +57,14 @@ impl fmt::Display for ClientError {
         match self {
             ClientError::NotRunning(path) => write!(
                 f,
-                "not running: nobody answers at {}; start it (`latido run`), or name its \
-                 --runtime-dir",
+                "no daemon is running at {}; start it (`latido run`), or specify its --runtime-dir",
                 path.display()
             ),
             ClientError::NotPermitted(path) => {
-                write!(f, "{}: not permitted; ask as root (sudo)", path.display())
+                write!(f, "{}: permission denied; run as root (sudo)", path.display())
             }
             ClientError::Lost(path, error) => {
-                write!(f, "{}: the daemon does not answer: {error}; see its log", path.display())
+                write!(f, "{}: the daemon is not responding: {error}; see its log", path.display())
             }
             ClientError::Refused(answer) => write!(
                 f,
@@ -90,7 +89,7 @@ impl Client {
         Ok(Client { stream, path })
     }
 
-    /// Over a connection that another process has opened.
+    /// Uses a connection that another process has opened.
     pub fn inherited(stream: UnixStream) -> Client {
         Client { stream: BufReader::new(stream), path: PathBuf::from("the control socket") }
     }
@@ -100,8 +99,8 @@ impl Client {
         self.stream.into_inner()
     }
 
-    /// For a process that faces the network: the connection can do little more from now on than ask
-    /// for checks, and tell what they have come to.
+    /// Restricts the connection for a network-facing process: it can then do little more than list
+    /// checks and report their results.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -110,7 +109,7 @@ impl Client {
         Ok(self.into_stream().into())
     }
 
-    /// The same for the companion `desk`: it can do what its page offers.
+    /// The same for the web companion: it can do what the status page offers.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -118,7 +117,7 @@ impl Client {
         self.restricted_to("desk")
     }
 
-    /// What is asked for, unless the answer is a refusal.
+    /// Sends a request and parses the reply, unless it is a refusal.
     fn report<T: serde::de::DeserializeOwned>(
         &mut self,
         request: &ControlRequest,
@@ -138,7 +137,7 @@ impl Client {
         self.report(&request)
     }
 
-    /// What the companion `desk` works by.
+    /// The settings of the web companion.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -146,7 +145,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::Desk))
     }
 
-    /// For the companion of this name, such as `sync`: the connection can do what that needs.
+    /// Restricts the connection to what the named companion, such as `sync`, needs.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -156,7 +155,7 @@ impl Client {
         Ok(self.into_stream().into())
     }
 
-    /// What the companion `sync` works by.
+    /// The settings of the companion `sync`.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -164,7 +163,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::Sync))
     }
 
-    /// What the companion `uplink` works by.
+    /// The settings of the companion `uplink`.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -172,7 +171,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::Uplink))
     }
 
-    /// What the companion `monitor` works by.
+    /// The settings of the companion `monitor`.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -180,12 +179,12 @@ impl Client {
         self.report(&ControlRequest::of(Order::Monitor))
     }
 
-    /// The next events of a connection that follows them; none now and then, while nothing happens.
+    /// The next events on a following connection. An empty list is a keep-alive.
     ///
     /// # Errors
     /// [`ClientError::Lost`].
     pub fn next_events(&mut self) -> Result<EventsReport, ClientError> {
-        // Something comes at least every ten seconds.
+        // A reply arrives at least every ten seconds.
         let patience = self.stream.get_ref().set_read_timeout(Some(3 * PATIENCE));
         let mut line = String::new();
         let read = patience.and_then(|()| self.stream.read_line(&mut line));
@@ -196,7 +195,7 @@ impl Client {
         }
     }
 
-    /// The checks, and which are to be asked now.
+    /// The checks, and which of them should run now.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -204,7 +203,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::Checks))
     }
 
-    /// Gives a command. The answer says that it has begun; the outcome is seen in the status.
+    /// Sends a command. The reply confirms that it has begun; the status shows the outcome.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -212,8 +211,7 @@ impl Client {
         self.give(&ControlRequest { groups: groups.to_vec(), ..ControlRequest::of(order) })
     }
 
-    /// Gives a command about a node. Only with `sure` it is carried out; without, the answer says
-    /// what it would do.
+    /// Sends a command about a node. Without `sure`, the reply only describes what it would do.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -230,8 +228,8 @@ impl Client {
         })
     }
 
-    /// Has the configuration read again. `sure`: the caller has made sure that the other nodes
-    /// accept a change of the keys.
+    /// Reloads the configuration. `sure`: the caller has verified that the peers accept a key
+    /// change.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -239,7 +237,7 @@ impl Client {
         self.reload_within(sure, PATIENCE)
     }
 
-    /// The same, with a longer wait: what the new file no longer has may take `patience` to stop.
+    /// The same with a longer timeout: removed resources may take `patience` to stop.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -259,7 +257,7 @@ impl Client {
         Ok(answer)
     }
 
-    /// Has frames sealed with this key, to see which nodes accept it. The status shows the result.
+    /// Sends trial frames with this key to see which nodes accept it. The status shows the result.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -267,8 +265,7 @@ impl Client {
         self.give(&ControlRequest { key: Some(key), ..ControlRequest::of(Order::TryKey) })
     }
 
-    /// Who has opened a frame that was sealed with this key just now; `None`: the trial does not
-    /// end.
+    /// Runs a trial and returns the nodes that accept this key; `None`: it timed out.
     ///
     /// # Errors
     /// As for [`try_key`](Self::try_key).
@@ -288,8 +285,8 @@ impl Client {
         Ok(None)
     }
 
-    /// Gives a command about this machine. Only with `sure` it is carried out; without, the answer
-    /// says what it would do.
+    /// Sends a command about this machine. Without `sure`, the reply only describes what it would
+    /// do.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -349,7 +346,7 @@ impl Client {
         }
     }
 
-    /// What the heartbeats have shown.
+    /// The heartbeat statistics.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -357,7 +354,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::Advise))
     }
 
-    /// Asks again for a while as long as too many others do.
+    /// Sends a request, and retries for a while if there are too many clients.
     fn ask(&mut self, request: &ControlRequest) -> Result<String, ClientError> {
         let until = Instant::now() + CROWD_PATIENCE;
         loop {
@@ -384,7 +381,7 @@ impl Client {
             other => other,
         };
         let result = written.and_then(|()| {
-            // One byte beyond the limit tells a reply that is too long from one that fits.
+            // Read one byte beyond the limit to detect an overlong reply.
             self.stream.by_ref().take(REPLY_MAX as u64 + 1).read_line(&mut line)
         });
         match result {

@@ -1,4 +1,4 @@
-//! The start-up and the end of a companion process, and what all companions do alike.
+//! Start-up, exit and shared helpers of the companion processes.
 //!
 //! The engine starts a companion with a restricted connection to the control socket as its standard
 //! input, and logs what it prints. It starts with the engine's privileges, and gives them up before
@@ -11,7 +11,7 @@ use std::ffi::CStr;
 use std::io::{self, Write};
 use std::os::fd::AsFd;
 
-/// What becomes of a companion when its engine ends.
+/// What happens to a companion when its engine exits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AfterEngine {
     /// The kernel kills it, even if it is stopped.
@@ -23,19 +23,19 @@ pub enum AfterEngine {
 /// The privileges that a companion keeps.
 #[derive(Debug)]
 pub enum Privileges {
-    /// Root's, and the programs that it starts as other users may gain some.
+    /// Root; programs that it starts as other users may gain privileges.
     RootForPrograms,
-    /// Root's, and nothing that it starts gains any.
+    /// Root; programs that it starts cannot gain privileges.
     Root,
     /// Those of a role, and a launcher for its programs if it has any.
     Role(CompanionRole, Option<ProgramList>),
 }
 
 impl Privileges {
-    /// Gives up all others, and hides the memory of this process. Call it before any thread starts.
+    /// Drops all other privileges and hides this process's memory. Call before any thread starts.
     ///
     /// # Errors
-    /// Why that is not possible; the process must not go on.
+    /// The privileges cannot be dropped; the process must exit.
     pub fn keep(self) -> Result<(), String> {
         role::hide_memory();
         match self {
@@ -43,7 +43,7 @@ impl Privileges {
             Privileges::Root => role::forbid_new_privileges(),
             Privileges::Role(role, programs) => {
                 let started = programs.as_ref().map_or(Ok(()), launcher::start);
-                started.map_err(|error| format!("`latido programs` cannot start: {error}"))?;
+                started.map_err(|error| format!("cannot start `latido programs`: {error}"))?;
                 role.enter()?;
             }
         }
@@ -63,7 +63,7 @@ pub enum CompanionExit {
 impl From<ClientError> for CompanionExit {
     fn from(error: ClientError) -> CompanionExit {
         let ClientError::Refused(answer) = error else { return CompanionExit::Ended };
-        CompanionExit::Failed(format!("the engine refuses: {}", answer.why.unwrap_or_default()))
+        CompanionExit::Failed(format!("the engine refused: {}", answer.why.unwrap_or_default()))
     }
 }
 
@@ -109,7 +109,7 @@ fn run<S>(
 }
 
 /// No engine answers on standard input.
-const BY_HAND: &str = "this command is for Latido's own use: see `latido --help`";
+const BY_HAND: &str = "this command is for internal use: see `latido --help`";
 
 /// Calls `turn` until it fails.
 pub fn repeat(mut turn: impl FnMut() -> Result<(), ClientError>) -> CompanionExit {
@@ -142,7 +142,7 @@ mod tests {
     use super::*;
     use std::os::unix::net::UnixStream;
 
-    /// How a companion ends whose engine gives these replies and then hangs up.
+    /// How a companion exits if its engine sends these replies and then disconnects.
     fn exit_after(replies: &str) -> CompanionExit {
         let (ours, mut engine) = UnixStream::pair().expect("a pair");
         engine.write_all(replies.as_bytes()).expect("written");
@@ -154,7 +154,7 @@ mod tests {
     #[test]
     fn only_a_connection_lost_after_the_start_is_no_failure() {
         let (yes, no) = ("{\"ok\":true,\"checks\":[]}\n", "{\"ok\":false,\"why\":\"x\"}\n");
-        let refused = CompanionExit::Failed("the engine refuses: x".to_owned());
+        let refused = CompanionExit::Failed("the engine refused: x".to_owned());
         assert_eq!(exit_after(""), CompanionExit::Failed(BY_HAND.to_owned()));
         assert_eq!(exit_after(no), refused);
         assert_eq!(exit_after(&[yes, yes, no].concat()), refused);

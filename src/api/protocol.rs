@@ -11,20 +11,20 @@ use serde::{Deserialize, Serialize};
 
 /// Longest request, in bytes.
 pub const REQUEST_MAX: usize = 32 << 10;
-/// Longest reply that a client takes, in bytes.
+/// Longest reply that a client accepts, in bytes.
 pub(super) const REPLY_MAX: usize = 1 << 20;
 
 /// The reason for refusing a client that should simply try again; [`Client`](super::Client) knows
 /// it.
 pub const TOO_MANY: &str = "too many clients";
 
-/// What is asked: `{"command":"standby","groups":["ftp"]}`.
+/// A request: `{"command":"standby","groups":["ftp"]}`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ControlRequest {
     /// What to do.
     pub command: Order,
-    /// For which groups; none named: all.
+    /// The groups; empty means all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<String>,
     /// For `fence` and `confirm-dead`: about which node.
@@ -37,8 +37,8 @@ pub struct ControlRequest {
     /// For `try-key`: the number of the key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<u8>,
-    /// For `condition`: which; for `restart-resource` and `clear-resource`: which resource; for
-    /// `use-uplink`: which way out.
+    /// The condition for `condition`, the resource for `restart-resource` and `clear-resource`, or
+    /// the uplink for `use-uplink`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// For `condition`: good, bad or unknown; for `maintenance`: on or off.
@@ -47,34 +47,34 @@ pub struct ControlRequest {
     /// For `condition`: why.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
-    /// For these two: it ends by itself after so many milliseconds.
+    /// For `condition` and `maintenance`: the duration in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub for_ms: Option<u64>,
     /// For `maintenance`: on all nodes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub everywhere: bool,
-    /// For `checked`: what a check has come to.
+    /// For `checked`: the result of a check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finding: Option<CheckFinding>,
     /// For `events`: those after this number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<u64>,
-    /// For `events`: and each one that follows.
+    /// For `events`: also stream new events.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub follow: bool,
-    /// Who gives the command: whoever has logged in on the page.
+    /// The status page user who sends the command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<String>,
     /// For `note`: the event.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub event: Option<Record>,
-    /// For `told`: how the files of a group are here.
+    /// For `told`: the state of a group's files on this node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sync: Option<SyncReport>,
-    /// For `told`: how the ways out are.
+    /// For `told`: the state of the uplinks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uplinks: Option<UplinksReport>,
-    /// For `told`: how the watched services are.
+    /// For `told`: the state of the watched services.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watches: Option<WatchesReport>,
     /// The ids and arguments of its texts.
@@ -83,7 +83,7 @@ pub struct ControlRequest {
 }
 
 impl ControlRequest {
-    /// A request for everything.
+    /// A request without arguments, for all groups.
     pub fn of(command: Order) -> ControlRequest {
         ControlRequest {
             command,
@@ -115,15 +115,15 @@ impl ControlRequest {
 pub enum Order {
     /// Report everything.
     Status,
-    /// Report what the heartbeats have shown.
+    /// Report the heartbeat statistics.
     Advise,
-    /// Hand over: the named groups, or all and take nothing any more.
+    /// Release the named groups, or release all and enter standby.
     Standby,
-    /// Ask for groups.
+    /// Move groups to this node.
     Takeover,
     /// Return groups to their preferred nodes.
     Failback,
-    /// Hand everything over and end.
+    /// Release all groups and exit.
     Stop,
     /// Stop the named groups wherever they run, until they are started by hand. It is a command of
     /// its own because earlier versions stop the whole node at `stop`, even if groups are named.
@@ -134,53 +134,53 @@ pub enum Order {
     Reload,
     /// Switch a node's power off and on.
     Fence,
-    /// Believe that a node is off.
+    /// Confirm that a node is off.
     ConfirmDead,
-    /// Find out who accepts a key.
+    /// Test which nodes accept a key.
     TryKey,
-    /// Stop petting the watchdog, to see whether it resets this machine.
+    /// Stop feeding the watchdog, to see whether it resets this machine.
     WatchdogTest,
-    /// Pet it again, because it did not reset this machine.
+    /// Resume feeding it, because it did not reset this machine.
     WatchdogResume,
-    /// This machine does not feel well: hand everything over, as for a standby.
+    /// This machine is unhealthy: release all groups, as for a standby.
     Unfit,
-    /// It is well again: end that standby, and move nothing.
+    /// It is healthy again: end that standby, and move nothing.
     Fit,
-    /// Note a condition.
+    /// Set a condition.
     Condition,
-    /// Do nothing about what fails, or do it again.
+    /// Suspend or resume the handling of failures.
     Maintenance,
     /// Stop a resource that runs here, and start it again.
     RestartResource,
-    /// Forget the failures of a group on all nodes; the name is its own, or a resource's.
+    /// Clear a group's failures on all nodes, given its name or that of a resource.
     ClearResource,
-    /// List the checks; for the companion that asks them.
+    /// List the checks, for the companion that runs them.
     Checks,
-    /// Note what a check has come to.
+    /// Record the result of a check.
     Checked,
-    /// From now on this connection may only ask for the status and the checks, and tell of checks
-    /// and conditions. With the name `desk`: it may do what the page offers. With `sync`,
-    /// `uplink` or `monitor`: what these companions do.
+    /// Restrict this connection to reading the status and the checks, and reporting check results
+    /// and conditions. The name `desk` allows what the status page offers; `sync`, `uplink` and
+    /// `monitor` allow what those companions need.
     Restrict,
-    /// List what has happened; for the companion `desk`, too.
+    /// List events; also used by the web companion.
     Events,
-    /// What the companion `desk` works by.
+    /// Get the settings of the web companion.
     Desk,
-    /// Note an event that a companion tells.
+    /// Record a companion's event.
     Note,
-    /// What the companion `sync` works by.
+    /// Get the settings of the companion `sync`.
     Sync,
-    /// What the companion `uplink` works by.
+    /// Get the settings of the companion `uplink`.
     Uplink,
-    /// Note what one of these two tells, or the companion `monitor`.
+    /// Store a report from the companion `sync`, `uplink` or `monitor`.
     Told,
-    /// Use this way out, if it works; without a name: the best one that works.
+    /// Use this uplink if it works; without a name, the best working one.
     UseUplink,
-    /// What the companion `monitor` works by.
+    /// Get the settings of the companion `monitor`.
     Monitor,
     /// The next move of these groups does not wait for their files.
     Force,
-    /// Forget what was asked for of these groups, if they have not moved yet.
+    /// Cancel the requested move of these groups, if they have not moved yet.
     CallOff,
 }
 
@@ -238,7 +238,7 @@ pub struct ControlReply {
     /// What was done.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
-    /// It comes into force with a new engine, which is being started.
+    /// The engine is restarting to apply the change.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restarts: bool,
     /// The ids and arguments of its texts.
@@ -252,7 +252,7 @@ impl ControlReply {
         ControlReply { ok: true, note, ..ControlReply::default() }
     }
 
-    /// Done, or begun, with a note for people.
+    /// Done, or begun, with a note for the user.
     pub fn noted(note: &Message) -> ControlReply {
         let mut reply = ControlReply::done(None);
         reply.note = Some(reply.messages.add(note));
@@ -287,7 +287,7 @@ impl ControlReply {
 pub fn parse(line: &[u8]) -> Result<ControlRequest, ControlReply> {
     serde_json::from_slice(line).map_err(|error| {
         ControlReply::no(
-            format!("not a request: {error}"),
+            format!("invalid request: {error}"),
             r#"send one line such as {"command":"status"}"#,
         )
     })
@@ -314,7 +314,7 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),
         Order::TryKey => {
             let key = request.key.ok_or_else(|| {
-                ControlReply::no("no key is named", r#"send {"command":"try-key","key":2}"#)
+                ControlReply::no("a key is required", r#"send {"command":"try-key","key":2}"#)
             })?;
             Some(Command::TryKey(key))
         }
@@ -327,7 +327,7 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::Stop => Some(Command::Shutdown),
         Order::StopGroup | Order::StartGroup if request.groups.is_empty() => {
             return Err(ControlReply::no(
-                "no group is named",
+                "a group is required",
                 r#"send {"command":"stop-group","groups":["NAME"]}"#,
             ));
         }

@@ -1,6 +1,6 @@
-//! The invariants of a node's tables between two inputs. Checked in debug builds, and so in every
-//! run of the simulator; a release build has none of it. No bytes from outside can break any of
-//! these: whoever finds one broken has found a mistake in the core.
+//! The invariants of a node's tables between two inputs. They are checked only in debug builds,
+//! which includes every simulator run. No external input can break them: a violation is a bug in
+//! the core.
 use super::cluster::Cluster;
 use super::id::GroupId;
 use super::io::Phase;
@@ -8,7 +8,7 @@ use super::io::Phase;
 impl Cluster {
     /// To be called at the end of a turn.
     pub(super) fn check_invariants(&self) {
-        // A deliberate mistake is to be found by what it does to the cluster, not here.
+        // A mutation must be caught by its effect on the cluster, not here.
         if cfg!(debug_assertions) && !cfg!(feature = "_mutate") {
             self.config.group_ids().for_each(|id| self.check_group(id));
         }
@@ -18,17 +18,17 @@ impl Cluster {
         let group = &self.groups[id.index()];
         debug_assert!(
             !group.is_up() || group.claim.is_some(),
-            "group {id:?} is up without a claim: no frame tells the others that it is ours"
+            "group {id:?} is up without a claim: no frame announces its owner"
         );
         let working = matches!(group.phase, Phase::Unknown | Phase::Starting | Phase::Stopping);
         debug_assert!(
             !working || group.job.is_some(),
-            "group {id:?} waits for the end of a job that nobody was asked for"
+            "group {id:?} is waiting for a job that was never requested"
         );
         if let Some(claim) = group.claim {
             debug_assert!(
                 claim.term <= group.term,
-                "group {id:?} is claimed by a term that is not known: it could come again (rule 12)"
+                "group {id:?} is claimed with an unknown term, which could be reused (rule 12)"
             );
             debug_assert!(
                 claim.number.is_none_or(|number| number <= self.outbox.sent),

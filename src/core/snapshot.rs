@@ -1,7 +1,7 @@
-//! A node's whole state as bytes, for the flight recorder: what it decides next follows from them.
+//! A node's complete state as bytes, for the flight recorder. It determines all later decisions.
 //!
-//! No key is among them, only the keys' numbers. Read back, each number has a key that everybody
-//! knows: whoever replays what was recorded seals the frames anew with these.
+//! It contains key numbers, but no keys. On restore each number gets a well-known key, with which a
+//! replay re-encrypts the frames.
 use super::appendix::{self, Mark};
 use super::cluster::Cluster;
 use super::config::{Config, Settings};
@@ -11,7 +11,7 @@ use super::wire::{FrameBuf, HEADER_LEN, Header};
 use heapless::Vec;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// The numbers of the accepted keys, and which one seals.
+/// The numbers of the accepted keys and of the active key.
 #[derive(Serialize, Deserialize)]
 struct Numbers {
     sealing: u8,
@@ -23,8 +23,8 @@ fn known(number: u8) -> (u8, [u8; 32]) {
     (number, [number; 32])
 }
 
-/// Seals what stood in a frame, as a node expects it that was [restored](Cluster::restore); the
-/// frame's length, or `None` if it does not fit.
+/// Encrypts a frame's contents for a [restored](Cluster::restore) node. Returns the frame's length,
+/// or `None` if it does not fit.
 pub fn seal_for_replay(header: &Header, text: &[u8], out: &mut FrameBuf) -> Option<usize> {
     out.get_mut(HEADER_LEN..)?.get_mut(..text.len())?.copy_from_slice(text);
     close(&cipher(&known(header.key).1), header, text.len(), out)
@@ -40,7 +40,7 @@ impl<'de> Deserialize<'de> for Keys {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Keys, D::Error> {
         let Numbers { sealing, accepted } = Numbers::deserialize(from)?;
         let known: Vec<_, KEYS_MAX> = accepted.iter().map(|number| known(*number)).collect();
-        let none = || serde::de::Error::custom("the key that seals is not among the others");
+        let none = || serde::de::Error::custom("the active key is not an accepted key");
         Keys::new(sealing, &known).ok_or_else(none)
     }
 }
@@ -66,9 +66,9 @@ impl Cluster {
         Some(len + if used { save_section(Mark::Replicas, &self.replicas, rest)? } else { 0 })
     }
 
-    /// The node whose state [`save`](Self::save) has written; `None` if these are no such bytes, or
-    /// those of another version. Of the [outline](super::Outline)'s text only the length is
-    /// recorded, so `text` is any text of that length.
+    /// Restores the state written by [`save`](Self::save); `None` if the bytes are invalid or from
+    /// another version. Only the length of the [outline](super::Outline)'s text is recorded, so
+    /// `text` is any text of that length.
     pub fn restore(bytes: &[u8], text: &'static str) -> Option<Cluster> {
         let (mut cluster, rest) = postcard::take_from_bytes::<Cluster>(bytes).ok()?;
         let mut outline = cluster.config.outline().clone();
@@ -86,12 +86,12 @@ impl Cluster {
         appendix::is_sections(rest).then_some(cluster)
     }
 
-    /// What this node was told at its birth.
+    /// The settings that this node was created with.
     pub fn settings(&self) -> &Settings {
         &self.config
     }
 
-    /// The latest time that this node was told.
+    /// The time of the latest input.
     pub fn time(&self) -> Instant {
         self.now
     }

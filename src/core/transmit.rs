@@ -9,7 +9,7 @@ use super::wire::{
     Body, ClaimPart, FrameBuf, GrantPart, GroupFlags, GroupPart, Header, Heard, NodeFlags,
 };
 
-/// After so many heartbeats it is forgotten that one moved forward by a whole interval.
+/// The allowance for early heartbeats recovers by one interval over this many heartbeats.
 const FORGOTTEN: u64 = 256;
 
 impl Cluster {
@@ -18,7 +18,7 @@ impl Cluster {
         let beat = self.now >= self.outbox.next_beat;
         let sequence = self.now.micros();
         if self.own.cloned {
-            // Whoever has the same incarnation may use the same number.
+            // A clone with the same incarnation might use the same sequence number.
             return None;
         }
         if sequence <= self.outbox.sent {
@@ -43,27 +43,26 @@ impl Cluster {
         self.outbox.urgent = false;
         self.farewell();
         if links.is_empty() {
-            // The watchdog is petted all the same, and now.
+            // The watchdog must still be fed now.
             return self.watchdog().map(Output::Watchdog);
         }
         self.send(frame, self.config.keys.sealing(), links)
     }
 
-    /// A peer's heartbeat has come. If ours is due within half an interval, it leaves now, and the
-    /// next one an interval later: from then on both nodes send at the same moment, and one wake
-    /// takes the peer's heartbeat and sends ours. No two heartbeats are ever further apart for it.
+    /// Aligns our heartbeats with a peer's. If ours is due within half an interval, it is sent now
+    /// and the next one an interval later. Both nodes then send at the same moment, so one wake-up
+    /// both receives and sends. This never lengthens the gap between heartbeats.
     ///
-    /// What moves forward once need not do so again. Where it would, because the peer sends more
-    /// often than we do, or because frames travel for half an interval, `moved_forward` ends it: a
-    /// node never sends more than one heartbeat in [`FORGOTTEN`] more than by its own clock.
+    /// One shift is normally enough. If the peer sends more often, or frames take half an interval
+    /// to arrive, `moved_forward` limits the shifts to one extra heartbeat in [`FORGOTTEN`].
     pub(super) fn keep_step(&mut self, header: &Header) {
         let interval = self.config.interval;
         if self.is_parting() || self.is_trying() {
             return;
         }
         if self.peers[header.node.index()].key != Some(header.key) {
-            // The peer tries another key, in a frame that follows each of its heartbeats. Only what
-            // we heard last is named in ours: it leaves before the peer's next heartbeat comes.
+            // The peer is trying another key in a frame after each heartbeat. Our frame echoes only
+            // the last one received, so it must be sent before the peer's next heartbeat arrives.
             self.outbox.next_beat = self.outbox.next_beat.min(self.now + interval.ratio(7, 8));
             return;
         }
@@ -75,13 +74,10 @@ impl Cluster {
         }
     }
 
-    /// The frame of this moment, whose number is larger than any before.
+    /// Builds the current frame, with a sequence number larger than any before.
     fn send(&mut self, frame: &mut FrameBuf, key: u8, links: LinkSet) -> Option<Output> {
         let sequence = self.now.micros();
-        debug_assert!(
-            sequence > self.outbox.sent,
-            "a frame's number comes again: so does its nonce"
-        );
+        debug_assert!(sequence > self.outbox.sent, "sequence number reused, and with it the nonce");
         for group in &mut self.groups {
             if let Some(claim) = &mut group.claim {
                 claim.number.get_or_insert(sequence);
@@ -121,12 +117,12 @@ impl Cluster {
         self.links_out().iter().filter(due).fold(LinkSet::EMPTY, LinkSet::with)
     }
 
-    /// Where frames go: also where the other end has hung up, for it may hear all the same.
+    /// The links to send on, including those whose other end has hung up but may still receive.
     fn links_out(&self) -> LinkSet {
         self.hung_up.links().iter().fold(self.links_up, LinkSet::with)
     }
 
-    /// Writes into an empty body what this frame says.
+    /// Fills an empty body with this frame's contents.
     fn fill(&mut self, body: &mut Body, sequence: u64) {
         body.count = (self.counters.sent & 0xffff) as u16; // cast: masked
         body.flags = NodeFlags::default()
@@ -188,12 +184,12 @@ impl Cluster {
 }
 
 fn grant_part(group: &Group, heard: &[Heard], now: Instant, me: super::id::NodeId) -> GrantPart {
-    // What is not written down is not told.
+    // A grant is not announced until it is saved.
     let told = |grant: &Grant| grant.node != me && (grant.saved || on(Mutation::GrantsUnsaved));
     let Some(grant) = group.binding(now).filter(told) else {
         return GrantPart::None;
     };
-    // `Body::grant` looks at the first entry of the node.
+    // `Body::grant` uses the node's first entry.
     let first = heard.iter().find(|heard| heard.node == grant.node);
     match first.filter(|heard| heard.incarnation == grant.incarnation) {
         Some(heard) if grant.sequence > 0 && heard.sequence >= grant.sequence => {

@@ -1,6 +1,6 @@
-//! Administrative state that must outlive a reboot, noted on disk: that this node is in standby,
-//! and which groups are to stay stopped. Not a standby that this machine has given itself because
-//! it was not fit: nobody would end that.
+//! Administrative state that must survive a reboot: whether this node is in standby, and which
+//! groups must stay stopped. A standby caused by poor machine health is not saved, because nothing
+//! would end it.
 use crate::control::Defects;
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, StateFile};
@@ -11,24 +11,24 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::SyncSender;
 
-/// Bytes of the largest note.
+/// Maximum size of the encoded state, in bytes.
 const NOTE_MAX: usize = 512;
-/// What the file begins with: others of later versions are not read.
+/// The file's header. Files in a later format are not read.
 const FORMAT: &str = "latido wishes 1\n";
 
-/// Where it is noted.
+/// The file that holds the state.
 pub(super) struct AdminStopFile {
     file: StateFile<Wishes>,
-    /// Is there while a standby is the machine's own.
+    /// Exists while the standby is caused by machine health.
     unfit: PathBuf,
 }
 
-/// The engine's end.
+/// The engine's handle to the writer thread.
 pub(super) struct AdminStopWriter {
     orders: SyncSender<Wishes>,
-    /// What was ordered last.
+    /// The state that was queued last.
     noted: Wishes,
-    /// There was no room for the latest order.
+    /// The queue was full at the last attempt.
     pub(super) waits: bool,
 }
 
@@ -43,21 +43,21 @@ impl AdminStopFile {
         AdminStopFile { file: file(path), unfit: runtime.join(super::health::NOTE) }
     }
 
-    /// What was noted; nothing if there is no note. One that cannot be read is no reason to stay
-    /// down: it is told.
+    /// Reads the saved state, which is empty if the file is missing. An unreadable file is logged
+    /// and does not prevent the start.
     pub(super) fn read(&self, teller: &Logger) -> Wishes {
         let path = self.file.path().display();
         let why = match self.file.read() {
             Ok(wishes) => return wishes.unwrap_or_default(),
             Err(error) => error,
         };
-        let lost = "this node's standby, and which groups were stopped by hand, are forgotten: \
-                    repeat `latido standby` or `latido stop --group NAME` if you still want that";
-        teller.say(Level::Warning, format!("{path} cannot be read ({why}): {lost}"));
+        let lost = "this node's standby state and manual group stops are lost: run `latido \
+             standby` or `latido stop --group NAME` again if needed";
+        teller.say(Level::Warning, format!("cannot read {path} ({why}): {lost}"));
         Wishes::default()
     }
 
-    /// A thread that notes what the engine orders: the engine waits for no disk.
+    /// Starts a writer thread, so that the engine never waits for the disk.
     pub(super) fn clerk(
         self,
         noted: Wishes,
@@ -91,8 +91,8 @@ fn file(path: PathBuf) -> StateFile<Wishes> {
 }
 
 impl AdminStopWriter {
-    /// Has them noted if they have changed. Never blocks: where there is no room `waits` is true,
-    /// and the next turn of the loop tries again.
+    /// Queues the state if it has changed. Never blocks: if the queue is full, `waits` is set and
+    /// the next loop iteration retries.
     pub(super) fn note(&mut self, wishes: Wishes) {
         self.waits = self.noted != wishes && self.orders.try_send(wishes.clone()).is_err();
         if !self.waits {

@@ -1,10 +1,10 @@
 //! Reporting of the state of DRBD data on this node, as a condition that their groups need.
 //!
-//! So the node whose data is the newest is the better place, and a group returns to its preferred
-//! node after the end of a resync, not before. DRBD itself cannot know that it is old as long as it
-//! does not hear its peer; the heartbeats may tell: who is cut off from an owner that goes on
-//! writing has its data marked as outdated, and nothing starts on it any more. The owner requests
-//! that (`fencing.rs`); where it does not, this node concludes it by itself a few seconds later.
+//! This favours the node with the newest data, and delays a failback until a resync has finished. A
+//! disconnected DRBD cannot know that its data is stale, but the heartbeats can show it: a node cut
+//! off from an owner that keeps writing marks its data as outdated, so nothing starts on it. The
+//! owner requests this (`fencing.rs`); if it does not, this node does so by itself a few seconds
+//! later.
 mod answer;
 mod call;
 mod fencing;
@@ -32,28 +32,27 @@ use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
-/// Where the loop shows the requests about disks; `None`: there is no DRBD resource.
+/// Disk requests published by the event loop; `None`: there is no DRBD resource.
 pub(super) type SharedDisks = Option<Arc<DiskRequests>>;
 
 const STACK: usize = 192 << 10;
-/// A start waits so long for the first word, so that nothing is claimed before it is known.
+/// How long start-up waits for the first state, so that no group is claimed before it is known.
 const FIRST: Duration = Duration::from_secs(1);
-/// What changes in one go is judged when nothing has changed for so long: DRBD passes through many
-/// states when it connects.
+/// Debounce time: DRBD passes through many states when it connects.
 const QUIET: Duration = Duration::from_millis(200);
-/// Between two looks at an owner that goes on without this node.
+/// Interval between checks for an owner that continues without this node.
 const LOOK: Duration = Duration::from_secs(2);
-/// Before a program that has ended is started again.
+/// Back-off before `drbdsetup events2` is restarted.
 const PAUSES: Backoff = Backoff::millis(1000, 60_000);
-/// For a program of DRBD.
+/// Timeout for DRBD's tools.
 const LIMIT: Duration = Duration::from_secs(20);
-/// How long after the end of the connection an owner must have been heard: it did not end with it.
+/// An owner heard this long after the connection was lost did not fail with it.
 const AFTERWARDS: Duration = Duration::from_secs(2);
 
-/// Starts to tell it, if the configuration has DRBD resources. `first`: nothing runs here yet.
+/// Starts reporting, if the configuration has DRBD resources. `first`: nothing runs here yet.
 ///
 /// # Errors
-/// No thread is to be had.
+/// Cannot start a thread.
 pub(super) fn start(
     (config, me): (&NodeConfig, usize),
     runtime: &Path,
@@ -99,14 +98,14 @@ pub(super) fn start(
     Ok(Some(board))
 }
 
-/// What is known of a resource.
+/// The known state of a resource.
 #[derive(Debug, Default)]
 struct DrbdFacts {
-    /// Nodes that may work with it.
+    /// The nodes that may use it.
     nodes: Vec<String>,
-    /// What was told last: what speaks against this node, if anything does. `None`: nothing yet.
+    /// The last reported problem with the local data, if any. `None`: nothing reported yet.
     flaw: Option<Option<Message>>,
-    /// Since when no peer was connected.
+    /// When the last peer disconnected.
     apart: Option<Instant>,
 }
 
@@ -120,11 +119,11 @@ struct DrbdWatcher {
     told: SyncSender<()>,
 }
 
-/// `drbdsetup events2`: tells every state at first, and then what changes.
+/// `drbdsetup events2`, which prints the full state and then each change.
 struct DrbdEvents {
     child: Child,
     pipe: OwnedFd,
-    /// The beginning of a line.
+    /// An incomplete line.
     rest: Vec<u8>,
     picture: DrbdState,
 }
@@ -137,8 +136,7 @@ impl DrbdEvents {
         Ok(DrbdEvents { child, pipe, rest: Vec::new(), picture: DrbdState::default() })
     }
 
-    /// Waits for news at most so long, and reads them. `None`: there were none; false: it has
-    /// ended.
+    /// Waits up to `limit` for events and reads them. `None`: no events; false: it has exited.
     fn read(&mut self, limit: Duration) -> Option<bool> {
         wait_readable(&[Some(self.pipe.as_fd())], Some(limit));
         let (mut part, mut news) = ([0; 4096], None);
@@ -151,7 +149,7 @@ impl DrbdEvents {
                         let line: Vec<u8> = self.rest.drain(..=end).collect();
                         self.picture.read(&String::from_utf8_lossy(&line));
                     }
-                    // No line of it is that long.
+                    // No valid line is this long.
                     self.rest.truncate(part.len());
                     news = Some(true);
                 }
@@ -171,21 +169,21 @@ impl DrbdWatcher {
             if !drbd::is_loaded() {
                 self.judge(&DrbdState::default());
             } else if let Err(why) = self.follow() {
-                self.teller.say(Level::Warning, format!("DRBD cannot be watched: {why}"));
+                self.teller.say(Level::Warning, format!("cannot monitor DRBD: {why}"));
                 for name in self.names.keys() {
-                    // Then nobody tells it: that moves nothing, and is named in the status.
+                    // An unknown condition moves no group, and is shown in the status.
                     self.conditions.forget(&drbd_condition(name));
                 }
                 self.names.values_mut().for_each(|known| (known.flaw, known.apart) = (None, None));
             }
             pause =
                 if begun.elapsed() > PAUSES.longest { PAUSES.first } else { PAUSES.after(pause) };
-            // A module that is loaded is noticed soon.
+            // Poll often enough to notice soon when the module is loaded.
             std::thread::sleep(if drbd::is_loaded() { pause } else { LOOK });
         }
     }
 
-    /// Tells what happens until the program ends.
+    /// Reports changes until the program exits.
     fn follow(&mut self) -> Result<(), String> {
         let mut events = DrbdEvents::open().map_err(|error| format!("drbdsetup: {error}"))?;
         let mut fresh = false;
@@ -203,7 +201,7 @@ impl DrbdWatcher {
                 Some(false) => {
                     events.child.kill(Duration::ZERO);
                     let told = events.picture.is_complete();
-                    return if told { Ok(()) } else { Err("drbdsetup events2 fails".to_owned()) };
+                    return if told { Ok(()) } else { Err("drbdsetup events2 failed".to_owned()) };
                 }
                 None if fresh && events.picture.is_complete() => {
                     fresh = false;
@@ -217,7 +215,7 @@ impl DrbdWatcher {
         }
     }
 
-    /// Tells how each resource is, where that is news.
+    /// Reports each resource whose state has changed.
     fn judge(&mut self, picture: &DrbdState) {
         let mut split = Vec::new();
         for (name, known) in &mut self.names {
@@ -240,7 +238,7 @@ impl DrbdWatcher {
             match &flaw {
                 Some(why) => self.teller.say(Level::Notice, format!("DRBD resource {name}: {why}")),
                 None if known.flaw.is_some() => {
-                    let text = format!("DRBD resource {name}: its data here is good again");
+                    let text = format!("DRBD resource {name}: the local data is good again");
                     self.teller.say(Level::Notice, text);
                 }
                 None => {}
@@ -255,7 +253,7 @@ impl DrbdWatcher {
         self.board.wake.set();
     }
 
-    /// Has data marked as outdated that an owner elsewhere goes on writing without this node.
+    /// Marks the local data as outdated if a remote owner keeps writing without this node.
     fn outdate(&mut self, picture: &DrbdState) {
         for (name, known) in &mut self.names {
             let Some(since) = known.apart.filter(|since| since.elapsed() > AFTERWARDS) else {
@@ -266,7 +264,7 @@ impl DrbdWatcher {
             let Some(owner) = report.ok().and_then(|report| writer(&report, name, since)) else {
                 continue;
             };
-            // `drbdadm outdate` fails with DRBD 9: it passes the name on, where a number is wanted.
+            // `drbdadm outdate` fails with DRBD 9: it passes a name where a number is expected.
             let failed = data.volumes.iter().find(|volume| {
                 let mut command = Command::new("drbdsetup");
                 command.args(["outdate", &volume.minor]);
@@ -276,7 +274,7 @@ impl DrbdWatcher {
                 None => outdated(name, &owner),
                 Some(volume) => {
                     let minor = &volume.minor;
-                    format!("DRBD resource {name}: `drbdsetup outdate {minor}` fails")
+                    format!("DRBD resource {name}: `drbdsetup outdate {minor}` failed")
                 }
             };
             self.teller.say(Level::Warning, text);
@@ -287,15 +285,15 @@ impl DrbdWatcher {
 
 fn outdated(name: &str, owner: &str) -> String {
     format!(
-        "DRBD resource {name}: {owner} goes on writing without this node, whose data is marked as \
-         outdated until DRBD has copied the rest"
+        "DRBD resource {name}: {owner} keeps writing without this node; the local data is marked \
+         as outdated until DRBD has resynced it"
     )
 }
 
-/// Whether a peer may write what never comes here.
+/// Whether a peer may be writing data that this node does not receive.
 ///
-/// Data that was written here without the peer is not old, but different, and somebody has to
-/// choose: were it marked as outdated, DRBD could not make it the good one any more.
+/// Data written here without the peer has diverged, and an administrator must choose. If it were
+/// marked as outdated, DRBD could no longer use it as the good copy.
 fn is_cut_off(data: &DrbdResource) -> bool {
     let apart = !data.is_connected() && !data.is_alone();
     !data.primary && apart && data.is_up_to_date() && !data.has_outdated_peer()
@@ -313,9 +311,9 @@ fn writer(report: &Report, name: &str, since: Instant) -> Option<String> {
     (node.is_heard() && silent + AFTERWARDS < since.elapsed()).then(|| owner.clone())
 }
 
-/// What to do where DRBD keeps both sides apart: one sentence for each decision that there is.
+/// The remedy when DRBD refuses to reconnect: one sentence for each possible choice.
 fn separation(name: &str, data: &DrbdResource, nodes: &[String]) -> Option<Message> {
-    // DRBD does not look for a peer, either, when it could not take the disk.
+    // DRBD also stays standalone when it could not attach the disk.
     let apart = data.split || data.is_alone() && data.has_disk();
     if !apart || data.is_connected() {
         return None;

@@ -1,5 +1,5 @@
-//! Delivery of external facts about this node to the core and the workers: carriers, conditions,
-//! maintenance. All of it goes the same way: how well this node could serve a group.
+//! Delivery of external facts about this node to the core and the workers: carriers, conditions and
+//! maintenance. They all affect how well this node can serve a group.
 use super::drbd;
 use super::interfaces::SensorEvent;
 use super::startup::Startup;
@@ -14,18 +14,18 @@ use latido_platform::{clock, thread};
 use std::io;
 use std::path::Path;
 
-/// What was told, in the runtime directory: it holds for the next engine, too.
+/// The file in the runtime directory that preserves conditions for the next engine.
 const FILE: &str = "conditions";
 const STACK: usize = 128 << 10;
-/// What `[health]` finds is a condition that every group needs.
+/// The result of `[health]` is a condition that every group needs.
 pub(super) const HEALTH: &str = "health";
 
 impl Startup<'_> {
-    /// Reads what an earlier engine was told, and starts to pass on what is told from now on;
-    /// before the first group is claimed, how its data is.
+    /// Restores the previous engine's conditions and starts forwarding changes. The state of each
+    /// group's data is reported before the first claim.
     ///
     /// # Errors
-    /// No thread is to be had.
+    /// Cannot start a thread.
     pub(super) fn told(
         &self,
         facts: &Facts,
@@ -74,7 +74,7 @@ fn start(
             if let Err(error) = replace_file(&file, &conditions.save(), 0o600, Durability::Process)
             {
                 log::warn!(
-                    "{}: {error}: conditions are forgotten when Latido starts anew",
+                    "cannot write {}: {error}; conditions will be lost when Latido restarts",
                     file.display()
                 );
             }
@@ -83,7 +83,7 @@ fn start(
     Ok(())
 }
 
-/// Tells what has changed. False: the engine has ended.
+/// Forwards changes. False: the engine has exited.
 fn pass_on(
     conditions: &Conditions,
     needs: &[Vec<String>],

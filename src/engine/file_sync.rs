@@ -21,11 +21,11 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Between two looks whether there is something else to do.
+/// Interval between checks for cancellation.
 const LOOK: Duration = Duration::from_millis(20);
 /// A disk that hangs delays the daemon's start, or a group's, by no more than this.
 const DISK: Duration = Duration::from_secs(2);
-/// Files are copied for a switchover as long as that makes progress, up to this.
+/// Upper limit for a switchover copy that keeps making progress.
 const COPYING: Duration = Duration::from_secs(86_400);
 const STACK: usize = 256 << 10;
 
@@ -45,8 +45,8 @@ fn members(config: &NodeConfig, group: &str) -> Vec<String> {
     prefer.filter_map(|node| config.nodes.get(*node).cloned()).collect()
 }
 
-/// After a start of this machine: files that are copies of another node's make this node a poor
-/// place for their group. That decides where the other node's release has no generation records.
+/// After a boot, files copied from another node make this node a poor choice for their group. This
+/// decides placement if the peer's release has no generation records.
 pub(super) fn recall(
     config: &NodeConfig,
     (state_dir, me): (&Path, usize),
@@ -55,13 +55,13 @@ pub(super) fn recall(
     for group in config.syncs.iter().map(|sync| &sync.group) {
         if let Some(owner) = FileSync::copied_from(&place(state_dir, config, me), group) {
             let why = msg!(sync_unverified, owner);
-            // Its name is good, and there are not that many.
+            // Cannot fail: the name is valid, and there are few conditions.
             let _ = conditions.set(&FileSync::condition(group), true, &why, None);
         }
     }
 }
 
-/// What the control socket's thread asks when the companion `sync` does.
+/// The hook that returns the settings of the companion `sync`.
 pub(super) fn sync_hook(
     (source, state_dir): (ConfigSource, PathBuf),
     me: usize,
@@ -86,12 +86,12 @@ pub(super) fn sync_hook(
     })
 }
 
-/// The configuration that is in force.
+/// The active configuration.
 pub(super) fn in_force(
     source: &ConfigSource,
     runtime: &RuntimeDir,
 ) -> Result<NodeConfig, ControlReply> {
-    let none = || ControlReply::no("no copy of the configuration is left", "restart Latido");
+    let none = || ControlReply::no("the saved configuration is missing", "restart Latido");
     last_good::recall(source, runtime).ok_or_else(none)
 }
 
@@ -101,11 +101,11 @@ pub(super) struct LocalCopies {
     nodes: Vec<String>,
     runtime: PathBuf,
     conditions: Conditions,
-    /// Locked while a record is read and told: an older one must not overtake a newer one.
+    /// Locked while a record is read and sent, so that records arrive in order.
     senses: Mutex<Sender<SensorEvent>>,
 }
 
-/// One of them.
+/// The local copy of one group's files.
 struct LocalCopy {
     id: GroupId,
     name: String,
@@ -113,8 +113,8 @@ struct LocalCopy {
 }
 
 impl LocalCopies {
-    /// Reads the records and tells the core. `first`: the daemon has just started, so anything may
-    /// have happened to the files.
+    /// Reads the records and sends them to the core. `first`: the daemon has just started, so the
+    /// files may have changed.
     pub(super) fn load(
         (config, me): (&NodeConfig, usize),
         (state_dir, runtime): (&Path, &Path),
@@ -147,7 +147,7 @@ impl LocalCopies {
         copies
     }
 
-    /// Tells the core the record of a group as it is now.
+    /// Sends a group's current record to the core.
     fn tell(&self, group: &str) {
         if let Some(LocalCopy { id, record, .. }) = self.of(group) {
             let senses = lock(&self.senses);
@@ -156,7 +156,7 @@ impl LocalCopies {
         }
     }
 
-    /// Has the workers wait for the companion when one of these groups starts or was stopped.
+    /// Makes the workers wait for the companion when one of these groups starts or has stopped.
     pub(super) fn join(self: &Arc<Self>, resources: &Resources) {
         if self.groups.is_empty() {
             return;
@@ -172,8 +172,8 @@ impl LocalCopies {
         });
     }
 
-    /// Tells the core of each change that the companion reports, and starts the thread that has
-    /// files copied before a switchover; where the core's orders go.
+    /// Forwards the companion's changes to the core, and starts the thread that copies files before
+    /// a switchover. Returns the channel for the core's orders.
     ///
     /// # Errors
     /// The thread cannot be started.
@@ -208,18 +208,18 @@ impl LocalCopies {
         let (group, node) = (&copied.name, self.nodes.get(to.index()).map_or("", String::as_str));
         let done = self.ask(&format!("copy {node} {group}"), COPYING, &|| false).flatten();
         if let Err(why) = &done {
-            log::warn!(target: "sync", "{group}: its files: {why}");
+            log::warn!(target: "sync", "{group}: file sync: {why}");
         }
         lock(&self.senses).put(SensorEvent::Copied(id, job, done.is_ok()));
     }
 
     fn begins(&self, copied: &LocalCopy, limit: Duration, given_up: &dyn Fn() -> bool) {
         let _ = std::fs::remove_file(uncopied_file(&self.runtime, &copied.name));
-        // The owner's files lag behind nobody's, and the companion may not have started yet.
+        // The owner's files are never behind, and the companion may not have started yet.
         let _ = self.conditions.tell(&FileSync::condition(&copied.name), false, "", None);
         let line = format!("begins {} {}", limit.as_millis(), copied.name);
         if self.ask(&line, limit, given_up).is_err() {
-            // Without the companion nothing of another node is written here, either.
+            // Without the companion, no peer's files are being written here either.
             let record = copied.record.clone();
             within(DISK, move || _ = record.update(|it| it.serve(FileTime::now())));
         }
@@ -227,25 +227,25 @@ impl LocalCopies {
 
     fn ended(&self, copied: &LocalCopy, limit: Duration, given_up: &dyn Fn() -> bool) {
         let line = format!("ended {} {}", limit.as_millis(), copied.name);
-        // The companion keeps to the limit itself, and then says what is missing. If it does not
-        // answer, the record goes on saying that this node wrote last.
+        // The companion enforces the limit itself and reports what is missing. If it does not
+        // respond, the record still shows this node as the last writer.
         if let Err(why) = self.ask(&line, limit + DISK, given_up).flatten() {
             let group = &copied.name;
-            log::warn!(target: "sync", "{group}: its files: {why}");
+            log::warn!(target: "sync", "{group}: file sync: {why}");
             let file = uncopied_file(&self.runtime, group);
             let _ = replace_file(&file, why.as_bytes(), 0o644, Durability::Process);
         }
     }
 
-    /// Sends a line to the companion and waits for its answer: one line, empty if all is well. The
-    /// outer error: there is no answer.
+    /// Sends a line to the companion and waits for its reply: one line, empty on success. The outer
+    /// error means that there was no reply.
     fn ask(
         &self,
         line: &str,
         limit: Duration,
         given_up: &dyn Fn() -> bool,
     ) -> Result<Result<(), String>, String> {
-        let say = |error: io::Error| format!("the companion `sync` does not answer: {error}");
+        let say = |error: io::Error| format!("the companion `sync` is not responding: {error}");
         let end = Instant::now() + limit;
         let mut stream = UnixStream::connect(self.runtime.join(SYNC_DOOR)).map_err(say)?;
         stream.set_read_timeout(Some(LOOK)).map_err(say)?;
@@ -254,20 +254,20 @@ impl LocalCopies {
         let (mut answers, mut answer) = (BufReader::new(stream), String::new());
         loop {
             match answers.read_line(&mut answer) {
-                Ok(0) => return Err("the companion `sync` has ended".to_owned()),
+                Ok(0) => return Err("the companion `sync` has exited".to_owned()),
                 Ok(_) if answer.trim().is_empty() => return Ok(Ok(())),
                 Ok(_) => return Ok(Err(answer.trim().to_owned())),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
                 Err(error) => return Err(say(error)),
             }
             if given_up() || Instant::now() >= end {
-                return Err("not everything was copied in time".to_owned());
+                return Err("timed out before all files were copied".to_owned());
             }
         }
     }
 }
 
-/// Does something that may wait for a disk, and waits for it at most so long.
+/// Runs work that may block on a disk, and waits for it up to `limit`.
 fn within(limit: Duration, work: impl FnOnce() + Send + 'static) {
     let (done, ended) = sync_channel(1);
     let started = thread::start("record", STACK, move || {

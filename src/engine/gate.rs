@@ -12,20 +12,20 @@ use latido_platform::netlink::{Interface, NetlinkSocket};
 use std::net::IpAddr;
 use std::path::Path;
 
-/// The gate, if the kernel gives one. Without it the addresses' lifetimes stand alone.
+/// The gate, if the kernel supports it. Otherwise only the address lifetimes protect.
 pub(super) struct LeaseGate {
     gate: Option<Gate>,
     fact: GateFact,
     silencer: Silencer,
-    /// So long before the end of a group's right its addresses are no longer renewed.
+    /// Address renewal stops this long before a group's deadline.
     lifetime: Duration,
     /// The messages of the texts in `fact`.
     messages: MessageTable,
 }
 
 impl LeaseGate {
-    /// Opens the gate for the addresses of all groups, as the successor of the engine that ran on
-    /// the same runtime directory. Nothing fails: what is not to be had is told and reported.
+    /// Opens the gate for all groups' addresses, replacing that of the previous engine in this
+    /// runtime directory. Never fails: problems are logged and shown in the status.
     pub(super) fn open(
         config: &NodeConfig,
         runtime_dir: &Path,
@@ -42,7 +42,7 @@ impl LeaseGate {
                 Ok(gate) => {
                     let outside = outside(config);
                     for place in gate.ungated().places().iter().chain(&outside) {
-                        teller.say(Level::Warning, format!("lease gate: not on {place}"));
+                        teller.say(Level::Warning, format!("lease gate: not active on {place}"));
                     }
                     let outside = messages.add_all(&outside);
                     let fact = GateFact::On { ungated: gate.ungated().clone(), outside };
@@ -56,8 +56,8 @@ impl LeaseGate {
                         tell_others(&others, teller, defects);
                     }
                     let text = format!(
-                        "no lease gate: {why}. An address of a stopped daemon answers until its \
-                         lifetime ends, about a second"
+                        "no lease gate: {why}. The addresses of a stopped daemon keep responding \
+                         until they expire, after about a second"
                     );
                     teller.say(Level::Warning, text);
                     (None, GateFact::Off(messages.add(why.message())))
@@ -73,15 +73,14 @@ impl LeaseGate {
             }
             GateFact::On { .. } | GateFact::Off(_) => Silencer::Lifetime,
         };
-        // The other rules have no lease that could be made longer for it.
+        // The other rules have no lease that could be extended to cover it.
         let waits = silencer == Silencer::Lifetime && config.rule == Rule::Majority;
         let lifetime = if waits { latido_config::span(KERNEL_LIFETIME) } else { Duration::ZERO };
         LeaseGate { gate, fact, silencer, lifetime, messages }
     }
 
-    /// Lets the resources' threads wait until the gate covers an interface that has just come. If
-    /// the gate silences the addresses of a dead engine everywhere, those threads look less often
-    /// whether this engine still vouches.
+    /// Makes the resource threads wait until the gate covers a new interface. If the gate blocks a
+    /// dead engine's addresses everywhere, those threads check the engine's deadlines less often.
     pub(super) fn guard(&self, resources: &latido_node::resource::Resources) {
         if let Some(gate) = &self.gate {
             resources.wait_for(gate.cover());
@@ -91,13 +90,13 @@ impl LeaseGate {
         }
     }
 
-    /// What ends the addresses when nobody vouches for them; the leases are counted by it until the
-    /// engine ends.
+    /// The mechanism that disables addresses after their deadline. Leases are calculated from it
+    /// until the engine exits.
     pub(super) fn silencer(&self) -> Silencer {
         self.silencer
     }
 
-    /// Until when the addresses of a group may be renewed that may run here `until` then.
+    /// The renewal deadline for the addresses of a group that may run here up to `until`.
     pub(super) fn renewed_until(&self, until: Instant) -> Instant {
         until - self.lifetime
     }
@@ -112,7 +111,7 @@ impl LeaseGate {
         self.messages.clone()
     }
 
-    /// Lets a group's addresses speak until then; `None`: they are silent from now on.
+    /// Allows traffic for a group's addresses up to `until`; `None` blocks it immediately.
     pub(super) fn vouch(&self, group: usize, until: Option<Instant>) {
         match (&self.gate, until) {
             (Some(gate), Some(until)) => gate.vouch(group, until),
@@ -121,25 +120,25 @@ impl LeaseGate {
         }
     }
 
-    /// The end of the engine. An orderly one takes the gate away, after any other it stays for the
-    /// next engine, and closes in time.
+    /// A clean shutdown removes the gate. After any other exit it remains for the next engine, and
+    /// closes at its deadline.
     pub(super) fn end(self, orderly: bool, teller: &Logger) {
         if let Some(gate) = self.gate.filter(|_| orderly)
             && let Err(error) = gate.remove()
         {
-            teller.say(Level::Warning, format!("the lease gate was not removed: {error}"));
+            teller.say(Level::Warning, format!("cannot remove the lease gate: {error}"));
         }
     }
 }
 
-/// Gates that others have left, and those of others who live.
+/// Reports other daemons' gates, both stale and in use.
 fn tell_others(others: &Others, teller: &Logger, defects: &Defects) {
     const WHAT: &str = "another gate";
     if !others.removed.is_empty() {
         let places = others.removed.join(", ");
         let text = format!(
-            "removed the lease gate that another Latido, which does not run any more, has left on \
-             {places}: it silenced its addresses"
+            "removed a stale lease gate that another Latido daemon left on {places}: it blocked \
+             that daemon's addresses"
         );
         teller.say(Level::Notice, text);
     }
@@ -166,8 +165,8 @@ fn address(resource: &latido_config::Resource) -> Option<&AddressConfig> {
     }
 }
 
-/// Addresses that are served where the gate does not stand: through interfaces without Ethernet
-/// addresses. (What is on the loopback is served through the other interfaces.)
+/// Addresses that the gate does not cover, because their interface has no MAC address. (Addresses
+/// on the loopback are served through the other interfaces.)
 fn outside(config: &NodeConfig) -> Vec<Message> {
     let links = NetlinkSocket::open().and_then(|mut socket| {
         let links = socket.links()?;
@@ -191,7 +190,7 @@ fn outside(config: &NodeConfig) -> Vec<Message> {
     outside
 }
 
-/// The interface of an address, as far as there is one now.
+/// The current interface of an address, if any.
 fn place<'a>(
     socket: &mut NetlinkSocket,
     links: &'a [Interface],
@@ -202,7 +201,7 @@ fn place<'a>(
     }
     let index = match socket.route_to(wanted.address, None).ok()?? {
         route if !route.local => route.index,
-        // While it is ours, the way to it ends here.
+        // While this node has the address, its route is local.
         _ => {
             let all = socket.addresses().ok()?;
             all.iter().find(|there| there.address == wanted.address)?.index

@@ -12,17 +12,16 @@ use latido_platform::thread;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Between two looks.
+/// Polling interval.
 const LOOK: Duration = Duration::from_secs(2);
-/// Degrees below the threshold at which a hot machine counts as cool.
+/// Degrees below the threshold at which an overheated machine has recovered.
 const COOL: i64 = 5;
-/// Noted in the runtime directory by an earlier version while it had this node in standby for its
-/// health: that standby is ended.
+/// A file that an earlier version kept in the runtime directory during a health standby. If it
+/// exists, that standby is ended.
 pub(super) const NOTE: &str = "unfit";
 const STACK: usize = 128 << 10;
 
-/// One thing that can be wrong: it counts when it has lasted, and is over when it has been well for
-/// long enough.
+/// One alarm: raised when a fault persists, and cleared when it has been absent for long enough.
 #[derive(Debug, Default)]
 struct HealthAlarm {
     since: Option<Instant>,
@@ -31,7 +30,7 @@ struct HealthAlarm {
 }
 
 impl HealthAlarm {
-    /// `bad`: why, if it is; `well`: it certainly is not. In between nothing changes.
+    /// `bad`: the fault, if any; `well`: clearly healthy. In between, nothing changes.
     fn look(&mut self, bad: Option<Message>, well: bool, settings: &HealthLimits, now: Instant) {
         let lasted = |since: Instant, span| now.saturating_duration_since(since) >= span;
         if let Some(why) = bad {
@@ -52,7 +51,7 @@ impl HealthAlarm {
     }
 }
 
-/// Everything that can be wrong.
+/// All alarms.
 #[derive(Debug, Default)]
 struct HealthAlarms {
     heat: HealthAlarm,
@@ -60,12 +59,12 @@ struct HealthAlarms {
     throttled: HealthAlarm,
     read_only: HealthAlarm,
     disk: HealthAlarm,
-    /// Disk errors there were before.
+    /// The disk error count at the first sample.
     errors: Option<u64>,
 }
 
 impl HealthAlarms {
-    /// Why this machine is not fit.
+    /// The reasons why this machine is unhealthy.
     fn look(&mut self, felt: &HealthSample, settings: &HealthLimits, now: Instant) -> Vec<Message> {
         if let (Some(limit), Some(heat)) = (settings.temperature, felt.temperature) {
             let limit = i64::from(limit) * 1000;
@@ -85,7 +84,7 @@ impl HealthAlarms {
         if let (Some(limit), Some(errors)) = (settings.disk_errors, felt.disk_errors) {
             let before = *self.errors.get_or_insert(errors);
             let new = errors.saturating_sub(before);
-            // They do not go away: only a restart of the daemon, after a look, forgets them.
+            // Only a restart of the daemon, after an inspection, clears disk errors.
             let bad = new >= u64::from(limit);
             let why = msg!(unfit_disk_errors, new);
             self.disk.look(bad.then_some(why), !bad, settings, now);
@@ -102,15 +101,15 @@ struct HealthWatcher {
 }
 
 impl HealthWatcher {
-    /// One look; why this machine is not fit, and what there is to say.
+    /// Processes one sample. Returns why this machine is unhealthy, and the lines to log.
     fn turn(&mut self, felt: &HealthSample, now: Instant) -> (Vec<Message>, Vec<(Level, String)>) {
         let reasons = self.judges.look(felt, &self.settings, now);
         let mut lines = Vec::new();
         for new in reasons.iter().filter(|why| !self.told.contains(why)) {
-            lines.push((Level::Warning, format!("this machine is not fit: {new}")));
+            lines.push((Level::Warning, format!("this machine is unhealthy: {new}")));
         }
         if reasons.is_empty() && !self.told.is_empty() {
-            lines.push((Level::Notice, "this machine is fit again".to_owned()));
+            lines.push((Level::Notice, "this machine is healthy again".to_owned()));
         }
         self.told.clone_from(&reasons);
         (reasons, lines)
@@ -127,10 +126,10 @@ fn end_standby(runtime: &Path) {
     }
 }
 
-/// Starts looking, if there is a `[health]`.
+/// Starts monitoring, if `[health]` is configured.
 ///
 /// # Errors
-/// No thread is to be had.
+/// Cannot start a thread.
 pub(super) fn start(
     settings: Option<&HealthLimits>,
     runtime: &Path,
@@ -157,8 +156,8 @@ pub(super) fn start(
         settings.temperature = settings.temperature.map(|usual| senses.bearable(usual));
     }
     if settings.throttled && senses.throttled().is_none() {
-        let text = "[health] throttled: this machine does not report whether its processor is \
-                    slowed down (a Raspberry Pi does, by /dev/vcio)";
+        let text = "[health] throttled: this machine does not report CPU throttling (a Raspberry \
+             Pi does, through /dev/vcio)";
         teller.say(Level::Warning, text.to_owned());
     }
     let writable = settings.writable.clone();
@@ -169,7 +168,7 @@ pub(super) fn start(
         loop {
             let (reasons, lines) = watch.turn(&senses.feel(&writable), Instant::now());
             if told.as_ref() != Some(&reasons) {
-                // It cannot be refused: it is one of few.
+                // Cannot fail: there are few conditions.
                 let why = Message::join(&reasons, "; ");
                 let _ = conditions.set(HEALTH, !reasons.is_empty(), &why, None);
                 told = Some(reasons.clone());
@@ -196,7 +195,7 @@ mod tests {
         HealthSample { temperature: Some(degrees * 1000), ..HealthSample::default() }
     }
 
-    /// Feels the same for so many seconds; the latest reasons.
+    /// Repeats a sample for `s` seconds and returns the latest reasons.
     fn feel(
         watch: &mut HealthWatcher,
         now: &mut Instant,

@@ -1,8 +1,8 @@
 //! Monitoring of the interfaces: which links have a carrier, and which groups this node could
 //! serve.
 //!
-//! This is a thread of its own, because the kernel may take a while to answer. The engine is told
-//! only what has changed.
+//! It runs on a separate thread, because the kernel may be slow to respond. Only changes are sent
+//! to the engine.
 use latido_config::{AddressConfig, NodeConfig, ResourceSpec};
 use latido_core::id::{GroupId, JobId, LinkId, NodeId};
 use latido_core::replica::Replica;
@@ -21,12 +21,12 @@ const AGAIN: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 pub(super) enum SensorEvent {
     /// The interface of a link has a carrier, or has none.
     Carrier(LinkId, bool),
-    /// The same of a link that is a cable from machine to machine, while its interface is switched
-    /// on: the other end has no power, or the cable is unplugged.
+    /// A direct link lost its carrier while its interface is up: the peer has no power, or the
+    /// cable is unplugged.
     CarrierLost(LinkId),
     /// The interface of a link was removed: its socket is bound to nothing.
     Gone(LinkId),
-    /// Something about a DRBD resource and a peer.
+    /// A step in outdating a DRBD resource.
     Disk(latido_core::outdating::Step),
     /// The heartbeat wire of a node changed.
     Beat(NodeId),
@@ -34,11 +34,11 @@ pub(super) enum SensorEvent {
     Able(GroupId, bool),
     /// The conditions that a group needs are good here, or one is not.
     Suits(GroupId, bool),
-    /// A resource of a group fails again and again, or does not any more.
+    /// A resource of a group fails repeatedly, or has recovered.
     Failing(GroupId, Option<Duration>),
     /// The resources of a group serve, or do not.
     Health(GroupId, latido_core::health::LocalHealth),
-    /// People are at work on this machine, or are done.
+    /// Maintenance mode began or ended.
     Maintained(bool),
     /// This node's copy of a group's files.
     Replica(GroupId, Replica),
@@ -46,16 +46,16 @@ pub(super) enum SensorEvent {
     Copied(GroupId, JobId, bool),
 }
 
-/// The addresses of a group, and whether its clients could be served through them when the engine
-/// was last told. An address that names no interface stands with the one that was found for it.
+/// A group's addresses, and whether they were last reported as usable. An address without a
+/// configured interface is paired with the one found for it.
 type ServedAddresses = (Vec<(AddressConfig, Option<u32>)>, bool);
 
 /// A link that is on a network interface.
 struct WatchedLink {
     interface: String,
-    /// It is a cable from machine to machine.
+    /// It is a direct cable between two machines.
     direct: bool,
-    /// Whether it had a carrier when that was last told.
+    /// The last reported carrier state.
     carrier: bool,
 }
 
@@ -73,7 +73,7 @@ struct CarrierWatcher {
 /// report is made before this returns.
 ///
 /// # Errors
-/// No netlink socket or no thread is to be had.
+/// Cannot open a netlink socket or start a thread.
 pub(super) fn watch(config: &NodeConfig, sender: Sender<SensorEvent>) -> io::Result<()> {
     let watched = |link: &latido_config::Link| {
         let interface = link.medium.interface()?.to_owned();
@@ -96,7 +96,7 @@ pub(super) fn watch(config: &NodeConfig, sender: Sender<SensorEvent>) -> io::Res
             let mut fds = [PollFd::from_borrowed_fd(monitor.fd(), PollFlags::IN)];
             let again = watch.failed.then_some(&AGAIN);
             if poll(&mut fds, again).is_err_and(|error| error != rustix::io::Errno::INTR) {
-                log::error!("interfaces are no longer watched: poll failed");
+                log::error!("interface monitoring stopped: poll failed");
                 return;
             }
             let mut changed = watch.failed;
@@ -128,7 +128,7 @@ fn addresses(group: &latido_config::GroupConfig) -> Vec<(AddressConfig, Option<u
 }
 
 impl CarrierWatcher {
-    /// Tells the engine that the interface `name` was removed.
+    /// Reports that the interface `name` was removed.
     fn gone(&mut self, name: &str) {
         for (index, link) in self.links.iter().enumerate() {
             if let (Some(link), Some(id)) = (link, LinkId::new(index))
@@ -145,7 +145,7 @@ impl CarrierWatcher {
         addresses.any(|(address, _)| address.interface.is_none())
     }
 
-    /// Lists the interfaces and tells the engine what has changed. False: the engine has ended.
+    /// Lists the interfaces and reports changes. False: the engine has exited.
     fn look(&mut self) -> bool {
         let known = match self.netlink.links() {
             Ok(known) => known,
@@ -163,7 +163,7 @@ impl CarrierWatcher {
             if std::mem::replace(&mut link.carrier, now) == now {
                 continue;
             }
-            // Who switches an interface off by hand, or takes it out, says nothing of the peer.
+            // An interface that was set down or removed implies nothing about the peer.
             let on = known.iter().any(|known| known.name == link.interface && known.up);
             let lost = !now && link.direct && on;
             let sense =
@@ -183,8 +183,8 @@ impl CarrierWatcher {
                         known.iter().any(|link| Some(link.index) == *found && link.carrier)
                     }
                 };
-            // Of ways out one is enough, and none if clients come in elsewhere: whether any leads
-            // out is a condition.
+            // One uplink is enough, and none is needed if clients arrive elsewhere. Internet access
+            // is a separate condition.
             let (mut all, mut any) = (true, addresses.is_empty());
             for place in addresses.iter_mut() {
                 let now = reached(place);
@@ -207,19 +207,18 @@ fn interface_towards(
     before: Option<u32>,
 ) -> Option<u32> {
     match netlink.route_to(address.address, None) {
-        // While this machine has the address itself, the route to it is local and says nothing.
-        // Then what was found before counts. An engine that was started again has found nothing
-        // yet: it takes the interface that has the address.
+        // While this machine has the address, its route is local, so the earlier result is used. A
+        // restarted engine has none, and uses the interface that has the address.
         Ok(Some(route)) if route.local => before.or_else(|| interface_with(netlink, address)),
         Ok(route) => route.map(|route| route.index),
         Err(error) => {
-            log::warn!("cannot look up the way to {}: {error}", address.address);
+            log::warn!("cannot look up the route to {}: {error}", address.address);
             before
         }
     }
 }
 
-/// The interface that has the address as a group's.
+/// The interface that carries this floating address.
 fn interface_with(netlink: &mut NetlinkSocket, address: &AddressConfig) -> Option<u32> {
     let all = netlink.addresses().unwrap_or_default();
     let mut here = all.iter().filter(|place| place.address == address.address);

@@ -1,5 +1,5 @@
-//! Keys between the control socket's thread, which reads files, whoever waits for the other nodes,
-//! and the loop, which does neither.
+//! Key changes, passed from the threads that read files and wait for peers to the event loop, which
+//! does neither.
 use super::last_good;
 use latido_api::{Client, ControlReply, HEARD};
 use latido_config::{ClusterKeys, NodeConfig};
@@ -15,22 +15,22 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Changes that may wait.
+/// Queue length for key changes.
 const LETTERS: usize = 2;
-/// Between two looks at what the others have shown.
+/// Polling interval for the peers' key state.
 const LOOK: Duration = Duration::from_millis(10);
 /// Nothing is known.
 const NONE: u32 = u32::MAX;
 
-/// What the loop last knew: keys as numbers.
+/// The key state last published by the event loop, as key numbers.
 #[derive(Debug)]
 struct KeyStatus {
-    /// By node: the key that sealed its last frame.
+    /// For each node, the key of its last frame.
     sealing: [AtomicU32; VOTERS_MAX],
-    /// The key tried last << 8 | the set of those who opened it.
+    /// The key tried last << 8 | the set of nodes that accepted it.
     trial: AtomicU32,
-    /// The set of nodes whose frames say how often they send. These nodes also wait for the others'
-    /// heartbeats by what those say.
+    /// The set of nodes that announce their heartbeat interval. These nodes also honour the
+    /// intervals that their peers announce.
     telling: AtomicU32,
 }
 
@@ -62,13 +62,13 @@ impl AsFd for KeyInbox {
 }
 
 impl KeyInbox {
-    /// The next change; `None`: nothing waits any more.
+    /// The next change; `None`: the queue is empty.
     pub(super) fn take(&self) -> Option<Keys> {
         self.letters.hush();
         self.letters.take()
     }
 
-    /// Notes what is known now.
+    /// Publishes the current key state.
     pub(super) fn note(&self, cluster: &Cluster) {
         for (node, place) in NodeId::all().zip(&self.board.sealing) {
             place.store(cluster.key_of(node).map_or(NONE, u32::from), Ordering::Relaxed);
@@ -83,24 +83,24 @@ impl KeyInbox {
 }
 
 impl KeyHandle {
-    /// Hands over keys; false: the loop has ended.
+    /// Sends keys to the event loop; false: it has exited.
     pub(super) fn put(&self, keys: Keys) -> bool {
         self.letters.put(keys)
     }
 
-    /// The key that sealed this node's last frame.
+    /// The key of the node's last frame.
     pub(super) fn key_of(&self, node: NodeId) -> Option<u8> {
         let known = self.board.sealing.get(node.index())?.load(Ordering::Relaxed);
         u8::try_from(known).ok()
     }
 
-    /// Whether this node waits for our heartbeats by the times that we tell it.
+    /// Whether the node honours the heartbeat timing that we announce.
     pub(super) fn waits_by_our_times(&self, node: NodeId) -> bool {
         self.board.telling.load(Ordering::Relaxed) & (1 << node.index()) != 0
     }
 
-    /// Whether this node has shown that it accepts the key of this number: it seals with it, or has
-    /// opened a frame of the latest trial.
+    /// Whether the node is known to accept this key: it uses the key, or has decrypted a frame of
+    /// the latest trial.
     pub(super) fn accepts(&self, node: NodeId, key: u8) -> bool {
         let trial = self.board.trial.load(Ordering::Relaxed);
         let tried = trial != NONE && trial >> 8 == u32::from(key);
@@ -108,20 +108,20 @@ impl KeyHandle {
     }
 }
 
-/// Other keys on their way into force.
+/// A key change in progress.
 pub(super) struct KeyChange {
     pub(super) clerk: KeyHandle,
     pub(super) place: Arc<RuntimeDir>,
     /// The other nodes and the witnesses.
     pub(super) peers: Vec<(NodeId, String)>,
-    /// The key that this node seals with.
+    /// This node's active key.
     pub(super) used: u8,
     pub(super) interval: Duration,
 }
 
 impl KeyChange {
-    /// Refuses `new` unless every other node can go on with it: each must have shown that it
-    /// accepts the new key, and must not seal with a key that `new` lacks.
+    /// Refuses `new` unless every peer is known to accept its active key, and no peer uses a key
+    /// that `new` lacks.
     pub(super) fn peers_have(&self, new: &ClusterKeys) -> Result<(), ControlReply> {
         let used = new.active;
         let lacks = |node: NodeId| used != self.used && !self.clerk.accepts(node, used);
@@ -130,14 +130,14 @@ impl KeyChange {
         if !lack.is_empty() {
             return Err(ControlReply::no(
                 format!(
-                    "nothing was changed: {} did not open a frame that was sealed with key {used}",
+                    "nothing was changed: {} did not accept a frame encrypted with key {used}",
                     lack.join(" and ")
                 ),
                 format!(
-                    "first put the same key into the key file there and run `latido reload` there \
-                     (restart a witness); then repeat this here. If a node is off, give it the key \
-                     before it starts; to go on without it, write `use {}` into the file here \
-                     again, then: latido key use {used} --without {}",
+                    "first add the same key to the key file there and run `latido reload` there \
+                     (restart a witness); then retry here. If a node is off, give it the key \
+                     before it starts; to continue without it, restore `use {}` in the local \
+                     file, then run: latido key use {used} --without {}",
                     self.used,
                     lack.join(" --without ")
                 ),
@@ -148,13 +148,13 @@ impl KeyChange {
             if let Some(key) = self.clerk.key_of(*node).filter(|key| !kept(key)) {
                 return Err(ControlReply::no(
                     format!(
-                        "nothing was changed: {name} still seals with key {key}, which the file \
-                         does not have any more"
+                        "nothing was changed: {name} still uses key {key}, which is no longer in \
+                         the file"
                     ),
                     format!(
-                        "put key {key} back into the file here and run `latido reload`; run \
-                         `latido key use {used}` on {name} (a witness follows by itself); only \
-                         then remove key {key}"
+                        "restore key {key} in the local file and run `latido reload`; run \
+                         `latido key use {used}` on {name} (a witness follows automatically); \
+                         only then remove key {key}"
                     ),
                 ));
             }
@@ -162,15 +162,15 @@ impl KeyChange {
         Ok(())
     }
 
-    /// The same, after they were asked. Takes some heartbeats.
+    /// The same, after a key trial. Takes a few heartbeats.
     pub(super) fn ask(&self, new: &ClusterKeys) -> Result<(), ControlReply> {
         if new.active != self.used
             && let Ok(mut client) = Client::connect(self.place.path())
             && let Err(error) = client.who_accepts(new.active)
         {
-            log::warn!("the others cannot be asked for key {}: {error}", new.active);
+            log::warn!("cannot test key {} with the peers: {error}", new.active);
         }
-        // Who has changed its key a moment ago says so by its next heartbeat.
+        // A peer that has just changed its key shows this in its next heartbeat.
         let started = Instant::now();
         loop {
             let known = self.peers_have(new);
@@ -181,18 +181,18 @@ impl KeyChange {
         }
     }
 
-    /// Hands the keys of `new` to the running engine: incarnation and sequence numbers go on.
+    /// Passes the keys of `new` to the running engine, keeping incarnation and sequence numbers.
     pub(super) fn put(&self, new: NodeConfig, now: &Mutex<Option<NodeConfig>>) -> ControlReply {
         let Some(keys) = Keys::new(new.keys.active, &new.keys.keys) else {
             return ControlReply::no("nothing was changed: too many keys", "remove old ones");
         };
         if let Err(error) = last_good::keep(&new, &self.place) {
-            log::warn!("cannot keep a copy of the configuration: {error}");
+            log::warn!("cannot save a copy of the configuration: {error}");
         }
         self.clerk.put(keys);
         let numbers: Vec<String> = new.keys.keys.iter().map(|key| key.0.to_string()).collect();
         let note = format!(
-            "keys in force: key {} seals, {} are accepted",
+            "keys applied: key {} is active; accepted: {}",
             new.keys.active,
             numbers.join(", ")
         );

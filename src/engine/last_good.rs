@@ -1,5 +1,5 @@
-//! The configuration in force, kept in the runtime directory: whatever an engine dies of, its
-//! successor goes on by this. The file belongs to whoever edits it, until somebody says `reload`.
+//! The active configuration, saved in the runtime directory for a restarted engine. Edits to the
+//! configuration file have no effect until a reload.
 use latido_config::{ConfigSource, Durability, NodeConfig, StateFile};
 use latido_core::wire::NameHash;
 use latido_core::{MEMORY_MAX, rename_groups};
@@ -17,13 +17,13 @@ fn paths(runtime: &RuntimeDir) -> (PathBuf, PathBuf) {
     (runtime.path().join(FILE), runtime.path().join(KEYS))
 }
 
-/// Where it stands which groups the last reload has renamed: what is remembered of them still has
-/// their old names when the next engine reads it.
+/// The file that lists the groups renamed by the last reload. The saved state still has their old
+/// names when the next engine reads it.
 fn names(runtime: &RuntimeDir) -> PathBuf {
     runtime.path().join("renamed")
 }
 
-/// Keeps `config` for the next engine, with the groups that go on under another name in it.
+/// Saves `config` and the list of renamed groups for the next engine.
 pub(super) fn replace(
     config: &NodeConfig,
     renamed: &[(&str, &str)],
@@ -35,7 +35,7 @@ pub(super) fn replace(
     keep(config, runtime)
 }
 
-/// The memory of the last engine, with the names that its groups have now.
+/// The previous engine's saved state, with the current group names.
 pub(super) fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Vec<u8>> {
     let memory = memory?;
     let text = text_file(names(runtime)).load().unwrap_or_default();
@@ -54,7 +54,7 @@ pub(super) fn rename(memory: Option<Vec<u8>>, runtime: &RuntimeDir) -> Option<Ve
     }
 }
 
-/// Keeps `config`. Not for the real-time loop.
+/// Saves `config`. Not for the real-time loop.
 pub(super) fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> {
     let (file, keys) = paths(runtime);
     text_file(keys).write(&latido_config::key_file(&config.keys))?;
@@ -65,17 +65,17 @@ pub(super) fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> 
     };
     text_file(origin(runtime.path()))
         .write(&format!("{kind} {}", config.source.path().display()))?;
-    // It stands beside the copy, however the runtime directory was named.
+    // A relative path: the key file is next to the copy, wherever the runtime directory is.
     text_file(file).write(&latido_config::migrate_with_keys(config, Path::new(KEYS)))
 }
 
-/// Where it stands of what files the configuration in force was read.
+/// The file that records the source of the active configuration.
 fn origin(runtime_dir: &Path) -> PathBuf {
     runtime_dir.join("last-good.source")
 }
 
-/// What the configuration in force was read of, for an engine that starts in the very moment in
-/// which somebody replaces that file.
+/// The source of the active configuration, for an engine that starts while that file is being
+/// replaced.
 pub fn source(runtime_dir: &Path) -> Option<ConfigSource> {
     let text = text_file(origin(runtime_dir)).load()?;
     let (kind, path) = text.split_once(' ').filter(|_| is_kept(runtime_dir))?;
@@ -86,12 +86,12 @@ pub fn source(runtime_dir: &Path) -> Option<ConfigSource> {
     }
 }
 
-/// Whether a daemon has worked on this runtime directory, and did not end in order.
+/// Whether a daemon has used this runtime directory and has not shut down cleanly.
 pub(super) fn is_kept(runtime_dir: &Path) -> bool {
     runtime_dir.join(FILE).exists()
 }
 
-/// What was kept, as if it had been read from `source`.
+/// The saved configuration, as if it had been read from `source`.
 pub(super) fn recall(source: &ConfigSource, runtime: &RuntimeDir) -> Option<NodeConfig> {
     let (file, _) = paths(runtime);
     let mut config = latido_config::load(&ConfigSource::Latido(file)).config?;
@@ -99,28 +99,28 @@ pub(super) fn recall(source: &ConfigSource, runtime: &RuntimeDir) -> Option<Node
     Some(config)
 }
 
-/// Nobody shall go on by it: after an orderly end, or where it could not be written anew.
+/// Removes the saved copy, after a clean shutdown or a failed update.
 pub(super) fn forget(runtime: &RuntimeDir) {
     let (file, keys) = paths(runtime);
     for path in [file, keys, names(runtime), origin(runtime.path())] {
-        // Already gone: as good.
+        // A missing file is fine.
         let _ = std::fs::remove_file(path);
     }
 }
 
-/// Says by the log, a little later, if the file is not what is in force. Whoever sees the engine
-/// start anew may think that it was read.
+/// Logs a warning, in the background, if the file differs from the active configuration. An
+/// administrator who sees the engine restart might assume that the file was read.
 pub(super) fn compare(config: &NodeConfig) -> io::Result<()> {
     let config = config.clone();
     let look = move || {
         let path = config.source.path().display();
         match latido_config::load(&config.source).config {
             None => log::warn!(
-                "{path} is not valid and was not read: going on by the last good configuration; \
-                 see `latido check`, mend the file and reload"
+                "{path} is invalid and was not loaded: using the last good configuration; run \
+                 `latido check`, fix the file and reload"
             ),
             Some(file) if file != config => log::warn!(
-                "{path} was edited and is not in force: `latido check`, then `latido reload`"
+                "{path} was edited but not reloaded: run `latido check`, then `latido reload`"
             ),
             Some(_) => {}
         }

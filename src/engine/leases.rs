@@ -1,8 +1,8 @@
-//! The longest leases, noted on disk: what a voter waits for that has lost its memory.
+//! The longest leases, saved on disk: how long a voter must wait after losing its state.
 //!
-//! The runtime directory goes with the power, and a configuration may be shortened: without a note
-//! nobody would know for how long this node has promised its vote before. Short leases, which
-//! every voter waits for anyway, are not noted.
+//! The runtime directory does not survive a power cut, and configured leases may be shortened, so
+//! only this file shows how long earlier grants may last. Short leases, which every voter waits out
+//! anyway, are not saved.
 use crate::control::Defects;
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, Rule, StateFile};
@@ -19,16 +19,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::SyncSender;
 
-/// What stands in the note.
+/// The contents of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct NotedLeases {
-    /// Digest of the configuration that it was made under.
+    /// Digest of the configuration that it was written under.
     digest: u32,
     /// The longest lease of each group, in µs.
     leases: BTreeMap<String, u64>,
 }
 
-/// Where the longest leases are noted.
+/// The file of the longest leases.
 #[derive(Clone, Debug)]
 pub(super) struct LeaseNote {
     file: StateFile<NotedLeases>,
@@ -38,10 +38,10 @@ pub(super) struct LeaseNote {
     known: NotedLeases,
 }
 
-/// Whom the engine orders notes from, and which order was carried out last.
+/// The channel to the writer thread, and the number of the last completed write.
 pub(super) type LeaseWriter = (SyncSender<LeaseWrite>, Arc<AtomicU32>);
 
-/// What the engine wants noted.
+/// A write request from the engine.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LeaseWrite {
     number: JobId,
@@ -50,7 +50,7 @@ pub(super) struct LeaseWrite {
 }
 
 impl LeaseWrite {
-    /// What the core says now.
+    /// The core's current values.
     pub(super) fn of(cluster: &Cluster, number: JobId) -> LeaseWrite {
         let mut leases = [Duration::ZERO; GROUPS_MAX];
         for (lease, group) in leases.iter_mut().zip(GroupId::all()) {
@@ -61,10 +61,10 @@ impl LeaseWrite {
 }
 
 impl LeaseNote {
-    /// Reads the note in `dir` for `config`.
+    /// Reads the file in `dir` for `config`.
     ///
     /// # Errors
-    /// It cannot be read: what to do.
+    /// The file cannot be read; the message includes the remedy.
     pub(super) fn read(config: &NodeConfig, dir: &Path, me: usize) -> Result<LeaseNote, String> {
         let node = config.nodes.get(me).map_or("", String::as_str);
         let mut note = LeaseNote {
@@ -84,12 +84,12 @@ impl LeaseNote {
         let path = self.file.path().display();
         let noted = self.file.read().map_err(|error| match error.kind() {
             io::ErrorKind::InvalidData => format!(
-                "{path} does not say how long the leases last that this node may have granted: \
-                 remove it once Latido has been stopped on every node for longer than the longest \
-                 lease, that of former configurations included (`latido check` shows only those of \
-                 the present file)"
+                "{path} is damaged, so the length of the leases this node may have granted is \
+                 unknown: remove it once Latido has been stopped on every node for longer than \
+                 the longest lease, including those of earlier configurations (`latido check` \
+                 shows only the current ones)"
             ),
-            _ => format!("cannot read the longest leases, {path}: {error}"),
+            _ => format!("cannot read the lease file {path}: {error}"),
         })?;
         if let Some(noted) = noted {
             self.known = noted;
@@ -97,7 +97,7 @@ impl LeaseNote {
         Ok(())
     }
 
-    /// Gives the core what is noted, and starts the thread that notes more.
+    /// Passes the saved leases to the core and starts the writer thread.
     pub(super) fn begin(
         mut self,
         cluster: &mut Cluster,
@@ -112,11 +112,11 @@ impl LeaseNote {
         self.notary(teller.clone(), defects)
     }
 
-    /// Gives the core what is noted, and notes its own leases if they are longer: before anything
-    /// is promised. `waited`: how long every voter without memory waits anyway.
+    /// Passes the saved leases to the core, and saves longer ones before anything is granted.
+    /// `waited`: how long every voter without saved state waits anyway.
     ///
     /// # Errors
-    /// The note cannot be written: nothing to end for, but to be told.
+    /// The file cannot be written. This must be reported, but is not fatal.
     fn recall(&mut self, cluster: &mut Cluster, waited: Duration) -> Result<(), Message> {
         if !self.matters {
             return Ok(());
@@ -135,10 +135,10 @@ impl LeaseNote {
         self.write()
     }
 
-    /// Takes over what the core says.
+    /// Adopts the core's values.
     fn take(&mut self, order: &LeaseWrite) {
         if order.settled && self.known.digest != self.digest {
-            // No group of an earlier configuration is about any more.
+            // No group of an earlier configuration remains.
             self.known = NotedLeases { digest: self.digest, leases: BTreeMap::new() };
         }
         for (name, lease) in self.groups.iter().zip(order.leases) {
@@ -146,7 +146,7 @@ impl LeaseNote {
         }
     }
 
-    /// A thread that writes what the engine orders, and says which order was carried out last.
+    /// Starts the writer thread, which publishes the number of the last completed write.
     fn notary(mut self, teller: Logger, defects: Defects) -> io::Result<LeaseWriter> {
         let done: Arc<AtomicU32> = Arc::default();
         let tell = done.clone();
@@ -216,7 +216,7 @@ mod tests {
         let mut next = note(8);
         next.look().expect("read");
         assert_eq!((next.known.digest, next.known.leases["db"]), (7, 61_000_000));
-        // As long as the old configuration may be about, its digest stays.
+        // The old digest stays while the old configuration may still be in use.
         next.take(&LeaseWrite { number: JobId(2), leases, settled: false });
         assert_eq!(next.known.digest, 7);
         next.take(&LeaseWrite {

@@ -1,9 +1,8 @@
-//! Running resources of a configuration that is not in force, noted in the runtime directory until
-//! it is stopped ([`latido_node::resource::Leftovers`]).
+//! Running resources that are not in the active configuration, recorded in the runtime directory
+//! until they are stopped ([`latido_node::resource::Leftovers`]).
 //!
-//! A reload notes what it is about to start. A daemon that has died leaves the configuration that
-//! was in force, and the words by which its engine vouched for its groups: what ran here and is not
-//! in the file of the next daemon is stopped at its start.
+//! A reload records what it is about to start. A crashed daemon leaves its configuration and its
+//! groups' deadlines, so the next daemon can stop the resources that are missing from its own file.
 use super::last_good;
 use super::resource_changes::twin;
 use crate::control::Defects;
@@ -22,13 +21,13 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 const FILE: &str = "leftover.toml";
-/// Between two attempts to stop a group that the file does not have.
+/// Interval between attempts to stop a group that is no longer configured.
 const AGAIN: Duration = Duration::from_secs(30);
 /// Enough for starting the threads of some groups.
 const STACK: usize = 256 << 10;
 
-/// Before the first engine of a daemon keeps its own configuration: notes what one that was killed
-/// has left running here and `new` does not have.
+/// Records the resources that a killed daemon left running and that `new` lacks. Called before the
+/// first engine saves its own configuration.
 pub(super) fn inherit(new: &NodeConfig, runtime: &RuntimeDir) {
     let Some(old) = last_good::recall(&new.source, runtime) else { return };
     let Ok(vouch) = runtime.vouch() else { return };
@@ -39,13 +38,12 @@ pub(super) fn inherit(new: &NodeConfig, runtime: &RuntimeDir) {
         left.push(GroupConfig { name: name.clone(), ..group.clone() });
     }
     if let Err(error) = write(&old, &merged(left, new), runtime.path()) {
-        eprintln!("latido: what the last daemon has left running cannot be noted: {error}");
+        eprintln!("latido: cannot record the previous daemon's leftover resources: {error}");
     }
 }
 
-/// What is to be stopped under `config`: each group's own worker does that. For a group that
-/// `config` does not have somebody else does, beside the engine: another node starts such a group
-/// when its lease is over, which has time for a stop.
+/// Stops the leftovers, each by its group's worker. Groups missing from `config` are stopped by a
+/// separate thread: a peer starts such a group only after its lease, which allows time for a stop.
 pub(super) fn clear_up(
     config: &NodeConfig,
     (runtime, who): (&RuntimeDir, NodeContext<'_>),
@@ -63,7 +61,7 @@ pub(super) fn clear_up(
         return Ok(leftovers);
     }
     let orphans = Orphans::new(orphans, who, leftovers.clone())?;
-    // By this directory their processes are found.
+    // Their processes are identified by this directory.
     orphans.resources.keep_output(&runtime.path().join("output"));
     let defects = defects.clone();
     let insist = move || orphans.insist(&defects);
@@ -71,7 +69,7 @@ pub(super) fn clear_up(
     Ok(leftovers)
 }
 
-/// Whole groups that the file does not have any more, and that may run here.
+/// Groups that are no longer configured but may still run here.
 struct Orphans {
     groups: Vec<(GroupId, GroupConfig)>,
     resources: Resources,
@@ -95,11 +93,11 @@ impl Orphans {
         Ok(Orphans { groups, resources, reports, leftovers })
     }
 
-    /// Tries to stop them, all at the same time; whether nothing of them is left.
+    /// Tries to stop them in parallel. Returns whether all have stopped.
     fn stop(&mut self) -> bool {
         for (id, group) in &self.groups {
             let name = &group.name;
-            log::warn!("group {name} is not in the file any more: what may run here is stopped");
+            log::warn!("group {name} is no longer configured: stopping its resources here");
             self.resources.stop(*id, JobId(0));
         }
         let ended: Vec<JobResult> = self.reports.iter().take(self.groups.len()).collect();
@@ -125,14 +123,14 @@ impl Orphans {
     }
 }
 
-/// What of `groups` is nowhere in `config`, each group and each resource once.
+/// The resources of `groups` that `config` lacks, without duplicates.
 fn merged(groups: Vec<GroupConfig>, config: &NodeConfig) -> Vec<GroupConfig> {
     let ours = config.groups.iter().flat_map(|group| &group.resources);
     once(groups, ours.cloned().collect())
 }
 
-/// Each group and each resource once, without those of `seen`. An address is one wherever it was
-/// to be: whoever has it puts it right.
+/// Removes duplicate groups and resources, and those in `seen`. Addresses are equal regardless of
+/// their interface, which their owner corrects.
 fn once(groups: Vec<GroupConfig>, mut seen: Vec<Resource>) -> Vec<GroupConfig> {
     let mut left: Vec<GroupConfig> = Vec::new();
     let is_known = |known: &Resource, new: &Resource| match (&known.kind, &new.kind) {
@@ -154,7 +152,7 @@ fn once(groups: Vec<GroupConfig>, mut seen: Vec<Resource>) -> Vec<GroupConfig> {
     left
 }
 
-/// A configuration without keys, because those in force go with an orderly end.
+/// Writes a configuration without keys, because a clean shutdown removes the saved keys.
 fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<()> {
     let file = last_good::text_file(place.join(FILE));
     if groups.is_empty() {
@@ -168,9 +166,9 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
         ..base.clone()
     };
     file.write(&format!("{}{}", boot(), latido_config::migrate(&config)))?;
-    // What cannot be read back would be forgotten.
+    // A file that cannot be read back would lose the leftovers.
     match read(place).is_empty() {
-        true => Err(io::Error::other("more than one configuration can hold")),
+        true => Err(io::Error::other("too many for one configuration")),
         false => Ok(()),
     }
 }
@@ -178,19 +176,19 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
 fn read(place: &Path) -> Vec<GroupConfig> {
     let file = place.join(FILE);
     let text = last_good::text_file(file.clone()).load().unwrap_or_default();
-    // Nothing of another boot runs.
+    // Nothing from an earlier boot is running.
     if text.is_empty() || !text.starts_with(&boot()) {
         return Vec::new();
     }
     let loaded = latido_config::load(&ConfigSource::Latido(file.clone()));
     if loaded.config.is_none() {
         let file = file.display();
-        log::error!("{file} is damaged: services that no file names may run here; look for them");
+        log::error!("{file} is damaged: check for running services that are no longer configured");
     }
     loaded.config.map(|config| config.groups).unwrap_or_default()
 }
 
-/// The first line: which boot of the machine it is about.
+/// The first line, which identifies the boot.
 fn boot() -> String {
     format!("# {:?}\n", BootId::current().ok())
 }
@@ -228,7 +226,7 @@ mod tests {
             { address = \"10.0.0.1/24\", interface = \"eth0\" }",
                 )),
         );
-        // A reload may be broken off twice, and leave the same.
+        // Two aborted reloads may leave the same resources.
         let twice = [both.groups.clone(), both.groups.clone()].concat();
         write(&both, &twice, &dir).expect("written");
         assert_eq!(read(&dir), both.groups);

@@ -1,8 +1,8 @@
-//! The real-time loop: feeds the core, carries out what it says.
+//! The real-time loop, which feeds inputs to the core and carries out its outputs.
 //!
-//! One thread, which never blocks and allocates nothing after its start. Everything that can block
-//! (scripts, opening of links, files, people) belongs to other threads, which report through
-//! bounded mailboxes.
+//! It is one thread that never blocks and does not allocate after start-up. Anything that can block
+//! (scripts, opening links, files, clients) runs on other threads, which report through bounded
+//! mailboxes.
 mod admin_state;
 mod child_roles;
 mod companion_dirs;
@@ -71,10 +71,10 @@ use std::sync::Arc;
 use uplinks::UplinkRouting;
 pub use uplinks::remove_left as remove_left_ways;
 
-/// Exit code of an engine that wants to be started again at once, with what it has learnt.
+/// Exit code of an engine that requests an immediate restart with its saved state.
 pub const EXIT_AGAIN: u8 = supervisor::EXIT_AGAIN;
 
-/// What `latido run` was told.
+/// The options of `latido run`.
 #[derive(Clone, Debug)]
 pub struct EngineOptions {
     /// The configuration.
@@ -83,11 +83,11 @@ pub struct EngineOptions {
     pub node: Option<String>,
     /// The runtime directory.
     pub runtime_dir: PathBuf,
-    /// Where the list of voters in force is noted.
+    /// The directory for persistent state, such as the active voter list.
     pub state_dir: PathBuf,
 }
 
-/// Runs the engine until it ends; the exit code is for the supervisor.
+/// Runs the engine and returns its exit code for the supervisor.
 // Not inlined: packaging/link looks for it by its name.
 #[inline(never)]
 pub fn run(options: &EngineOptions) -> u8 {
@@ -113,17 +113,18 @@ pub fn run(options: &EngineOptions) -> u8 {
     };
     let me = match find_me(&config, options, !again) {
         Ok(me) => me,
-        // The next one may find the machine's name set.
+        // The host name may be set by the next attempt.
         Err(error) => return refuse(supervisor::EXIT_BUSY, &error),
     };
-    // An engine's successor keeps what is its own.
+    // A restarted engine keeps its addresses.
     if !again
         && let Some((other, address)) =
             run_dir::rival(runtime.path(), &supervisor::addresses(&config))
     {
         let why = format!(
-            "another latido has {address}, too: {other}. Nothing was changed. End it first \
-             (`latido stop --runtime-dir {}`), or take the address out of one of the two files",
+            "another latido daemon also manages {address}: {other}. Nothing was changed. Stop it \
+             first (`latido stop --runtime-dir {}`), or remove the address from one of the two \
+             files",
             other.dir.display()
         );
         return refuse(supervisor::EXIT_BUSY, &why);
@@ -140,11 +141,11 @@ pub fn run(options: &EngineOptions) -> u8 {
         leftovers::inherit(&config, &runtime);
         if let Err(error) = last_good::keep(&config, &runtime) {
             last_good::forget(&runtime);
-            eprintln!("latido: cannot keep a copy of the configuration: {error}");
+            eprintln!("latido: cannot save a copy of the configuration: {error}");
         }
     }
     if again && supervisor::is_gone() {
-        let why = "its supervisor was killed, too: this engine ends before it has begun anything";
+        let why = "the supervisor was also killed: this engine exits without starting anything";
         return refuse(supervisor::EXIT_BUSY, why);
     }
     match serve(options, &config, me, &runtime, started) {
@@ -156,7 +157,7 @@ pub fn run(options: &EngineOptions) -> u8 {
         }
         Err(error) => {
             if !kept && !again {
-                // It was never in force.
+                // It was never active.
                 last_good::forget(&runtime);
             }
             refuse(final_at_first(again, supervisor::EXIT_REFUSED), &error)
@@ -164,22 +165,21 @@ pub fn run(options: &EngineOptions) -> u8 {
     }
 }
 
-/// Whether a first engine may do without its file: the daemon before it ran by this same one and
-/// was killed. What ran then goes on, whoever is editing the file just now.
+/// Whether a first engine may start without a valid file: the previous daemon used the same file
+/// and was killed. Its resources keep running even if the file is being edited.
 fn goes_on(options: &EngineOptions) -> bool {
     let same = last_good::source(&options.runtime_dir).as_ref() == Some(&options.source);
     if same {
         eprintln!(
-            "latido: the daemon before this one was killed: this one goes on by the configuration \
-             that was in force. Mend the file, then `latido reload`"
+            "latido: the previous daemon was killed: continuing with the last good \
+             configuration. Fix the file, then run `latido reload`"
         );
     }
     same
 }
 
-/// This machine's place among the nodes. Where DHCP or the cloud names machines, a boot may be too
-/// early: the `first` engine of a service, which is started again each time it ends, looks for a
-/// while.
+/// This machine's index among the nodes. DHCP or a cloud may set the host name late in the boot, so
+/// the `first` engine under a service manager, which restarts it on exit, retries for a while.
 fn find_me(config: &NodeConfig, options: &EngineOptions, first: bool) -> Result<usize, String> {
     const PATIENCE: std::time::Duration = std::time::Duration::from_secs(10);
     const LOOK: std::time::Duration = std::time::Duration::from_millis(250);
@@ -194,32 +194,32 @@ fn find_me(config: &NodeConfig, options: &EngineOptions, first: bool) -> Result<
     }
 }
 
-/// The configuration as it is written; `None`: it is not valid, which was said.
+/// Reads the configuration file; `None`: it is invalid, and the errors were printed.
 fn read_file(options: &EngineOptions) -> Option<NodeConfig> {
     let loaded = latido_config::load(&options.source);
     latido_config::print_all(&loaded.diagnostics);
     loaded.config
 }
 
-/// What an engine's successor goes on by: the file may be half edited, and waits for a reload.
+/// The configuration for a restarted engine. The file may be half edited, and needs a reload.
 fn in_force(options: &EngineOptions, runtime: &RuntimeDir) -> Option<NodeConfig> {
     last_good::recall(&options.source, runtime).or_else(|| {
-        eprintln!("latido: no copy of the configuration in force is left: the file is read");
+        eprintln!("latido: the saved configuration is missing: reading the file instead");
         let config = read_file(options)?;
-        // Told once is enough.
+        // One warning is enough.
         let _ = last_good::keep(&config, runtime);
         Some(config)
     })
 }
 
-/// What is refused to the first engine would be refused to the next: `code` ends the supervisor
-/// too. Where one has run before, it is worth while to try again.
+/// If the first engine fails, so would the next, and `code` stops the supervisor too. If an engine
+/// has run before, a retry is worthwhile.
 fn final_at_first(again: bool, code: u8) -> u8 {
     if again { 1 } else { code }
 }
 
 fn refuse(code: u8, why: &str) -> u8 {
-    // Not `eprintln!`: a stderr that is full must not end this in another way.
+    // Not `eprintln!`, which panics if stderr is full.
     let _ = writeln!(std::io::stderr(), "latido: {why}");
     code
 }
@@ -233,31 +233,31 @@ fn serve(
 ) -> Result<u8, String> {
     let say = |what: &'static str| move |error: std::io::Error| format!("{what}: {error}");
     let wanted = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP];
-    let signals = Signals::install(&wanted).map_err(say("cannot take signals"))?;
+    let signals = Signals::install(&wanted).map_err(say("cannot handle signals"))?;
     let voters = voters::VoterListFile::new(config, &options.state_dir, me);
     let in_force = voters.look()? == voters::VoterListState::InForce;
     let leases = leases::LeaseNote::read(config, &options.state_dir, me)?;
-    // Refused, if at all, before anything has begun.
+    // Reject invalid settings before anything has started.
     latido_config::settings(config, me, in_force, Silencer::Lifetime)?;
     let (mut memory, remembered) = runtime.memory().map_err(|error| error.to_string())?;
     let remembered = last_good::rename(remembered, runtime);
-    // What a predecessor has left is no longer news.
+    // The previous engine's list is stale.
     let _ = runtime.note_not_stopped(&[]);
     let warnings = note(runtime, &OwnedResources::of(config), supervisor::guardian_pid());
     let teller_settings = logging::LogSettings::new(config.log.clone());
     let (teller, tongue) =
-        logging::start(teller_settings, Names::of(config)).map_err(say("cannot start the log"))?;
+        logging::start(teller_settings, Names::of(config)).map_err(say("cannot start logging"))?;
     teller.receive_log(config.log.debug);
     introduce(config, me, &teller);
     let defects = Defects::default();
-    keep_history(options, config, me, &teller, &defects).map_err(say("cannot keep the history"))?;
+    keep_history(options, config, me, &teller, &defects).map_err(say("cannot open the history"))?;
     let voters =
         voters.notary(teller.clone(), defects.clone()).map_err(say("cannot start a thread"))?;
     warnings.into_iter().for_each(|warning| teller.say(Level::Warning, warning));
 
     let place = (runtime.path(), &teller);
     let (mut programs, conditions) =
-        Programs::new(config, me, place, &defects).map_err(say("no descriptor"))?;
+        Programs::new(config, me, place, &defects).map_err(say("cannot open a descriptor"))?;
     let ways = UplinkRouting::new(config, &config.nodes[me], runtime.path());
     let ways = Arc::new(ways);
     let startup =
@@ -290,7 +290,7 @@ fn serve(
     Ok(code)
 }
 
-/// From here on what happens is noted on disk.
+/// Starts recording events on disk.
 fn keep_history(
     options: &EngineOptions,
     config: &NodeConfig,
@@ -311,8 +311,8 @@ fn keep_history(
     Ok(())
 }
 
-/// Ends this process at once: until its successor speaks, the peers hear nothing. What its threads
-/// hold the kernel takes away, as after a crash; only what was told is still written.
+/// Exits immediately, because the peers get no heartbeats until the next engine starts. The kernel
+/// cleans up as after a crash; only the log is flushed.
 fn make_way(config: &NodeConfig, teller: &Logger) -> ! {
     if let Some(priority) = config.realtime {
         sched::hurry(std::process::id(), priority);
@@ -321,7 +321,7 @@ fn make_way(config: &NodeConfig, teller: &Logger) -> ! {
     std::process::exit(i32::from(EXIT_AGAIN))
 }
 
-/// The first lines of the log: who runs here, by which rule, and what that costs.
+/// Logs the node, the quorum rule and its consequences.
 fn introduce(config: &NodeConfig, me: usize, teller: &Logger) {
     let name = config.nodes.get(me).map_or("?", String::as_str);
     let version = env!("CARGO_PKG_VERSION");
@@ -330,23 +330,23 @@ fn introduce(config: &NodeConfig, me: usize, teller: &Logger) {
     match config.rule {
         latido_config::Rule::AssumeDead => teller.say(
             Level::Warning,
-            "rule assume-dead: a silent peer is assumed dead; with every path cut, both nodes own \
-             everything",
+            "rule assume-dead: a silent peer is assumed dead; if all links fail, both nodes run \
+             every group",
         ),
         latido_config::Rule::Fencing => teller.say(
             Level::Info,
-            "rule fencing: nobody takes over from a silent peer before it is proven to be off",
+            "rule fencing: no takeover from a silent peer until it is proven to be off",
         ),
         latido_config::Rule::Majority => teller.say(
             Level::Info,
-            "rule majority: a group belongs to whom more than half of the nodes grant it",
+            "rule majority: owning a group requires grants from more than half of the nodes",
         ),
     }
     if !config.keys.authenticated {
         teller.say(
             Level::Warning,
-            "unauthenticated: method crc, anybody on the network can make heartbeats; give \
-             authkeys a sha1 key",
+            "unauthenticated: with method crc, anyone on the network can forge heartbeats; add a \
+             sha1 key to authkeys",
         );
     }
 }

@@ -1,10 +1,10 @@
-//! The engine's notes in the runtime directory for its supervisor and for the commands.
+//! Files that the engine writes to the runtime directory for its supervisor and for commands.
 use crate::supervisor;
 use latido_config::NodeConfig;
 use latido_core::id::{GroupId, GroupSet};
 use latido_node::run_dir::{self, RuntimeDir};
 
-/// Leaves word for `latido stop` of what may still run here.
+/// Records for `latido stop` which groups may still run here.
 pub(super) fn tell_not_stopped(
     runtime: &RuntimeDir,
     config: &NodeConfig,
@@ -15,18 +15,19 @@ pub(super) fn tell_not_stopped(
     let mut lines = Vec::new();
     for name in abandoned.iter().filter_map(name) {
         lines.push(format!(
-            "group {name} could not be stopped here and was released all the same: it may run twice"
+            "group {name} could not be stopped here and was released anyway: it may run on two \
+             nodes"
         ));
     }
     for name in blocked.iter().filter_map(name) {
         lines.push(format!("group {name} could not be stopped here and is blocked"));
     }
     if let Err(error) = runtime.note_not_stopped(&lines) {
-        log::warn!("what could not be stopped is not noted for `latido stop`: {error}");
+        log::warn!("cannot record the failed stops for `latido stop`: {error}");
     }
 }
 
-/// What the supervisor ends in the engine's place.
+/// The resources that the supervisor stops if the engine cannot.
 pub(super) struct OwnedResources {
     addresses: Vec<run_dir::NotedAddress>,
     services: Vec<run_dir::NotedService>,
@@ -41,9 +42,8 @@ impl OwnedResources {
     }
 }
 
-/// Notes for the supervisor (which removes the addresses if the engine cannot be started again, and
-/// ends services if it hangs) and for the commands. Returns what could not be noted: nothing to end
-/// for.
+/// Writes the files for the commands and the supervisor, which removes the addresses if the engine
+/// cannot restart and kills services if it hangs. Returns failures as warnings.
 pub(super) fn note(
     runtime: &RuntimeDir,
     owned: &OwnedResources,
@@ -51,18 +51,18 @@ pub(super) fn note(
 ) -> Vec<String> {
     let mut warnings = Vec::new();
     if let Err(error) = runtime.note_addresses(&owned.addresses) {
-        let lost = "if the engine dies for good, its addresses stay here";
-        warnings.push(format!("the addresses are not noted ({error}): {lost}"));
+        let lost = "they will remain here if the engine cannot restart";
+        warnings.push(format!("cannot record the addresses ({error}): {lost}"));
     }
     if let Err(error) = runtime.note_services(&owned.services) {
-        let lost = "if the engine hangs, its services go on when their lease is over";
-        warnings.push(format!("the services are not noted ({error}): {lost}"));
+        let lost = "if the engine hangs, they keep running after their lease expires";
+        warnings.push(format!("cannot record the services ({error}): {lost}"));
     }
     if let Some(pid) = supervisor
         && let Err(error) = runtime.note_supervisor(pid)
     {
         let lost = "`latido stop` finds only a running engine";
-        warnings.push(format!("the supervisor is not noted ({error}): {lost}"));
+        warnings.push(format!("cannot record the supervisor's PID ({error}): {lost}"));
     }
     warnings
 }

@@ -1,6 +1,6 @@
-//! Lamps that show this node's state, and a button that switches over.
+//! LEDs that show this node's state, and a switchover button.
 //!
-//! A thread of its own, which asks as any command does: nothing of it touches the loop.
+//! They run on a separate thread that uses the control socket, outside the event loop.
 
 use crate::control::Defects;
 use latido_api::report::Report;
@@ -12,19 +12,19 @@ use latido_platform::thread;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Between two looks at the button: shorter than a push, longer than a contact bounces.
+/// Polling interval of the button: shorter than a press, longer than contact bounce.
 const LOOK: Duration = Duration::from_millis(20);
-/// Between two looks at the state.
+/// Polling interval of the status.
 const ASK: Duration = Duration::from_millis(500);
-/// Between two tries of a pin that was not to be had: its driver may come late.
+/// Retry interval for an unavailable pin, whose driver may load late.
 const AGAIN: Duration = Duration::from_secs(10);
-/// The button acts when it was held for so long.
+/// How long the button must be held.
 const HOLD: Duration = Duration::from_secs(2);
-/// Equal looks in a row that count as one level.
+/// Consecutive equal samples needed to accept a level.
 const STEADY: u32 = 3;
 const STACK: usize = 256 << 10;
 
-/// What the lamps show.
+/// What the LEDs show.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct LampState {
     owner: bool,
@@ -47,10 +47,10 @@ impl LampState {
     const UNKNOWN: LampState = LampState { owner: false, standby: false, alarm: true };
 }
 
-/// What the panel asks and wants.
+/// The panel's interface to the daemon.
 trait PanelBackend {
     fn shown(&mut self) -> LampState;
-    /// Hands over what this node owns; if it owns nothing, asks for everything.
+    /// Releases this node's groups, or takes over all groups if it owns none.
     fn switch_over(&mut self) -> Result<String, String>;
 }
 
@@ -79,21 +79,21 @@ impl PanelBackend for DaemonBackend {
     }
 
     fn switch_over(&mut self) -> Result<String, String> {
-        let report = self.report().ok_or("the engine does not answer")?;
+        let report = self.report().ok_or("the engine is not responding")?;
         let mine = |owner: &Option<String>| owner.as_deref() == Some(report.node.as_str());
         let owned = report.groups.iter().filter(|group| mine(&group.owner));
         let owned: Vec<String> = owned.map(|group| group.name.clone()).collect();
-        let client = self.client.as_mut().ok_or("the engine does not answer")?;
+        let client = self.client.as_mut().ok_or("the engine is not responding")?;
         let (order, word) = if owned.is_empty() {
-            (Order::Takeover, "everything is asked for")
+            (Order::Takeover, "taking over all groups")
         } else {
-            (Order::Standby, "everything is handed over")
+            (Order::Standby, "releasing all groups")
         };
         client.order(order, &owned).map(|_| word.to_owned()).map_err(|error| error.to_string())
     }
 }
 
-/// A lamp: driven only when it changes.
+/// An LED, written only when it changes.
 struct Lamp {
     pin: Box<dyn GpioOutput>,
     lit: Option<bool>,
@@ -107,7 +107,7 @@ impl Lamp {
     }
 }
 
-/// A button: what it reads counts once it is steady.
+/// A debounced button.
 struct Button {
     pin: Box<dyn GpioInput>,
     pushed: bool,
@@ -118,11 +118,11 @@ struct Button {
 
 impl Button {
     fn new(pin: Box<dyn GpioInput>, now: Instant) -> Button {
-        // A button that is stuck from the beginning is none.
+        // Ignore a button that is stuck from the start.
         Button { pin, pushed: true, other: 0, since: now, acted: true }
     }
 
-    /// Whether it was held long enough just now.
+    /// Whether it has just reached the hold time.
     fn look(&mut self, now: Instant) -> bool {
         let Ok(pushed) = self.pin.is_active() else { return false };
         self.other = if pushed == self.pushed { 0 } else { self.other + 1 };
@@ -149,7 +149,7 @@ impl<S: PanelBackend> PanelDriver<S> {
         PanelDriver { owner: None, standby: None, alarm: None, button: None, station, asked: None }
     }
 
-    /// Takes the pin of one key of `[panel]`.
+    /// Opens the pin of one key of `[panel]`.
     fn connect(&mut self, key: &str, pin: &str, now: Instant) -> Result<(), Message> {
         let pin = pin.parse::<Pin>()?;
         let lamp = match key {
@@ -168,7 +168,7 @@ impl<S: PanelBackend> PanelDriver<S> {
         Ok(())
     }
 
-    /// One look; what the button came to.
+    /// Polls once. Returns the result of the button's action, if any.
     fn turn(&mut self, now: Instant) -> Option<Result<String, String>> {
         if self.asked.is_none_or(|asked| now.saturating_duration_since(asked) >= ASK) {
             self.asked = Some(now);
@@ -188,7 +188,7 @@ impl<S: PanelBackend> PanelDriver<S> {
     }
 }
 
-/// Pins that are not to be had yet, by their keys, and when they were last tried.
+/// Pins that are not available yet, by key, and when they were last tried.
 struct PendingPins {
     pins: Vec<(&'static str, String)>,
     tried: Option<Instant>,
@@ -205,10 +205,10 @@ impl PendingPins {
     }
 }
 
-/// Starts the panel. What cannot be used is said, and tried again; the rest works.
+/// Starts the panel. Unusable pins are reported and retried; the others work.
 ///
 /// # Errors
-/// No thread is to be had.
+/// Cannot start a thread.
 pub(super) fn start(
     settings: &latido_config::Panel,
     runtime: &Path,
@@ -244,10 +244,13 @@ pub(super) fn start(
             }
             match panel.turn(now) {
                 Some(Ok(what)) => {
-                    teller.say(Level::Notice, format!("the button was held: {what}"));
+                    teller.say(Level::Notice, format!("button held: {what}"));
                 }
                 Some(Err(why)) => {
-                    teller.say(Level::Warning, format!("the button was held, in vain: {why}"));
+                    teller.say(
+                        Level::Warning,
+                        format!("button held, but the switchover failed: {why}"),
+                    );
                 }
                 None => {}
             }
@@ -291,7 +294,7 @@ mod tests {
         }
     }
 
-    /// Looks for so long, in the panel's own steps.
+    /// Polls for `span`, at the panel's own interval.
     fn play(panel: &mut PanelDriver<Bench>, now: &mut Instant, span: Duration) {
         let end = *now + span;
         while *now < end {
@@ -319,7 +322,7 @@ mod tests {
         let mut panel = panel(&wires, now);
         let button = &wires[3];
         play(&mut panel, &mut now, HOLD);
-        // It bounces: no look in a row is like the other.
+        // Contact bounce: consecutive samples differ.
         for index in 0..200 {
             button.drive(index % 2 == 0);
             play(&mut panel, &mut now, LOOK);

@@ -1,9 +1,9 @@
-//! `[[program]]`, Heartbeat's `respawn`: programs that run beside the daemon on every node, whoever
-//! owns what.
+//! `[[program]]`, Heartbeat's `respawn`: programs that run alongside the daemon on every node,
+//! regardless of group ownership.
 //!
-//! One thread starts them, starts them again when they end, and ends them with the daemon. When the
-//! engine dies or is started anew, the kernel asks them to end; the next engine waits for that, and
-//! starts them anew.
+//! One thread starts them, restarts them when they exit, and stops them with the daemon. When the
+//! engine dies or restarts, the kernel signals them to exit; the next engine waits for that and
+//! restarts them.
 use crate::control::{Conditions, Defects};
 use latido_config::{NodeConfig, Program};
 use latido_messages::{Message, msg};
@@ -26,37 +26,38 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// Names the runtime directory to what this daemon starts, and to commands by Heartbeat's names.
+/// The variable that passes the runtime directory to child processes and Heartbeat's commands.
 pub const RUNTIME_DIR: &str = "LATIDO_RUNTIME_DIR";
 
-/// Whose end this is does not want to be started again.
+/// The exit code by which a program asks not to be restarted.
 const NOT_AGAIN: i32 = 100;
-/// What lived shorter died quickly.
+/// A shorter run counts as an early exit.
 const QUICK: Duration = Duration::from_secs(30);
-/// After more quick deaths in a row it is not started again.
+/// A program is not restarted after more consecutive early exits than this.
 const QUICK_MAX: u32 = 10;
-/// Before the second quick start, and so on; the first one comes at once.
+/// Back-off from the second early exit on; the first restart is immediate.
 const PAUSES: Backoff = Backoff::millis(100, 10_000);
-/// What does not heed SIGTERM is killed after so long.
+/// A program that ignores SIGTERM is killed after this time.
 const GRACE: Duration = Duration::from_secs(5);
-/// How often it is looked whether somebody has mended a program that was given up.
+/// Interval between checks whether an abandoned program's file has changed.
 const LOOK: Duration = Duration::from_secs(2);
-/// How often a kernel without pidfd (before 5.3) is asked whether one has ended.
+/// Polling interval for exits on kernels without pidfd (before 5.3).
 const TICK: Duration = Duration::from_millis(100);
 const STACK: usize = 256 << 10;
-/// How many were started, in the runtime directory: the next engine looks for what is left of them.
+/// The file in the runtime directory with the number of programs, so that the next engine can find
+/// their leftover processes.
 const NOTE: &str = "programs";
 /// The condition that every group needs. It is bad while a `failfast` program has just died.
 pub(super) const FAILFAST: &str = "failfast";
 
-/// What scripts are told.
+/// The context passed to scripts.
 pub(super) fn who(config: &NodeConfig, me: usize) -> latido_node::resource::NodeContext<'_> {
     let ha_dir = config.source.is_heartbeat().then(|| config.source.path());
     let node = config.nodes.get(me).map_or("", String::as_str);
     latido_node::resource::NodeContext { node, ha_dir, rule: config.rule }
 }
 
-/// What the configuration adds to that, and where the daemon is found that runs the script.
+/// Additional environment for scripts: the runtime directory and the configured variables.
 pub(super) fn for_scripts(config: &NodeConfig, runtime: &Path) -> Vec<(String, String)> {
     let place = (RUNTIME_DIR.to_owned(), runtime.display().to_string());
     std::iter::once(place).chain(config.environment.iter().cloned()).collect()
@@ -65,7 +66,7 @@ pub(super) fn for_scripts(config: &NodeConfig, runtime: &Path) -> Vec<(String, S
 /// The programs of an engine, until it ends.
 pub(super) struct Programs {
     runtime: PathBuf,
-    /// What hooks and programs find in their environment.
+    /// The environment of hooks and programs.
     environment: Vec<(String, String)>,
     defects: Defects,
     conditions: Conditions,
@@ -74,11 +75,11 @@ pub(super) struct Programs {
 }
 
 impl Programs {
-    /// Has hooks called from now on; the programs follow with [`start`](Self::start). What groups
-    /// need of this node is told by the conditions that come back.
+    /// Enables hooks; the programs follow with [`start`](Self::start). Also returns this node's
+    /// table of conditions.
     ///
     /// # Errors
-    /// No descriptor is to be had.
+    /// Cannot open a file descriptor.
     pub(super) fn new(
         config: &NodeConfig,
         me: usize,
@@ -90,7 +91,7 @@ impl Programs {
         environment.push(("LATIDO_NODE".to_owned(), who.node.to_owned()));
         environment.extend(for_scripts(config, runtime));
         if let Some(hooks) = config.hooks.clone() {
-            // They are called by a process that has nothing of this one's.
+            // Hooks are run by a process that does not inherit this environment.
             let text = |(name, value): (OsString, OsString)| {
                 Some((name.into_string().ok()?, value.into_string().ok()?))
             };
@@ -115,7 +116,7 @@ impl Programs {
     /// Starts them, if there are any.
     ///
     /// # Errors
-    /// No thread is to be had.
+    /// Cannot start a thread.
     pub(super) fn start(&mut self, config: &NodeConfig) -> io::Result<()> {
         let note = self.runtime.join(NOTE);
         let before = std::fs::read_to_string(&note).ok().and_then(|text| text.trim().parse().ok());
@@ -144,7 +145,7 @@ impl Programs {
         Ok(())
     }
 
-    /// At an `orderly` end, ends them and waits for that. Else the next engine does so, and sooner.
+    /// On an `orderly` shutdown, stops them and waits. Otherwise the next engine does so, sooner.
     pub(super) fn end(self, orderly: bool, teller: &Logger) {
         if !orderly {
             return;
@@ -152,7 +153,7 @@ impl Programs {
         self.end.1.store(true, Ordering::Release);
         self.end.0.set();
         if let Some(thread) = self.thread {
-            // One that panicked has said so.
+            // A panic has already been printed.
             let _ = thread.join();
         }
         teller.part();
@@ -174,20 +175,20 @@ struct ProgramJob {
 
 #[derive(Debug)]
 enum ProgramState {
-    /// To be started then.
+    /// To be started at this time.
     Due(Instant),
-    /// Runs since then.
+    /// Running since this time.
     Runs(Instant),
-    /// It did not want to be started again.
+    /// It asked not to be restarted.
     Done,
-    /// It died too often, for this reason; its file was like this.
+    /// It exited too often: the reason, and the state of its file at the time.
     GivenUp(Message, Option<FileState>),
 }
 
-/// What changes when somebody mends a program, or installs it.
+/// File metadata that changes when a program is fixed or installed.
 type FileState = (u64, i64, i64);
 
-/// What follows from a death.
+/// What to do after an exit.
 #[derive(Debug, PartialEq, Eq)]
 enum RestartDecision {
     Again(Duration),
@@ -195,7 +196,7 @@ enum RestartDecision {
     TooFast,
 }
 
-/// Deaths in a row that came quickly.
+/// The number of consecutive early exits.
 #[derive(Debug, Default)]
 struct CrashCount(u32);
 
@@ -248,12 +249,12 @@ impl ProgramJob {
         Ok((child, ScriptOutput::new(pipe, "program", path.to_owned(), Level::Info)))
     }
 
-    /// Starts it when it is due. Why it may have died, if it has.
+    /// Starts the program if it is due. Returns the reason if that fails.
     fn begin(&mut self, environment: &[(String, String)]) -> Option<Message> {
         match &self.state {
             ProgramState::Due(at) if *at <= Instant::now() => {}
             ProgramState::GivenUp(_, file) if self.file() != *file => {
-                info!("program {}: it has changed: it is started again", self.path());
+                info!("program {}: its file has changed; restarting", self.path());
                 self.deaths = CrashCount::default();
             }
             _ => return None,
@@ -268,7 +269,7 @@ impl ProgramJob {
         }
     }
 
-    /// Reads what it prints, and looks whether it has ended. Why, if it has died.
+    /// Reads the program's output and checks whether it has exited. Returns the reason if so.
     fn look(&mut self) -> Option<Message> {
         let (child, output) = self.main.as_mut()?;
         output.read();
@@ -283,7 +284,7 @@ impl ProgramJob {
         let mut how = if last.is_empty() { how } else { msg!(labelled, label = how, text = last) };
         self.main = None;
         if !self.family.is_empty() {
-            // The next one would be the second.
+            // Otherwise a restart would create a second instance.
             self.family.kill();
             how = msg!(program_daemonized, how);
         }
@@ -298,25 +299,23 @@ impl ProgramJob {
         let path = self.path().to_owned();
         self.state = match self.deaths.next(end, lived) {
             RestartDecision::Never => {
-                info!(
-                    "program {path}: it ended with exit code {NOT_AGAIN}: it is not started again"
-                );
+                info!("program {path}: exited with code {NOT_AGAIN}; not restarting");
                 self.state = ProgramState::Done;
                 return None;
             }
             RestartDecision::Again(pause) => {
-                warn!("program {path}: {how}; started again");
+                warn!("program {path}: {how}; restarting");
                 ProgramState::Due(Instant::now() + pause)
             }
             RestartDecision::TooFast => {
-                error!("program {path}: respawning too fast: {how}; it is not started again");
+                error!("program {path}: respawning too fast: {how}; not restarting");
                 ProgramState::GivenUp(how.clone(), self.file())
             }
         };
         Some(msg!(labelled, label = path, text = how))
     }
 
-    /// When to look at it again, whatever happens.
+    /// When it must be checked next, at the latest.
     fn due(&self) -> Option<Instant> {
         match &self.state {
             ProgramState::Due(at) => Some(*at),
@@ -336,10 +335,10 @@ impl ProgramJob {
     }
 }
 
-/// Looks after all of them.
+/// Supervises all programs.
 struct ProgramRunner {
     jobs: Vec<ProgramJob>,
-    /// What is left of programs that the configuration does not have any more.
+    /// Leftover processes of programs that are no longer configured.
     gone: Vec<Family>,
     environment: Vec<(String, String)>,
     note: PathBuf,
@@ -377,7 +376,7 @@ impl ProgramRunner {
         let _ = std::fs::remove_file(&self.note);
     }
 
-    /// Ends all that run, an earlier engine's among them.
+    /// Stops all programs, including those of an earlier engine.
     fn clear(&mut self) {
         let all = || self.jobs.iter().map(|job| &job.family).chain(&self.gone);
         let left = || all().filter(|family| !family.is_empty());
@@ -392,7 +391,7 @@ impl ProgramRunner {
         }
     }
 
-    /// Tells people and the engine how they are.
+    /// Updates the defects and the `failfast` condition.
     fn report(&mut self) {
         let mut careful = self.jobs.iter().filter(|job| job.program.failfast);
         if careful.all(ProgramJob::is_sound) {
@@ -443,7 +442,7 @@ mod tests {
         }
         assert_eq!(pauses.len(), 10, "the eleventh is too much");
         assert!(pauses[0].is_zero() && pauses.windows(2).all(|pair| pair[0] <= pair[1]));
-        // One that has lived for a while counts from the beginning.
+        // A longer run resets the count.
         assert_eq!(deaths.next(crash, QUICK), RestartDecision::Again(Duration::ZERO));
         assert_eq!(deaths.next(None, Duration::ZERO), RestartDecision::Again(Duration::ZERO));
         assert_eq!(

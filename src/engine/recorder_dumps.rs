@@ -1,8 +1,8 @@
 //! Dumps of the flight recorder's tape to a file after an event that will need explaining: `latido
 //! explain` reads it.
 //!
-//! What belongs together is one file. It is written a moment after the first event, so that what
-//! followed is in it, and again when more follows.
+//! Related events share one file. It is written shortly after the first event, to include the
+//! aftermath, and rewritten when more events follow.
 use latido_api::{Level, Names};
 use latido_config::{Durability, NodeConfig, replace_file};
 use latido_core::io::{Event, Reason as ClaimReason, StopReason, Subject};
@@ -17,25 +17,24 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::SystemTime;
 
-/// Reading frames takes some room, and all of it is locked into memory.
+/// Decoding frames needs stack space, all of which is locked into memory.
 const STACK: usize = 256 << 10;
-/// Events that may wait: those of all groups at once.
+/// Queue length: enough for the events of all groups at once.
 const WAITING: usize = 128;
-/// So many seconds after an event its record is written. When more follows it is written again, and
-/// each time it takes longer until then: a flash card wears out.
+/// Seconds between an event and the write. The delay grows with each rewrite, to limit flash wear.
 const AFTER_S: [u64; 4] = [1, 4, 16, 30];
-/// What happens so soon after the first event belongs to the same record.
+/// Events within this time of the first belong to the same record.
 const TOGETHER: Duration = Duration::from_millis(60_000);
-/// What happens again and again is recorded anew only after such a pause.
+/// A recurring event is recorded again only after a pause of this length.
 const REPEATED: Duration = Duration::from_millis(3_600_000);
-/// So often it is recorded before that: what is tried again by itself, and everything else.
+/// How often it is recorded before that: for automatic retries, and for other events.
 const FIRST: [u32; 2] = [1, 4];
-/// At an orderly end a record that is not written yet is waited for so long.
+/// How long a clean shutdown waits for a pending record.
 const LAST: std::time::Duration = std::time::Duration::from_secs(2);
-/// So many records are kept.
+/// The number of records kept.
 const KEPT: usize = 16;
 
-/// The engine's end: tells what has happened, without waiting.
+/// The engine's non-blocking handle to the writer thread.
 pub(super) struct DumpSender {
     events: SyncSender<(Instant, Event)>,
     ended: Receiver<()>,
@@ -44,18 +43,18 @@ pub(super) struct DumpSender {
 /// What an event means for the records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DumpTrigger {
-    /// People will ask why.
+    /// It needs an explanation.
     Asked,
-    /// The same, but it may come again and again.
+    /// The same, but it may recur.
     Repeated,
     /// This machine is about to be reset.
     Last,
-    /// It shows how something ended that is recorded already.
+    /// It shows the outcome of an event that is already recorded.
     Sequel,
 }
 
 impl DumpSender {
-    /// Has what led to `event` written down, if it is worth it.
+    /// Requests a dump if `event` warrants one.
     pub(super) fn tell(&self, now: Instant, event: Event) {
         if weight(event).is_some() {
             // Full: a record is about to be written, and has this event in it.
@@ -94,7 +93,7 @@ fn weight(event: Event) -> Option<DumpTrigger> {
 /// Starts the thread that writes.
 ///
 /// # Errors
-/// No thread is to be had.
+/// Cannot start a thread.
 pub(super) fn start(
     config: &NodeConfig,
     (me, state_dir): (usize, &Path),
@@ -135,12 +134,12 @@ pub(super) fn start(
 #[derive(Default)]
 struct OpenDump {
     path: Option<PathBuf>,
-    /// So often it was written.
+    /// How often it has been written.
     written: usize,
     reasons: Vec<DumpReason>,
 }
 
-/// Something that may happen again and again.
+/// An event that may recur.
 struct RepeatedEvent {
     what: (Discriminant<Event>, Subject),
     last: Instant,
@@ -155,7 +154,7 @@ struct DumpWriter {
     names: Names,
     teller: Logger,
     open: Option<OpenDump>,
-    /// What has happened within the last hour.
+    /// The events of the last hour.
     repeated: Vec<RepeatedEvent>,
 }
 
@@ -167,7 +166,7 @@ impl DumpWriter {
             let mut last = weight(event) == Some(DumpTrigger::Last);
             while due && !last {
                 let left = self.pause().checked_sub(begun.elapsed()).unwrap_or_default();
-                // What waits already is in the tape: a stream of events delays nothing.
+                // Queued events are already on the tape, so they must not delay the write.
                 if left.is_zero() {
                     break;
                 }
@@ -177,8 +176,8 @@ impl DumpWriter {
             }
             if due && let Err(error) = self.write() {
                 let text = format!(
-                    "cannot keep a record of what has just happened in {}: {error}; `latido \
-                     explain` will not know of it: make room there, or make it writable",
+                    "cannot save a flight record in {}: {error}; `latido explain` will not show \
+                     this event: free disk space or make it writable",
                     self.dir.display()
                 );
                 self.teller.say(Level::Warning, text);
@@ -227,7 +226,7 @@ impl DumpWriter {
         std::time::Duration::from_secs(AFTER_S[written.min(AFTER_S.len() - 1)])
     }
 
-    /// Writes the tape as it is now, over what was written of the same before.
+    /// Writes the current tape, replacing an earlier version of the same record.
     fn write(&mut self) -> io::Result<()> {
         let Some(open) = &mut self.open else { return Ok(()) };
         let parts = self.tape.copy();
@@ -241,7 +240,7 @@ impl DumpWriter {
         let record = Dump::new(head, self.text_len, parts);
         let first = open.reasons.first().map_or(Instant::NEVER, |first| first.at);
         if open.path.is_some() && record.began() > first {
-            // So much has come since that the beginning is gone: the file has it.
+            // The tape has lost the first event, so keep the file that contains it.
             return Ok(());
         }
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;

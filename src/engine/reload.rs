@@ -1,9 +1,8 @@
-//! SIGHUP and `latido reload`: reads the configuration again, and takes over all of it or nothing.
+//! Configuration reloads (SIGHUP and `latido reload`), applied completely or not at all.
 //!
-//! What is different takes effect by a restart of the engine, which adopts what runs and starts
-//! what is new. Before that this engine stops what the new file does not have any more, by the
-//! definition that it was started by ([`super::change`]). Keys alone change without a restart: not
-//! even a heartbeat is missed.
+//! Changes take effect through a restart of the engine, which adopts running resources and starts
+//! new ones. First this engine stops removed resources, using their old definitions
+//! ([`super::change`]). A change of keys alone needs no restart and misses no heartbeat.
 use super::EngineOptions;
 use super::keys::{KeyChange, KeyHandle};
 use super::resource_changes::ConfigChange;
@@ -22,16 +21,16 @@ use std::sync::{Arc, Mutex};
 pub(super) struct Reload {
     options: EngineOptions,
     config: NodeConfig,
-    /// What is in force since with other keys.
+    /// The active configuration after a key change.
     next: Arc<Mutex<Option<NodeConfig>>>,
     me: usize,
     facts: Facts,
     clerk: KeyHandle,
-    /// Where the configuration in force is kept.
+    /// Where the active configuration is saved.
     place: Arc<RuntimeDir>,
-    /// Stops what goes.
+    /// Stops removed resources.
     parts: GroupChanger,
-    /// What runs here and is not in force.
+    /// Running resources that are not in the active configuration.
     leftovers: Arc<Leftovers>,
 }
 
@@ -49,8 +48,8 @@ impl Reload {
 
     #[allow(clippy::type_complexity)]
     pub(super) fn hook(mut self) -> Box<dyn FnMut(bool) -> Result<Reloaded, ControlReply> + Send> {
-        // For `systemctl status`: the file is being read. If the engine is started anew by it, the
-        // next one says when it is ready.
+        // Show the reload in `systemctl status`. If it restarts the engine, the next one reports
+        // readiness.
         let notify = SdNotify::from_env();
         Box::new(move |sure| {
             notify.reloading();
@@ -73,14 +72,14 @@ impl Reload {
             let first = loaded.diagnostics.iter().find(error);
             let why = first.map_or_else(|| "it has errors".to_owned(), ToString::to_string);
             return Err(ControlReply::no(
-                format!("the configuration is not valid; nothing was changed: {why}"),
-                "run `latido check`, mend it, and reload again",
+                format!("the configuration is invalid; nothing was changed: {why}"),
+                "run `latido check`, fix the file and reload again",
             ));
         };
         if new == self.config {
             let note = match new.monitor.settings.text("mon_cf") {
-                Some(file) => format!("nothing in it has changed; {file} is being read again"),
-                None => "nothing in it has changed".to_owned(),
+                Some(file) => format!("no changes; rereading {file}"),
+                None => "no changes".to_owned(),
             };
             let answer = ControlReply::done(Some(note));
             return Ok(Reloaded::Done(Box::new(self.facts.clone()), answer));
@@ -92,13 +91,13 @@ impl Reload {
             let one_by_one = "the list may change by one voter at a time: add one first, then \
                               remove another; for each, stop Latido on all nodes, change the list \
                               everywhere, and start it again";
-            let at_once = "if this file is wrong, mend it; else stop Latido on all nodes, change \
-                           the list everywhere, and start it again";
-            // Two lists that are both counted by could each have a majority.
+            let at_once = "fix this file if it is wrong; otherwise stop Latido on all nodes, \
+                 change the list everywhere, and start it again";
+            // Under the majority rule, two different lists could each have a majority.
             let counted = [&self.config, &new].iter().all(|it| it.rule == Rule::Majority);
             let apart = self.config.voters_apart(&new);
             return Err(ControlReply::no(
-                "nothing was changed: the list of voters is another one",
+                "nothing was changed: the list of voters differs",
                 if counted && apart > 1 { one_by_one } else { at_once },
             ));
         }
@@ -117,7 +116,7 @@ impl Reload {
             && !sure
             && let Err(_) = self.keys().peers_have(&new.keys)
         {
-            // What is not known yet they are asked, which takes some heartbeats.
+            // Test the key with the peers, which takes a few heartbeats.
             let (keys, next) = (self.keys(), self.next.clone());
             return Ok(Reloaded::Rest(Box::new(move || match keys.ask(&new.keys) {
                 Err(refusal) => refusal,
@@ -133,12 +132,12 @@ impl Reload {
         }
     }
 
-    /// What is to be done for more than other keys.
+    /// Prepares a change that affects more than the keys.
     fn change(&self, new: NodeConfig) -> Result<ConfigChange, ControlReply> {
         latido_config::settings(&new, self.me, false, Silencer::Lifetime)
             .and_then(|_| latido_node::resource::refuse_own(&new))
             .map_err(|error| {
-                ControlReply::no(format!("nothing was changed: {error}"), "mend it")
+                ControlReply::no(format!("nothing was changed: {error}"), "fix the file")
             })?;
         Ok(ConfigChange {
             new,
@@ -149,8 +148,8 @@ impl Reload {
         })
     }
 
-    /// What parts this node from those who still have the old file would make two owners of a
-    /// healthy pair.
+    /// Refuses changes that would cut this node off from peers with the old file, causing a split
+    /// brain.
     fn peers_are_reached(&self, new: &NodeConfig) -> Result<(), ControlReply> {
         let old = &self.config;
         if new.cluster != old.cluster {
@@ -161,27 +160,27 @@ impl Reload {
         }
         if !new.links.iter().any(|link| old.links.iter().any(|known| known.medium == link.medium)) {
             return Err(ControlReply::no(
-                "nothing was changed: no link is as it was, so the other nodes would not be heard",
-                "add the new link beside an old one, on all nodes, and reload each; then remove \
+                "nothing was changed: every link differs, so the peers would be unreachable",
+                "add the new link alongside an old one on all nodes and reload each; then remove \
                  the old one",
             ));
         }
-        // The released version counts by its own times alone.
+        // The released version uses only its own timing.
         let older = |node: NodeId| {
             self.clerk.key_of(node).is_some() && !self.clerk.waits_by_our_times(node)
         };
         if new.timing.interval * 2 > old.timing.dead && self.peers().any(|(node, _)| older(node)) {
             return Err(ControlReply::no(
-                "nothing was changed: with so few heartbeats this node would count as dead on a \
-                 node with an older version",
-                "upgrade that one first; or raise `dead` first, on all nodes, and reload each; \
-                 then `interval`",
+                "nothing was changed: at this heartbeat interval, a peer with an older version \
+                 would declare this node dead",
+                "upgrade that peer first; or raise `dead` on all nodes and reload each, then \
+                 raise `interval`",
             ));
         }
         Ok(())
     }
 
-    /// A key that the peer has not seen yet would make two lonely nodes of a healthy pair.
+    /// A key that the peer does not have yet would partition a healthy pair.
     fn keys_reach_the_peer(&self, new: &NodeConfig) -> Result<(), ControlReply> {
         let key = |keys: &latido_config::ClusterKeys, number: u8| {
             keys.keys.iter().find(|key| key.0 == number).map(|key| key.1)
@@ -193,10 +192,11 @@ impl Reload {
             return Ok(());
         }
         Err(ControlReply::no(
-            "nothing was changed: the other node could not open our frames, or we not its own, \
-             with these keys",
-            "first add the new key on all nodes, the old one still in use, and reload each; then \
-             change `use` (in authkeys `auth`) on all and reload each; remove the old key last",
+            "nothing was changed: with these keys, this node or its peer could not decrypt the \
+             other's frames",
+            "first add the new key on all nodes, keeping the old one active, and reload each; \
+             then change `use` (`auth` in authkeys) on all and reload each; remove the old key \
+             last",
         ))
     }
 

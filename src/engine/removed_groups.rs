@@ -1,7 +1,6 @@
-//! Groups that a reload has taken out of the file here. They were stopped for all nodes, as by
-//! `latido stop --group`, because a node with the old file would have started them. But no person
-//! has ordered that stop. So a group that is in the file again, or whose reload was broken off, is
-//! started again.
+//! Groups that a reload has removed. They are stopped cluster-wide, as by `latido stop --group`,
+//! because a node with the old file would start them. No administrator requested that stop, so a
+//! group is restarted if it is added again or its reload was aborted.
 use super::last_good::text_file;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError, Order};
@@ -13,9 +12,9 @@ use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Between two looks.
+/// Polling interval.
 const PAUSES: Backoff = Backoff::millis(200, 10_000);
-/// Once all nodes are there, their frames have said by then what is stopped.
+/// Once all nodes are alive, they have reported their stopped groups within this time.
 const HEARD: Duration = Duration::from_secs(1);
 
 fn file(place: &Path) -> StateFile<String> {
@@ -26,23 +25,23 @@ fn noted(place: &Path) -> Vec<String> {
     file(place).load().unwrap_or_default().lines().map(str::to_owned).collect()
 }
 
-/// Notes that these groups are about to be stopped only because the file lacks them.
+/// Records that these groups are about to be stopped only because the file lacks them.
 pub(super) fn note(names: &[String], place: &Path) -> io::Result<()> {
     let mut all = noted(place);
     all.extend(names.iter().filter(|name| !noted(place).contains(name)).cloned());
     file(place).write(&all.join("\n"))
 }
 
-/// They are started again, or somebody has said something of them since.
+/// Forgets groups that were restarted, or that an administrator has acted on since.
 pub(super) fn forget(names: &[String], place: &Path) {
     let mut all = noted(place);
     all.retain(|name| !names.contains(name));
     if let Err(error) = file(place).write(&all.join("\n")) {
-        log::warn!("{} cannot be written: {error}", file(place).path().display());
+        log::warn!("cannot write {}: {error}", file(place).path().display());
     }
 }
 
-/// Has those started again that stand in the file in force.
+/// Restarts the recorded groups that are in the active configuration.
 pub(super) fn watch(config: &NodeConfig, place: &Path) -> io::Result<()> {
     let in_force = |name: &String| config.groups.iter().any(|group| group.name == *name);
     let back: Vec<String> = noted(place).into_iter().filter(in_force).collect();
@@ -60,7 +59,7 @@ struct DismissedGroups {
     left: Vec<String>,
     /// They were seen not to be stopped.
     free: bool,
-    /// Since when every node is there.
+    /// Since when all nodes have been alive.
     whole: Option<Instant>,
 }
 
@@ -69,8 +68,7 @@ impl DismissedGroups {
         let mut pause = PAUSES.first;
         while !self.left.is_empty() {
             std::thread::sleep(pause);
-            // A node that is away may stay away for long, and still say when it returns that they
-            // are stopped.
+            // A node may return after a long absence and still report them as stopped.
             pause = PAUSES.after(pause);
             // This engine may not answer yet.
             let ask = || -> Result<Report, ClientError> { Client::connect(place)?.status() };
@@ -81,7 +79,7 @@ impl DismissedGroups {
         }
     }
 
-    /// Returns those with which nothing is left to do.
+    /// Returns the groups that need no further action.
     fn look(&mut self, status: &Report, place: &Path) -> Vec<String> {
         let there = status.nodes.iter().all(|node| node.me || node.state == NodeState::Alive);
         let returned = there && self.whole.is_none();
@@ -93,7 +91,7 @@ impl DismissedGroups {
         if self.whole.is_some_and(|since| since.elapsed() > HEARD) && stopped.is_empty() {
             return self.left.clone();
         }
-        // What was free and is stopped although no node has returned was stopped by somebody.
+        // A group that became stopped although no node has returned was stopped manually.
         if stopped.is_empty() || known && !returned {
             return stopped;
         }

@@ -1,11 +1,10 @@
 //! Stopping and starting of local resources when the configuration changes.
 //!
-//! What is in both files goes on. What is only in the old one is stopped, in the opposite order of
-//! its start, and what is only in the new one is started, while this engine still owns the group:
-//! nobody else takes it meanwhile. What another node runs in another group is not started: the
-//! reload is refused. If something does not stop or start all of it is taken back, and the old
-//! configuration stays in force. The next engine finds everything as its configuration wants it;
-//! what is not, such as an address that has got another interface, it puts right.
+//! Resources in both files keep running. Removed ones are stopped in reverse start order and new
+//! ones are started, while this engine still owns the group, so no peer takes it over. The reload
+//! is refused if a peer runs a new resource in another group. If a stop or start fails, everything
+//! is rolled back and the old configuration stays active. The next engine corrects any remaining
+//! differences, such as an address whose interface has changed.
 use super::{last_good, reload_conflicts, removed_groups};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, ControlReply, Order};
@@ -17,10 +16,10 @@ use latido_node::run_dir::RuntimeDir;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Between two looks whether a group is stopped.
+/// Polling interval while a group is stopping.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// By then every script has said whether it runs, or was given up.
+/// Every script has reported its status or timed out within this time.
 const LOOKED: Duration = Duration::from_secs(120);
 
 /// When another node has read a new file, this node notices it within this time plus so many
@@ -29,13 +28,13 @@ const NOTICED: (Duration, u32) = (Duration::from_millis(300), 2);
 /// Within this time it also knows what is in that file: each heartbeat carries a piece of it.
 const KNOWN: (Duration, u32) = (Duration::from_secs(2), 10);
 
-/// One change of the configuration on its way into force.
+/// A configuration change in progress.
 pub(super) struct ConfigChange {
     pub(super) old: NodeConfig,
     pub(super) new: NodeConfig,
     pub(super) place: Arc<RuntimeDir>,
     pub(super) parts: GroupChanger,
-    /// Where it is noted what is started before it is in force.
+    /// Records the resources started before their configuration is active.
     pub(super) leftovers: Arc<Leftovers>,
 }
 
@@ -56,7 +55,7 @@ impl ConfigChange {
                 format!(
                     "nothing was changed: {what}, which was left running here, is being stopped"
                 ),
-                "reload again in a moment; `latido status` says if it does not stop",
+                "reload again in a moment; `latido status` shows if the stop fails",
             );
         }
         if let Err(error) = self.leftovers.begin(begun) {
@@ -69,17 +68,16 @@ impl ConfigChange {
                 self.leftovers.settle();
                 return ControlReply::no(
                     format!("nothing was changed: {failed}"),
-                    "stop it by hand, then reload again",
+                    "stop it manually, then reload again",
                 );
             }
         };
-        // Groups without any change are waited for, too: a start that is broken off by the end of
-        // this engine would be a service that a reload has disturbed.
+        // Wait for unchanged groups too: the engine's exit must not interrupt a start.
         let mut stopped = match self.parts.change(steps) {
             Ok(stopped) => stopped,
             Err(failed) => {
                 let why = format!("nothing was changed: {failed}");
-                let cure = "mend it (`latido check`), then reload again";
+                let cure = "fix it (`latido check`), then reload again";
                 return self.take_back(&dismissed, &why, cure);
             }
         };
@@ -90,40 +88,40 @@ impl ConfigChange {
         self.leftovers.settle();
         stopped.extend(dismissed.iter().map(|name| format!("group {name}")));
         let note = match stopped.is_empty() {
-            true => "read; the engine starts anew and keeps what runs".into(),
+            true => "the engine is restarting; resources keep running".into(),
             false => msg!(reload_stopped, stopped = stopped.join(", ")),
         };
         ControlReply { restarts: true, ..ControlReply::noted(&note) }
     }
 
-    /// Why, and the cure.
+    /// The error and its remedy.
     fn no_room(&self, error: &std::io::Error) -> (String, &'static str) {
         let path = self.place.path().display();
-        let why = format!("nothing was changed: it cannot be kept in {path}: {error}");
-        (why, "make room there (`df`), then reload again")
+        let why = format!("nothing was changed: cannot save the configuration in {path}: {error}");
+        (why, "free disk space there (`df`), then reload again")
     }
 
-    /// Waits until this engine has looked what runs here: before that its workers do not know what
-    /// they would have to stop. The refusal, if that takes too long.
+    /// Waits until the engine has probed its resources, so that the workers know what to stop.
+    /// Returns a refusal on timeout.
     fn looking(&self) -> Option<ControlReply> {
         let asked = Instant::now();
         loop {
-            // An engine that does not answer is ending; what follows finds that out, too.
+            // An unresponsive engine is exiting; the next steps detect that too.
             let status =
                 Client::connect(self.place.path()).and_then(|mut one| one.status()).ok()?;
             let group = status.groups.iter().find(|group| group.local == Phase::Unknown)?;
             if asked.elapsed() > LOOKED {
                 let name = &group.name;
                 return Some(ControlReply::no(
-                    format!("nothing was changed: it is still being found out what of {name} runs"),
-                    format!("a script of {name} hangs when asked for its status: see the log"),
+                    format!("nothing was changed: the state of {name} is still unknown"),
+                    format!("the status action of a script in {name} hangs: see the log"),
                 ));
             }
             std::thread::sleep(LOOK);
         }
     }
 
-    /// What will have been started when the old configuration is still in force.
+    /// The resources that will be started while the old configuration is still active.
     fn begun(&self, steps: &[GroupChange]) -> Vec<GroupConfig> {
         let ours = || self.old.groups.iter().flat_map(|group| &group.resources);
         let new = |(group, step): (&GroupConfig, &GroupChange)| {
@@ -136,7 +134,7 @@ impl ConfigChange {
         groups.filter(|group| !group.resources.is_empty()).collect()
     }
 
-    /// Groups that go on under another name: before, now.
+    /// The renamed groups: old name, new name.
     fn renamed(&self) -> Vec<(&str, &str)> {
         let names = |group: &'_ GroupConfig| {
             let twin = twin(group, &self.old, &self.new)?;
@@ -150,11 +148,11 @@ impl ConfigChange {
     fn taken(&self) -> Option<ControlReply> {
         let asked = Instant::now();
         loop {
-            // An engine that does not answer is ending; what follows finds that out, too.
+            // An unresponsive engine is exiting; the next steps detect that too.
             let status =
                 Client::connect(self.place.path()).and_then(|mut one| one.status()).ok()?;
             let refusal = self.old.groups.iter().find_map(|group| self.taken_of(group, &status))?;
-            // Who has just read the new file, too, may still have to say that it is free there.
+            // A peer that has also just reloaded may not have reported the release yet.
             let differs = status.nodes.iter().any(|node| node.config_differs);
             let (least, beats) = if differs { KNOWN } else { NOTICED };
             if asked.elapsed() > least + self.old.timing.interval * beats {
@@ -171,7 +169,7 @@ impl ConfigChange {
         added.filter(|(_, new)| *new).find_map(|(resource, _)| {
             let (node, other) = reload_conflicts::holder(resource, group, &self.old, status)?;
             let (what, name) = (identity(resource), &twin.name);
-            let together = format!("`latido takeover --group {other}`, then reload again");
+            let together = format!("run `latido takeover --group {other}`, then reload again");
             let known = self.old.groups.iter().find(|known| known.name == other);
             let cure = match known.map(|known| self.gets_ours(known, status)) {
                 // That node would refuse this file, too: it would get something that runs here.
@@ -195,8 +193,8 @@ impl ConfigChange {
         ours.any(|ours| twin.resources.iter().any(|gets| is_same(ours, gets)))
     }
 
-    /// Stops groups that are gone for good, as `latido stop --group` does: a node that still has
-    /// the old file would start them as soon as they are free. Returns which.
+    /// Stops removed groups as `latido stop --group` does, because a node with the old file would
+    /// start them once they are released. Returns their names.
     fn dismiss(&self) -> Result<Vec<String>, String> {
         let say = |error: ClientError| error.to_string();
         let mut client = Client::connect(self.place.path()).map_err(say)?;
@@ -213,7 +211,7 @@ impl ConfigChange {
             return Ok(Vec::new());
         }
         removed_groups::note(&gone, self.place.path()).map_err(|error| error.to_string())?;
-        // Refused for a node of an earlier version: that one takes nothing which we do not know.
+        // Refused if a peer runs an earlier version, which never takes a group unknown to us.
         if client.order(Order::StopGroup, &gone).is_err() {
             return Ok(Vec::new());
         }
@@ -224,14 +222,14 @@ impl ConfigChange {
                 group.local == Phase::Blocked || group.may_still_run_on.contains(&status.node)
             };
             if let Some(group) = known().find(stuck) {
-                let why = format!("group {} could not be stopped; its log names why", group.name);
+                let why = format!("group {} could not be stopped; see the log", group.name);
                 if client.order(Order::StartGroup, &gone).is_ok() {
                     removed_groups::forget(&gone, self.place.path());
                 }
                 return Err(why);
             }
             if let Some(group) = known().find(|group| !group.stopped_by_hand) {
-                return Err(format!("somebody has started group {} again meanwhile", group.name));
+                return Err(format!("group {} was started again during the reload", group.name));
             }
             if known().all(|group| group.local == Phase::Stopped) {
                 return Ok(gone);
@@ -240,11 +238,11 @@ impl ConfigChange {
         }
     }
 
-    /// All is as it was; what is not, the answer says.
+    /// Rolls the change back. The reply names anything that could not be restored.
     fn take_back(&self, dismissed: &[String], why: &str, cure: &str) -> ControlReply {
         if !dismissed.is_empty() {
             let client = Client::connect(self.place.path());
-            // If nobody answers the engine is ending: the next one sees to it.
+            // An unresponsive engine is exiting; the next one restarts them.
             if client.and_then(|mut it| it.order(Order::StartGroup, dismissed)).is_ok() {
                 removed_groups::forget(dismissed, self.place.path());
             }
@@ -254,11 +252,11 @@ impl ConfigChange {
                 self.leftovers.settle();
                 ControlReply::no(why, cure)
             }
-            // The next engine tries again, and gives away what it cannot start.
+            // The next engine retries, and releases the groups that it cannot start.
             Err(failed) => ControlReply {
                 restarts: true,
                 ..ControlReply::no(
-                    format!("{why}; and what ran before does not run again: {failed}"),
+                    format!("{why}; the rollback also failed: {failed}"),
                     format!("see `latido status`; {cure}"),
                 )
             },
@@ -285,8 +283,9 @@ fn missing(from: &[Resource], within: &[Resource]) -> Vec<bool> {
     from.iter().map(|one| !has(one)).collect()
 }
 
-/// What the new configuration makes of `group`: the group of its name, or else the new one that
-/// holds most of it, if that has more of this group than of any other that goes. `None`: it goes.
+/// The successor of `group` in the new configuration: the group of the same name, or else the new
+/// group that shares the most resources with it, unless that one is closer to another removed
+/// group. `None`: it is removed.
 pub(super) fn twin<'a>(
     group: &GroupConfig,
     old: &NodeConfig,
@@ -313,6 +312,6 @@ fn closest<'a>(
     };
     let free = |one: &&GroupConfig| others.iter().all(|other| other.name != one.name);
     let alike = groups.iter().filter(free).filter(|one| shared(one) > 0);
-    // Of several that are as close, `max_by_key` takes the last.
+    // On a tie, `max_by_key` returns the last.
     alike.rev().max_by_key(|one| shared(one))
 }

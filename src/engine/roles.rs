@@ -1,8 +1,8 @@
 //! Notification of promotable agents of where their groups run: those on the nodes without the
 //! group follow the one that is promoted.
 //!
-//! It asks as `latido status` does, and only where such an agent is configured: the loop has no
-//! part in it.
+//! It polls the status over the control socket, outside the event loop, and only if such an agent
+//! is configured.
 use latido_api::Client;
 use latido_api::report::{GroupReport, Report};
 use latido_config::{GroupConfig, NodeConfig, ResourceSpec};
@@ -14,17 +14,17 @@ use std::io;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Between two looks.
+/// Polling interval.
 const LOOK: Duration = Duration::from_secs(1);
-/// A group that nobody runs for so long waits for something: its agents start without it. Before,
-/// the node that takes it would find them half started.
+/// If a group has no owner for this long, its agents start anyway. Any earlier, and the node that
+/// claims it would find them half started.
 const PATIENCE: Duration = Duration::from_secs(5);
 const STACK: usize = 256 << 10;
 
-/// Looks for as long as the engine runs.
+/// Polls for as long as the engine runs.
 ///
 /// # Errors
-/// No thread is to be had.
+/// Cannot start a thread.
 pub(super) fn watch(config: &NodeConfig, runtime: &Path, orders: Orders) -> io::Result<()> {
     let promotable = |group: &GroupConfig| {
         let is = |kind: &ResourceSpec| matches!(kind, ResourceSpec::Ocf(ocf) if ocf.promotable);
@@ -49,7 +49,9 @@ pub(super) fn watch(config: &NodeConfig, runtime: &Path, orders: Orders) -> io::
             if written.as_ref() != Some(&seen) {
                 match seen.write(&runtime) {
                     Ok(()) => written = Some(seen),
-                    Err(error) => log::warn!("agents are not told where their groups run: {error}"),
+                    Err(error) => {
+                        log::warn!("cannot write the group locations for agents: {error}")
+                    }
                 }
             }
             for told in &mut all {
@@ -78,18 +80,18 @@ fn owner(group: &GroupReport) -> Option<String> {
     group.owner.clone().filter(|_| group.state.known() == Some(Phase::Running))
 }
 
-/// A group, and what its worker was told.
+/// A group, and the roles last sent to its worker.
 #[derive(Default)]
 struct GroupRoles {
     id: GroupId,
     name: String,
-    /// Since when nobody runs it.
+    /// Since when it has had no owner.
     alone: Option<Instant>,
     last: Option<Roles>,
 }
 
 impl GroupRoles {
-    /// What is new for it.
+    /// The roles, if they have changed.
     fn news(&mut self, status: &Report) -> Option<Roles> {
         let group = status.groups.iter().find(|group| group.name == self.name)?;
         let waits = group.owner.is_none() && !group.stopped_by_hand;

@@ -38,14 +38,13 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-/// Letters that may wait for the engine: before its loop begins there may be two of each group, and
-/// one of each link.
+/// Mailbox capacity: before the loop starts there may be two messages per group and one per link.
 const LETTERS: usize = 128;
 
-/// What runs here, for whoever changes it; and what of it is not in force.
+/// The handle for changing running resources, and the leftovers among them.
 type RunningParts = (latido_node::resource::GroupChanger, Arc<latido_node::resource::Leftovers>);
 
-/// What this engine was started with: every part of it is made from that.
+/// The inputs from which every part of the engine is built.
 pub(super) struct Startup<'a> {
     pub(super) options: &'a EngineOptions,
     pub(super) config: &'a NodeConfig,
@@ -58,8 +57,8 @@ pub(super) struct Startup<'a> {
 }
 
 impl Startup<'_> {
-    /// The loop, and the control socket. To build them takes more of the stack than the loop ever
-    /// needs: in a function of its own, that much can be given back.
+    /// Builds the loop and the control socket. This needs more stack than the loop ever does; a
+    /// separate function allows that stack to be released.
     #[inline(never)]
     pub(super) fn engine(
         &self,
@@ -72,12 +71,12 @@ impl Startup<'_> {
     ) -> Result<(Box<Engine>, Server), String> {
         let (parts, server) = self.parts(in_force, remembered, noted, signals, tongue, started)?;
         let engine = Engine::new(parts);
-        let engine = engine.map_err(|error| format!("cannot start the loop: {error}"))?;
+        let engine = engine.map_err(|error| format!("cannot start the event loop: {error}"))?;
         Ok((Box::new(engine), server))
     }
 
-    /// Everything that the loop works with. Other threads start here, before the priority is
-    /// raised: only the engine's own is.
+    /// Builds the loop's parts. Other threads start here, before the priority is raised, so that
+    /// they do not inherit it.
     // Not inlined: packaging/link looks for it by its name.
     #[inline(never)]
     fn parts(
@@ -91,15 +90,15 @@ impl Startup<'_> {
     ) -> Result<(EngineParts, Server), String> {
         let Startup { options, config, me, runtime, teller, .. } = *self;
         let say = |what: &'static str| move |error: io::Error| format!("{what}: {error}");
-        let (reports, report_sender) = mailbox(LETTERS).map_err(say("no mailbox"))?;
-        let (senses, inputs) = mailbox(LETTERS).map_err(say("no mailbox"))?;
+        let (reports, report_sender) = mailbox(LETTERS).map_err(say("cannot create a queue"))?;
+        let (senses, inputs) = mailbox(LETTERS).map_err(say("cannot create a queue"))?;
         let shared: Arc<[AtomicU64]> = (0..GROUPS_MAX).map(|_| AtomicU64::new(0)).collect();
         let (resources, running) = self.resources(shared.clone(), report_sender, &inputs)?;
         let ports = opener(config).and_then(Ports::new).map_err(say("cannot open links"))?;
         let (fences, fenced) = fences(config, me).map_err(say("cannot prepare fencing"))?;
         let own = own(config, me).map_err(say("cannot prepare self_fence"))?;
         let wires = self.wires(inputs.clone())?;
-        interfaces::watch(config, inputs.clone()).map_err(say("cannot watch the interfaces"))?;
+        interfaces::watch(config, inputs.clone()).map_err(say("cannot monitor interfaces"))?;
         let (guards, findings) = self.guards(&resources)?;
         let inquest = inquest(config, &guards, teller).map_err(say("cannot start a thread"))?;
         let stats = StatsRecorder::open(runtime, config, me, started).map_err(|e| e.to_string())?;
@@ -114,7 +113,7 @@ impl Startup<'_> {
         facts.watchdog = watchdog.board();
         let (files, copy) = (facts.files.clone(), facts.copy.clone());
         let disks = self.companions(&facts, inputs)?;
-        let (ring, clerk) = keys::connect().map_err(say("no mailbox"))?;
+        let (ring, clerk) = keys::connect().map_err(say("cannot create a queue"))?;
         let control = control((options, config, me), runtime, teller, facts, clerk, running);
         let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;
         let vouch = runtime.vouch().map_err(|error| error.to_string())?;
@@ -163,7 +162,7 @@ impl Startup<'_> {
 }
 
 impl Startup<'_> {
-    /// The lease gate, for which the resources' threads wait where an interface has just come.
+    /// The lease gate. The resource threads wait for it to cover a new interface.
     fn gate(&self, resources: &latido_node::resource::Resources) -> LeaseGate {
         let gate = LeaseGate::open(self.config, self.runtime.path(), self.teller, &self.defects);
         gate.guard(resources);
@@ -179,7 +178,7 @@ impl Startup<'_> {
     ) -> Result<(Resources, RunningParts), String> {
         let Startup { config, me, runtime, .. } = *self;
         let report = move |report| _ = reports.put(report);
-        let say = |error| format!("cannot start the resources' threads: {error}");
+        let say = |error| format!("cannot start the resource threads: {error}");
         let (who, priority) = (who(config, me), config.realtime);
         let resources =
             Resources::with_priority(&config.groups, who, shared, report, priority).map_err(say)?;
@@ -192,8 +191,8 @@ impl Startup<'_> {
         Ok((resources, (parts, left)))
     }
 
-    /// This node's copies of the groups' files, of which the core hears before its first frame.
-    /// Returns what hears the companion, and where the core's orders to copy go.
+    /// Loads the local copies' records and sends them to the core before its first frame. Returns
+    /// the store for companion reports and the channel for copy orders.
     fn copies(
         &self,
         resources: &Resources,
@@ -214,7 +213,7 @@ impl Startup<'_> {
         wires.map_err(|error| format!("cannot start a thread: {error}"))
     }
 
-    /// What is known from the start.
+    /// The facts known at start-up.
     fn facts(&self, gate: &LeaseGate, started: Instant) -> Facts {
         let mut facts = facts(self.config, self.teller, gate, started);
         facts.node = self.config.nodes[self.me].clone();
@@ -223,8 +222,8 @@ impl Startup<'_> {
         facts
     }
 
-    /// Starts the watchdog, as late as possible: from here on it must be petted. The leases count
-    /// with the bound that it says itself.
+    /// Starts the watchdog as late as possible, because it must be fed from then on. The leases use
+    /// the timeout that it reports.
     fn watched(
         &self,
         in_force: bool,
@@ -238,7 +237,7 @@ impl Startup<'_> {
         Ok((watchdog, settings))
     }
 
-    /// The core, with what was remembered, and whoever notes its leases.
+    /// The core with its saved state, and the lease writer.
     fn born(
         &self,
         settings: latido_core::Config,
@@ -257,7 +256,7 @@ impl Startup<'_> {
         Ok((cluster, notary))
     }
 
-    /// Gives the core what people have said before, and whoever notes what they say from now on.
+    /// Restores the administrative state in the core, and starts its writer.
     fn wishes(&self, cluster: &mut Cluster) -> io::Result<admin_state::AdminStopWriter> {
         let Startup { options, config, me, runtime, teller, .. } = *self;
         let note =
@@ -267,8 +266,7 @@ impl Startup<'_> {
         note.clerk(noted, teller.clone(), self.defects.clone())
     }
 
-    /// The core with its flight recorder, and whoever notes people's wishes and what needs
-    /// explaining.
+    /// The core with its flight recorder, and the writers of administrative state and dumps.
     fn noted(
         &self,
         mut cluster: Cluster,
@@ -282,10 +280,10 @@ impl Startup<'_> {
         Ok((cluster, wishes, flight))
     }
 
-    /// What asks the LAN and the references, and where its findings come.
+    /// The probes of the LAN and the reference hosts, and the mailbox for their results.
     fn guards(&self, resources: &Resources) -> Result<(Guards, Mailbox<GuardFinding>), String> {
         let Startup { config, me, options, .. } = *self;
-        let say = |error: io::Error| format!("cannot ask references and LAN: {error}");
+        let say = |error: io::Error| format!("cannot probe reference hosts and LAN: {error}");
         let (findings, sender) = mailbox(LETTERS).map_err(say)?;
         let node = config.nodes.get(me).map_or("", String::as_str);
         let notes = options.state_dir.join(format!("peer-{}-{node}", config.cluster));
@@ -303,7 +301,7 @@ impl Startup<'_> {
         Ok((guards, findings))
     }
 
-    /// Threads that pass on what is told, and those that ask by the control socket, as people do.
+    /// Starts the threads that forward external inputs, and those that use the control socket.
     fn companions(
         &self,
         facts: &Facts,
@@ -331,7 +329,7 @@ impl Startup<'_> {
     }
 }
 
-/// The core hears whether each group is served, and what fails too often here.
+/// Reports each group's health and repeated failures to the core.
 fn tell_troubles(resources: &Resources, senses: Sender<SensorEvent>) {
     let health = senses.clone();
     resources.tell_health(move |group, local| _ = health.put(SensorEvent::Health(group, local)));
@@ -341,35 +339,36 @@ fn tell_troubles(resources: &Resources, senses: Sender<SensorEvent>) {
     });
 }
 
-/// Who this engine is; what ran before it goes on until then.
+/// This engine's identity; the previous engine's groups may run up to `held_until`.
 fn identity(
     memory: Option<&[u8]>,
     held_until: [Instant; GROUPS_MAX],
 ) -> Result<Identity<'_>, String> {
-    let draw =
-        || run_dir::draw_incarnation().map_err(|error| format!("no random numbers: {error}"));
+    let draw = || {
+        run_dir::draw_incarnation().map_err(|error| format!("cannot get random numbers: {error}"))
+    };
     Ok(Identity { incarnation: draw()?, memory, held_until, seed: draw()?.0 })
 }
 
-/// Until when the predecessor's engine vouched for each group, read before it is overwritten.
+/// The previous engine's deadline for each group, read before it is overwritten.
 fn held_until(vouch: &SharedDeadlines) -> [Instant; GROUPS_MAX] {
     std::array::from_fn(|index| Instant::from_micros(vouch.get(index)))
 }
 
-/// What opens the links; the kernel keeps back frames that are none of the cluster's.
+/// The link opener. The kernel filters out frames that do not belong to the cluster.
 fn opener(config: &NodeConfig) -> io::Result<Opener> {
     let tag = config.cluster_tag();
     let filter = HeaderFilter::new(latido_core::wire::VERSION, &[tag]).with_strangers();
     Opener::new(config.links.clone(), filter, config.realtime)
 }
 
-/// Whoever fences, and where the results come.
+/// The fencing workers, and the mailbox for their results.
 fn fences(config: &NodeConfig, me: usize) -> io::Result<(Fences, Mailbox<FenceResult>)> {
     let (results, sender) = mailbox(LETTERS)?;
     Ok((Fences::start(config, me, move |result| _ = sender.put(result))?, results))
 }
 
-/// Whoever finds out why a peer is silent tells it by the log.
+/// Starts the thread that diagnoses a silent peer and logs the cause.
 fn inquest(config: &NodeConfig, guards: &Guards, teller: &Logger) -> io::Result<Diagnoser> {
     let (teller, names) = (teller.clone(), latido_api::Names::of(config));
     Diagnoser::start(config, guards.board(), move |found| {
@@ -378,7 +377,7 @@ fn inquest(config: &NodeConfig, guards: &Guards, teller: &Logger) -> io::Result<
     })
 }
 
-/// The command by which this machine ends itself, made ready.
+/// Prepares the self-fencing command.
 fn own(config: &NodeConfig, me: usize) -> io::Result<Option<SelfFencer>> {
     let node = config.nodes.get(me).map_or("", String::as_str);
     let own = config.fencing.own.as_ref();
@@ -440,7 +439,7 @@ fn become_real_time(config: &NodeConfig, teller: &Logger, messages: &mut Message
     match sched::realtime(priority) {
         Ok(()) => {
             realtime.priority = Some(priority);
-            // Whoever has to start the next engine must not wait for its turn either.
+            // The supervisor needs the priority too, to start the next engine promptly.
             lend(Some(priority));
         }
         Err(error) => realtime.warnings.push(messages.add(error.message())),

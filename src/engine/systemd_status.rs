@@ -1,6 +1,6 @@
-//! The status line for `systemctl status`: what this node does, and what is wrong first.
+//! The status line for `systemctl status`: this node's state and its most urgent problem.
 //!
-//! A thread of its own, which asks as any command does. Nothing is sent while nothing changes.
+//! A separate thread polls the control socket and sends only changes.
 use latido_api::Client;
 use latido_api::report::Report;
 use latido_messages::Message;
@@ -9,16 +9,16 @@ use latido_platform::thread;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Between two looks.
+/// Polling interval.
 const ASK: Duration = Duration::from_secs(2);
 /// The details of a problem, such as how long it has lasted, are sent no more often than this.
 const REFRESH: Duration = Duration::from_secs(60);
 const STACK: usize = 256 << 10;
 
-/// Starts telling, if there is a service manager.
+/// Starts reporting, if there is a service manager.
 ///
 /// # Errors
-/// No thread is to be had.
+/// Cannot start a thread.
 pub(super) fn start(runtime: &Path) -> std::io::Result<()> {
     let notify = SdNotify::from_env();
     if !notify.is_heard() {
@@ -28,7 +28,7 @@ pub(super) fn start(runtime: &Path) -> std::io::Result<()> {
     thread::start("status", STACK, move || {
         let mut told = (StatusLine::default(), Instant::now());
         loop {
-            // Anew each time: the server sleeps longer while nobody is connected.
+            // Reconnect each time: the server sleeps longer without clients.
             let report = Client::connect(&runtime).and_then(|mut client| client.status());
             if let Ok(line) = report.map(|report| StatusLine::of(&report))
                 && line.replaces(&told.0, told.1.elapsed())
@@ -44,7 +44,7 @@ pub(super) fn start(runtime: &Path) -> std::io::Result<()> {
 
 #[derive(Debug, Default, PartialEq)]
 struct StatusLine {
-    /// What runs here, and how the other nodes are.
+    /// The groups running here, and the peers' states.
     state: String,
     /// The most urgent problem, and how many more there are.
     problem: Option<(Message, usize)>,
@@ -53,7 +53,7 @@ struct StatusLine {
 impl StatusLine {
     fn of(report: &Report) -> StatusLine {
         if report.shutting_down {
-            let state = "hands over what runs here, and ends".to_owned();
+            let state = "releasing groups and shutting down".to_owned();
             return StatusLine { state, problem: None };
         }
         let mine = |owner: &Option<String>| owner.as_deref() == Some(report.node.as_str());

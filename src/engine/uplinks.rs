@@ -1,5 +1,5 @@
-//! This node's uplinks: the settings of the companion `uplink`, the uplink that an administrator
-//! has selected, and what is left of them when the daemon ends.
+//! This node's uplinks: the settings of the companion `uplink`, the manual selection, and the
+//! clean-up at shutdown.
 use super::file_sync::in_force;
 use latido_api::{ControlReply, UplinkSettings};
 use latido_config::{ConfigSource, Durability, NodeConfig, StateFile, Uplink};
@@ -12,14 +12,14 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// Tells the next engine, in the runtime directory, that there may be rules and routes to remove.
+/// A marker in the runtime directory: the next engine may have rules and routes to remove.
 const NOTE: &str = "ways";
-/// The companion is gone this long after it was killed.
+/// How long to wait for the killed companion to exit.
 const GONE: Duration = Duration::from_secs(2);
-/// Between two looks whether it is.
+/// Polling interval during that wait.
 const LOOK: Duration = Duration::from_millis(1);
 
-/// The ways out that a node has.
+/// The uplinks of a node.
 pub(super) fn ways_of<'a>(
     config: &'a NodeConfig,
     node: &'a str,
@@ -30,7 +30,7 @@ pub(super) fn ways_of<'a>(
 
 /// Rules and routes that the companion sets, for as long as this daemon runs.
 pub(super) struct UplinkRouting {
-    /// This node has ways out.
+    /// This node has uplinks.
     has: bool,
     note: PathBuf,
     companion: ProcessGroup,
@@ -55,18 +55,18 @@ impl UplinkRouting {
         ways
     }
 
-    /// This is the companion that sets them.
+    /// Registers the companion process.
     pub(super) fn begun(&self, companion: &Child) {
         self.companion.set(companion);
     }
 
-    /// It has ended. True: there is to be no other.
+    /// Records the companion's exit. True: it must not be restarted.
     pub(super) fn ended(&self) -> bool {
         self.companion.clear();
         self.over.load(Ordering::Acquire)
     }
 
-    /// The daemon ends: the machine's own routes decide again.
+    /// Restores the machine's own routing at shutdown.
     pub(super) fn end(&self) {
         if !self.has {
             return;
@@ -85,17 +85,17 @@ impl UplinkRouting {
             NetlinkSocket::open().and_then(|mut socket| Ok(uplink_routes::remove(&mut socket)?));
         match removed {
             Ok(false) => {}
-            Ok(true) => info!(target: "uplink", "this machine's own routes decide again"),
+            Ok(true) => info!(target: "uplink", "this machine's own routes apply again"),
             Err(error) => warn!(
                 target: "uplink",
-                "rules and routes of the uplinks are left (`ip rule show protocol 76`): {error}"
+                "cannot remove the uplink rules and routes (`ip rule show protocol 76`): {error}"
             ),
         }
         let _ = std::fs::remove_file(&self.note);
     }
 }
 
-/// Removes the rules and routes that a daemon has left which was killed. False: there were none.
+/// Removes the rules and routes left by a killed daemon. False: there were none.
 pub fn remove_left(runtime: &Path) -> bool {
     let note = runtime.join(NOTE);
     let removed = note.exists()
@@ -107,13 +107,13 @@ pub fn remove_left(runtime: &Path) -> bool {
     removed
 }
 
-/// Where it stands which way out somebody wants.
+/// The file that holds the manually selected uplink.
 fn place(config: &NodeConfig, state_dir: &Path, node: &str) -> StateFile<String> {
     let path = state_dir.join(format!("uplink-{}-{node}", config.cluster.replace('/', "_")));
     StateFile::text(path, 0o600, Durability::PowerCut).creating_directory()
 }
 
-/// What the control socket's thread asks when the companion `uplink` does.
+/// The hook that returns the settings of the companion `uplink`.
 pub(super) fn settings_hook(
     (source, state_dir): (ConfigSource, PathBuf),
     me: usize,
@@ -128,14 +128,14 @@ pub(super) fn settings_hook(
         let is_there = |name: &String| uplinks.iter().any(|known| known.name == *name);
         let by_hand = wanted.clone().filter(is_there);
         if wanted.is_some() && by_hand.is_none() {
-            // Else a way that gets this name some day is used by a choice that nobody recalls.
+            // Otherwise the stale selection would apply to a future uplink of this name.
             let _ = place.remove();
         }
         Ok(UplinkSettings { ok: true, node, uplinks, by_hand })
     })
 }
 
-/// What it does when somebody wants a way out to be used, or (`None`) the best one that works.
+/// The hook that selects an uplink, or (`None`) the best working one.
 #[allow(clippy::type_complexity)]
 pub(super) fn wish_hook(
     (source, state_dir): (ConfigSource, PathBuf),
@@ -147,7 +147,7 @@ pub(super) fn wish_hook(
         let node = config.nodes.get(me).cloned().unwrap_or_default();
         let known: Vec<&str> = ways_of(&config, &node).map(|way| &*way.name).collect();
         if known.is_empty() {
-            let cure = "describe them as [[uplink]]: docs/uplink.md";
+            let cure = "add [[uplink]] tables: see docs/uplink.md";
             return Err(ControlReply::no(format!("{node} has no uplinks to choose from"), cure));
         }
         if let Some(name) = wanted.filter(|name| !known.contains(name)) {

@@ -1,6 +1,6 @@
-//! The list of voters in force, noted on disk: two lists that differ by more than one voter could
-//! both have a majority, so a list is used only after every node has shown it, and the next one may
-//! differ by one voter.
+//! The active voter list, saved on disk. Two lists that differ by more than one voter could both
+//! have a majority, so a list is used only after every node has announced it, and may change by one
+//! voter at a time.
 use crate::control::Defects;
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, Rule, StateFile};
@@ -11,16 +11,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::SyncSender;
 
-/// What the note says of the configured list.
+/// How the configured list relates to the saved one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum VoterListState {
-    /// It is in force.
+    /// It is active.
     InForce,
-    /// It is new: every node has to show it first.
+    /// It is new: every node must announce it first.
     New,
 }
 
-/// Where the list in force is noted.
+/// The file that holds the active list.
 #[derive(Clone, Debug)]
 pub(super) struct VoterListFile {
     file: StateFile<Vec<String>>,
@@ -29,7 +29,7 @@ pub(super) struct VoterListFile {
 }
 
 impl VoterListFile {
-    /// The list of `config`, noted in `dir`.
+    /// The list of `config`, saved in `dir`.
     pub(super) fn new(config: &NodeConfig, dir: &Path, me: usize) -> VoterListFile {
         let node = config.nodes.get(me).map_or("", String::as_str);
         VoterListFile {
@@ -39,17 +39,16 @@ impl VoterListFile {
         }
     }
 
-    /// Compares it with the note.
+    /// Compares the configured list with the saved one.
     ///
     /// # Errors
-    /// Where the two differ by more than one voter, or the note cannot be read: what to do.
+    /// They differ by more than one voter, or the file cannot be read.
     pub(super) fn look(&self) -> Result<VoterListState, String> {
         if !self.matters {
             return Ok(VoterListState::InForce);
         }
         let path = self.file.path().display();
-        let unreadable =
-            |error| format!("cannot read the list of voters in force, {path}: {error}");
+        let unreadable = |error| format!("cannot read the active voter list {path}: {error}");
         let Some(noted) = self.file.read().map_err(unreadable)? else {
             return Ok(VoterListState::New);
         };
@@ -60,10 +59,10 @@ impl VoterListFile {
             0 => Ok(VoterListState::InForce),
             1 => Ok(VoterListState::New),
             _ => Err(format!(
-                "the list of voters may change by one at a time, or two halves could each have a \
-                 majority: in force is {}, configured is {}. Let every node run with one voter \
-                 more or less first; or, if all of them are stopped, remove {} here, and on the \
-                 others the file that ends in their own names",
+                "voters must change one at a time, or two partitions could each have a majority \
+                 (active: {}; configured: {}). First run every node with one voter added or \
+                 removed; or, if all nodes are stopped, remove {} here and, on each peer, the \
+                 file that ends in its name",
                 list(&noted),
                 list(&self.voters),
                 self.file.path().display()
@@ -71,7 +70,7 @@ impl VoterListFile {
         }
     }
 
-    /// A thread that notes the list when the engine says so: the engine waits for no disk.
+    /// Starts a writer thread, so that the engine never waits for the disk.
     pub(super) fn notary(self, teller: Logger, defects: Defects) -> io::Result<SyncSender<()>> {
         let write = move |(): &()| self.note().map_err(|error| self.trouble(&error));
         super::state_writer::start(("voters", Level::Warning), teller, defects, write)

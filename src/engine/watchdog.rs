@@ -1,5 +1,5 @@
-//! The watchdog that resets this machine when the engine no longer vouches for it: chosen at the
-//! start, in the order of trust, and fed from the loop itself when the core permits it.
+//! The watchdog that resets this machine when the engine stops feeding it. The most reliable one is
+//! chosen at start-up, and fed from the event loop while the core permits it.
 use latido_api::Level;
 use latido_config::{NodeConfig, format_duration};
 use latido_core::id::GroupSet;
@@ -15,38 +15,38 @@ use latido_platform::watchdog::{
 };
 use std::path::{Path, PathBuf};
 
-/// Noted in the runtime directory while a device runs: the next engine of this boot must go on
-/// petting it, or stop it.
+/// A file in the runtime directory while a device is armed: the next engine of this boot must keep
+/// feeding it, or stop it.
 const NOTE: &str = "watchdog";
 /// Set by the drop-in of `latido watchdog setup --manager`, beside `FailureAction=`.
 pub const MANAGER_REBOOTS: &str = "LATIDO_FAILURE_ACTION";
 
-/// What resets this machine when it is not petted in time.
+/// The mechanism that resets this machine unless it is fed in time.
 enum WatchdogBackend {
-    /// Nothing; a stop that hangs may still end the machine.
+    /// None; a hung stop may still reboot the machine.
     Nothing,
     Device(Armed),
-    /// A chip that watches a pin for changes; its level, and what starts and stops the chip.
+    /// A chip that watches a pin for changes: the pin, its level, and the enable pin.
     Chip(Box<dyn GpioOutput>, bool, Option<Box<dyn GpioOutput>>),
     Manager,
 }
 
-/// Keeps the watchdog.
+/// Feeds the watchdog.
 pub(super) struct WatchdogFeeder {
     resetter: WatchdogBackend,
     board: WatchdogStatus,
-    /// More often would be work for nothing.
+    /// The minimum interval between feeds.
     every: Duration,
     next: Instant,
-    /// When it was petted last.
+    /// When it was last fed.
     petted: Option<Instant>,
     note: PathBuf,
     majority: bool,
 }
 
 impl WatchdogFeeder {
-    /// Chooses by what is configured and what is there. What was chosen is said, and why nothing
-    /// better was.
+    /// Chooses among the configured and available watchdogs. Logs the choice, and why better ones
+    /// were skipped.
     pub(super) fn choose(
         config: &NodeConfig,
         (runtime, state): (&Path, &Path),
@@ -57,7 +57,7 @@ impl WatchdogFeeder {
         let here = |left: &Path| wanted.as_ref().is_some_and(|one| one.device == left);
         let left = std::fs::read_to_string(&note).ok().map(PathBuf::from);
         if let Some(left) = left.filter(|left| !here(left)) {
-            // The configuration names it no longer, and nobody else would pet it.
+            // It is no longer configured, and nothing else would feed it.
             match stop(&left) {
                 Ok(()) => drop(std::fs::remove_file(&note)),
                 Err(error) => teller.say(Level::Error, format!("watchdog: {error}")),
@@ -73,7 +73,7 @@ impl WatchdogFeeder {
         if let (WatchdogBackend::Device(_), Applies::Device(info)) = (&resetter, &fact.applies)
             && let Err(error) = std::fs::write(&note, info.device.display().to_string())
         {
-            teller.say(Level::Warning, format!("the watchdog is not noted: {error}"));
+            teller.say(Level::Warning, format!("cannot record the watchdog device: {error}"));
         }
         for (level, text) in told(&fact) {
             teller.say(level, text);
@@ -97,17 +97,17 @@ impl WatchdogFeeder {
         self.board.clone()
     }
 
-    /// The configuration with the bound that was found: what the leases count with.
+    /// The configuration with the actual timeout, from which the leases are calculated.
     pub(super) fn counted(&self, config: &NodeConfig) -> NodeConfig {
         let mut counted = config.clone();
         if let Some(watchdog) = &mut counted.watchdog {
-            // Zero counts for nothing: the machine can still reset itself.
+            // Zero adds nothing to the leases; the machine can still reset itself.
             watchdog.timeout = self.board.fact().bound.unwrap_or_default();
         }
         counted
     }
 
-    /// The core vouches for one more timeout.
+    /// Feeds the watchdog for one more timeout, as the core has permitted.
     pub(super) fn pet(&mut self, now: Instant, notify: &SdNotify) {
         if now < self.next || self.board.is_held_back() {
             return;
@@ -129,19 +129,19 @@ impl WatchdogFeeder {
         self.board.note(petted.err().map_or(0, |error| error.raw_os_error().unwrap_or(-1)));
     }
 
-    /// Whether the service manager's watchdog is petted only when the core permits it.
+    /// Whether the service manager's watchdog is fed only when the core permits it.
     pub(super) fn is_manager(&self) -> bool {
         matches!(self.resetter, WatchdogBackend::Manager)
     }
 
-    /// No engine follows. What may still run here is a reason to let it bite: under `majority`
-    /// another node takes those groups when their leases end.
+    /// Stops the watchdog at shutdown. Under `majority` it stays armed if groups may still run
+    /// here, because a peer takes them over when their leases expire.
     pub(super) fn finish(self, blocked: GroupSet) {
         let Applies::Device(info) = self.board.fact().applies else { return };
         let device = info.device.display();
         if blocked != GroupSet::EMPTY && self.majority {
             log::error!(
-                "something could not be stopped here, so the watchdog {device} is left running: it \
+                "a resource could not be stopped, so the watchdog {device} is left running: it \
                  will reset this machine"
             );
             if let WatchdogBackend::Device(armed) = self.resetter {
@@ -162,8 +162,8 @@ impl WatchdogFeeder {
             let _ = std::fs::remove_file(&self.note);
         } else {
             log::error!(
-                "the watchdog {device} cannot be stopped: it resets this machine unless Latido is \
-                 started again in time"
+                "cannot stop the watchdog {device}: it will reset this machine unless Latido is \
+                 restarted in time"
             );
         }
     }
@@ -177,7 +177,7 @@ fn wanted(watchdog: &latido_config::WatchdogConfig) -> WatchdogRequest {
     }
 }
 
-/// Opens a device, and counts with what its last test has shown.
+/// Opens a device and applies the result of its last test.
 fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Armed, Message> {
     let device = wanted.device.display();
     let lame = |identity: &str| match measured(state, identity) {
@@ -186,8 +186,8 @@ fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Ar
         }
         _ => None,
     };
-    // Before it is opened, which starts it: some cannot be stopped again. One that a predecessor
-    // has left running is opened all the same: nobody else would pet it, or stop it.
+    // Check first: opening arms the device, and some cannot be stopped. One that the previous
+    // engine left armed is opened anyway, because nothing else would feed or stop it.
     let runs = runtime.join(NOTE).exists();
     if let Some(why) = known(&wanted.device).identity.as_deref().filter(|_| !runs).and_then(lame) {
         return Err(why);
@@ -206,7 +206,7 @@ fn take(wanted: &WatchdogRequest, (runtime, state): (&Path, &Path)) -> Result<Ar
     Ok(armed)
 }
 
-/// In the order of trust: the device, the service manager, the kernel's timer, our own reboot.
+/// Tries, most reliable first: the device, the service manager, softdog, our own reboot.
 fn find(
     watchdog: &latido_config::WatchdogConfig,
     interval: std::time::Duration,
@@ -236,7 +236,7 @@ fn find(
             interval = format_duration(interval)
         ));
     } else if let Some(service) = manager {
-        // The init system's own hang is ended by its device.
+        // If the init system itself hangs, its device resets the machine.
         let machine = holder(&wanted.device).filter(|holder| holder.is_init());
         let machine = machine.map_or(std::time::Duration::ZERO, |_| {
             known(&wanted.device).bound().unwrap_or_else(|| kept_by_init(runtime))
@@ -269,7 +269,7 @@ fn device_fact(info: ArmedInfo, passed_over: &[Message]) -> Fact {
     fact
 }
 
-/// A chip on a pin: it cannot be asked anything.
+/// A chip on a GPIO pin, which cannot be queried.
 fn take_chip(
     pin: &str,
     watchdog: &latido_config::WatchdogConfig,
@@ -294,7 +294,7 @@ fn take_chip(
     Ok((WatchdogBackend::Chip(watched, false, enable), info))
 }
 
-/// What the log says of the choice.
+/// The log lines that describe the choice.
 fn told(fact: &Fact) -> Vec<(Level, String)> {
     let mut lines: Vec<_> =
         fact.passed_over.iter().map(|why| (Level::Warning, format!("watchdog: {why}"))).collect();
@@ -302,7 +302,7 @@ fn told(fact: &Fact) -> Vec<(Level, String)> {
         Applies::Nothing => {}
         Applies::Device(info) => {
             let text = format!(
-                "watchdog {} ({}): resets this machine {} after the engine last vouched for it",
+                "watchdog {} ({}): resets this machine {} after the engine last fed it",
                 info.device.display(),
                 info.identity,
                 format_duration(info.timeout)
@@ -311,27 +311,26 @@ fn told(fact: &Fact) -> Vec<(Level, String)> {
             let remark = |remark: &String| (Level::Warning, format!("watchdog: {remark}"));
             lines.extend(info.remarks.iter().map(remark));
             if info.bitten {
-                let text = "the watchdog says that it reset this machine the last time";
+                let text = "the watchdog reports that it caused the last reset";
                 lines.push((Level::Warning, text.to_owned()));
             }
             if !info.stoppable {
-                let text = "the watchdog cannot be stopped any more (nowayout, or a chip without \
-                            `enable`): `latido stop` ends in a reset of this machine unless Latido \
-                            is restarted in time";
+                let text = "the watchdog cannot be stopped (nowayout, or a chip without `enable`): \
+                     `latido stop` will reset this machine unless Latido is restarted in time";
                 lines.push((Level::Warning, text.to_owned()));
             }
         }
         Applies::Manager(limit) => {
             let text = format!(
-                "the service manager is to reboot this machine when the engine has not vouched for \
-                 it for {}; that is no proof: it waits for processes that cannot be killed",
+                "the service manager will reboot this machine if the engine does not feed its \
+                 watchdog for {}; this is not guaranteed: it waits for unkillable processes",
                 format_duration(*limit)
             );
             lines.push((Level::Warning, text));
         }
         Applies::Reboot => {
-            let text = "no watchdog: this machine reboots itself when it cannot stop something, \
-                        but nothing ends it when Latido itself hangs or is killed";
+            let text = "no watchdog: this machine reboots itself if it cannot stop a resource, but \
+                 nothing resets it if Latido itself hangs or is killed";
             lines.push((Level::Error, text.to_owned()));
         }
     }

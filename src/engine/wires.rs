@@ -1,6 +1,7 @@
 //! Heartbeat wires: a pin changes with every heartbeat, and the other node watches it.
 //!
-//! A wire carries no frame, so it grants nothing and proves nothing: it says that a loop turns.
+//! A wire carries no frames, so it grants and proves nothing. It only shows that the peer's event
+//! loop is running.
 use super::interfaces::SensorEvent;
 use latido_api::Level;
 use latido_config::NodeConfig;
@@ -12,7 +13,7 @@ use latido_platform::thread;
 use std::time::{Duration, Instant};
 
 const STACK: usize = 64 << 10;
-/// Between two looks at a wire.
+/// Minimum and maximum polling interval.
 const LOOKS: [Duration; 2] = [Duration::from_millis(1), Duration::from_millis(20)];
 
 /// The pins that this node drives, and their levels.
@@ -20,7 +21,7 @@ const LOOKS: [Duration; 2] = [Duration::from_millis(1), Duration::from_millis(20
 pub(super) struct Wires(Vec<(Box<dyn GpioOutput>, bool)>);
 
 impl Wires {
-    /// A heartbeat goes out.
+    /// Toggles the pins for one heartbeat.
     pub(super) fn beat(&mut self) {
         for (pin, level) in &mut self.0 {
             *level = !*level;
@@ -30,7 +31,7 @@ impl Wires {
     }
 }
 
-/// What is watched.
+/// An input wire.
 struct WatchedWire {
     name: String,
     pin: Box<dyn GpioInput>,
@@ -44,7 +45,7 @@ impl WatchedWire {
         WatchedWire { name, pin, level: false, changed: now, beats: false }
     }
 
-    /// Whether it has changed, and whether it has begun or ended to beat.
+    /// Whether its level has changed, and whether pulses have started or stopped.
     fn look(&mut self, dead: Duration, now: Instant) -> (bool, Option<bool>) {
         let changed = self.pin.is_active().is_ok_and(|level| level != self.level);
         if changed {
@@ -56,10 +57,10 @@ impl WatchedWire {
     }
 }
 
-/// Takes the pins and starts to watch. A wire that cannot be used is said; the others work.
+/// Opens the pins and starts monitoring. An unusable wire is logged; the others work.
 ///
 /// # Errors
-/// No thread is to be had.
+/// Cannot start a thread.
 pub(super) fn start(
     config: &NodeConfig,
     me: usize,
@@ -95,11 +96,12 @@ pub(super) fn start(
                 let name = &wire.name;
                 match told {
                     Some(true) => {
-                        teller.say(Level::Notice, format!("heartbeat wire {name}: beats"));
+                        teller
+                            .say(Level::Notice, format!("heartbeat wire {name}: receiving pulses"));
                     }
                     Some(false) => {
-                        let text = "has stopped beating: the other node is off, its engine hangs \
-                                    or has ended, or the wire is broken";
+                        let text = "no pulses: the peer is off, its engine hangs or has exited, \
+                             or the wire is broken";
                         teller.say(Level::Warning, format!("heartbeat wire {name}: {text}"));
                     }
                     None => {}
@@ -111,11 +113,11 @@ pub(super) fn start(
     Ok(wires)
 }
 
-/// Both ends at this node.
+/// This node's output and input pins.
 type WireEnds = (Box<dyn GpioOutput>, Box<dyn GpioInput>);
 
 fn take(wire: &latido_config::Wire) -> Result<WireEnds, String> {
-    let parse = |text: &str| Pin::parse(text).ok_or_else(|| format!("`{text}` is no pin"));
+    let parse = |text: &str| Pin::parse(text).ok_or_else(|| format!("invalid pin `{text}`"));
     let drives = gpio::output(&parse(&wire.drive)?).map_err(|error| error.to_string())?;
     let watches = gpio::input(&parse(&wire.watch)?, Rest::Inactive);
     Ok((drives, watches.map_err(|error| error.to_string())?))

@@ -1,8 +1,8 @@
-//! A record: a file with a node's inputs and outputs before something that needs explaining.
+//! A flight record: a file with a node's inputs and outputs before an incident.
 //!
 //! | bytes | what |
 //! |---|---|
-//! | 16 | `latido flight 1` and a line's end |
+//! | 16 | `latido flight 1` and a newline |
 //! | 4 | CRC-32C of the rest, little endian |
 //! | the rest | [`Dump`], in the format of postcard |
 //!
@@ -20,14 +20,14 @@ const FORMAT: &[u8] = b"latido flight 1\n";
 /// The version of this program: no other one replays its records.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// What is known of a record without replaying it.
+/// The metadata that can be read without a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DumpHeader {
     /// Version of the program that wrote it.
     pub version: String,
-    /// Tells that boot of the machine from others.
+    /// The machine's boot id.
     pub boot: String,
-    /// When it was written, since the machine's start.
+    /// When it was written, measured from boot.
     pub at: Instant,
     /// The same on the wall clock: in µs since 1970, UTC.
     pub wall: u64,
@@ -37,22 +37,22 @@ pub struct DumpHeader {
     pub cluster: String,
     /// The nodes' names, by their numbers.
     pub nodes: Vec<String>,
-    /// The witnesses'.
+    /// The witnesses' names.
     pub witnesses: Vec<String>,
-    /// The links'.
+    /// The links' names.
     pub links: Vec<String>,
-    /// The groups'.
+    /// The groups' names.
     pub groups: Vec<String>,
-    /// What it was written for, the first first.
+    /// The events that triggered it, oldest first.
     pub reasons: Vec<DumpReason>,
 }
 
-/// Something that needs explaining.
+/// An event that triggered a dump.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DumpReason {
     /// When it happened.
     pub at: Instant,
-    /// As the log has it.
+    /// Its log line.
     pub text: String,
 }
 
@@ -64,25 +64,25 @@ impl DumpHeader {
     }
 }
 
-/// The last minutes of a node before something that needs explaining.
+/// A node's last minutes before an incident.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Dump {
-    /// What is known without replaying it.
+    /// The metadata.
     pub head: DumpHeader,
-    /// Bytes of the text in which the node's file is told to others.
+    /// Length in bytes of the configuration outline that the node sends to its peers.
     pub(super) text_len: u16,
     /// One or two, the older one first: the second begins where the first ends.
     pub(super) parts: Vec<TapeSegment>,
 }
 
-/// Why bytes are no record.
+/// Why a record cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unreadable {
-    /// They do not begin like one, or like one of a later format.
+    /// The header is missing or of a later format.
     Format,
-    /// Some are missing, or are others than were written.
+    /// The record is truncated or corrupt.
     Damaged,
-    /// The parts are of this version of the program, or of another one.
+    /// The record needs the named version of the program, or another build of it.
     Version(String),
 }
 
@@ -90,17 +90,14 @@ impl fmt::Display for Unreadable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Unreadable::Format => {
-                write!(f, "this is no record, or one of a later version of latido")
+                write!(f, "not a flight record, or written by a later version of latido")
             }
             Unreadable::Damaged => write!(f, "the record is damaged or incomplete: copy it again"),
             Unreadable::Version(version) if version == VERSION => {
-                write!(
-                    f,
-                    "it was written by another build of latido {version}: replay it with that"
-                )
+                write!(f, "written by another build of latido {version}: replay it with that build")
             }
             Unreadable::Version(version) => {
-                write!(f, "it was written by latido {version}, and only that version replays it")
+                write!(f, "written by latido {version}; only that version can replay it")
             }
         }
     }
@@ -117,9 +114,9 @@ impl Dump {
         Dump { head: DumpHeader { version: VERSION.to_owned(), ..head }, text_len, parts }
     }
 
-    /// The file.
+    /// The contents of the file.
     pub fn encode(&self) -> Vec<u8> {
-        // Cannot fail: memory takes everything.
+        // Cannot fail: it writes to a `Vec`.
         let body = postcard::to_extend(self, Vec::new()).unwrap_or_default();
         [FORMAT, &CRC.checksum(&body).to_le_bytes(), &body].concat()
     }
@@ -127,24 +124,24 @@ impl Dump {
     /// Reads a file.
     ///
     /// # Errors
-    /// [`Unreadable`] says why it is none.
+    /// [`Unreadable`] gives the reason.
     pub fn decode(bytes: &[u8]) -> Result<Dump, Unreadable> {
         let rest = bytes.strip_prefix(FORMAT).ok_or(Unreadable::Format)?;
         let (crc, body) = rest.split_first_chunk::<4>().ok_or(Unreadable::Damaged)?;
         if u32::from_le_bytes(*crc) != CRC.checksum(body) {
             return Err(Unreadable::Damaged);
         }
-        // What later versions add stands behind.
+        // Later versions may append data.
         let (record, _) = postcard::take_from_bytes(body).map_err(|_| Unreadable::Damaged)?;
         Ok(record)
     }
 
-    /// From when on it tells what happened.
+    /// The start of the recorded period.
     pub fn began(&self) -> Instant {
         self.parts.first().map_or(self.head.at, |part| part.began)
     }
 
-    /// How long before its end it begins.
+    /// The length of the recorded period.
     pub fn span(&self) -> Duration {
         self.head.at.since(self.began())
     }
@@ -155,7 +152,7 @@ impl Dump {
     }
 }
 
-/// Bytes as a whole: one by one they take a hundred times as long.
+/// Bulk serialisation of bytes, a hundred times faster than one by one.
 pub(super) mod bytes {
     use serde::{Deserialize, Deserializer, Serializer};
 

@@ -14,7 +14,7 @@ use latido_core::replica::Integrity;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Between two looks whether a node has saved its files, and how long that is waited for.
+/// Polling interval and timeout while a node saves its files.
 const LOOK: Duration = Duration::from_millis(200);
 const SAVING: Duration = Duration::from_secs(3600);
 
@@ -28,23 +28,23 @@ pub struct GroupFiles<'a> {
     pub group: &'a GroupReport,
 }
 
-/// What a node has that needs a decision.
+/// A node's conflicts that need a decision.
 #[derive(Clone, Debug, Default)]
 pub struct Conflicts {
-    /// The node that has not got the file yet.
+    /// The node that has the conflicts.
     pub node: String,
     /// Its conflict copies, reviewed ones too.
     pub saved: Vec<ConflictCopy>,
     /// Files that it had deleted, and that are back.
     pub undeleted: Vec<PathBuf>,
-    /// So many files it does not overwrite or delete yet, and the first of them.
+    /// The number of files that it does not overwrite or delete yet.
     pub held: u64,
-    /// Some of the files whose deletion waits.
+    /// The names of some of those files.
     pub held_names: Vec<PathBuf>,
 }
 
 impl Conflicts {
-    /// So many files nobody has reviewed.
+    /// The number of unreviewed files.
     pub fn unreviewed(&self) -> usize {
         self.saved.iter().filter(|file| !file.reviewed).count() + self.undeleted.len()
     }
@@ -61,7 +61,7 @@ pub struct PendingFile {
     pub age_s: u64,
 }
 
-/// Hears what is done with a file.
+/// A callback for the action taken on each file.
 pub(crate) type StepFn<'a> = &'a mut dyn FnMut(RestoreStep, &Path);
 
 impl GroupFiles<'_> {
@@ -75,7 +75,7 @@ impl GroupFiles<'_> {
         ask((self.settings, self.report), node, &question, each)
     }
 
-    /// The nodes that may own the group and can be asked.
+    /// The reachable nodes that may own the group.
     pub fn nodes(&self) -> Vec<&str> {
         let heard = self.report.nodes.iter().filter(|node| node.me || node.is_heard());
         let names = heard.map(|node| node.name.as_str());
@@ -101,11 +101,15 @@ impl GroupFiles<'_> {
     /// The node whose files the others get.
     fn owner(&self) -> Result<&str, String> {
         let name = &self.group.name;
-        let none = || format!("{name} runs nowhere, and files are restored on its owner: start it");
+        let none = || {
+            format!(
+                "{name} is not running on any node, and files are restored on its owner: start it"
+            )
+        };
         self.group.owner.as_deref().ok_or_else(none)
     }
 
-    /// What a node has that needs a decision.
+    /// A node's conflicts that need a decision.
     pub fn conflicts(&self, node: &str) -> Result<Conflicts, String> {
         let mut found = Conflicts { node: node.to_owned(), ..Conflicts::default() };
         self.ask(node, QueryKind::Conflicts, &mut |answer| match answer {
@@ -136,7 +140,7 @@ impl GroupFiles<'_> {
         Ok(found)
     }
 
-    /// What the other nodes lack.
+    /// Lists the files that the other nodes lack.
     pub fn pending(&self, each: &mut dyn FnMut(PendingFile)) -> Result<(), String> {
         let owner = self.group.owner.as_deref().unwrap_or(&self.report.node);
         self.ask(owner, QueryKind::Pending, &mut |answer| {
@@ -148,8 +152,8 @@ impl GroupFiles<'_> {
         })
     }
 
-    /// Whether the files that `node` has in place, and not its conflict copies, are what a person
-    /// means who keeps that node, and they do not simply count already.
+    /// Whether keeping this node means its current files rather than its conflict copies, and those
+    /// files are not already authoritative.
     pub fn must_choose(&self, conflicts: &Conflicts) -> bool {
         let Some(copy) = self.group.copy_on(&conflicts.node) else { return false };
         match self.group.owner.as_deref() {
@@ -158,7 +162,7 @@ impl GroupFiles<'_> {
                 !copy.sure || copy.state != Integrity::Complete
             }
             Some(owner) => {
-                // Beside this node's copy, which is mostly one of the two.
+                // Relations are relative to the local copy, which is usually one of the two.
                 let own = |it: &latido_api::CopyReport| {
                     it.relation == Relation::Diverged || it.relation == Relation::Unrelated
                 };
@@ -169,13 +173,13 @@ impl GroupFiles<'_> {
         }
     }
 
-    /// The files that `node` has in place are the ones that count: the group goes there.
+    /// Makes the current files of `node` authoritative; the group moves there.
     pub fn choose(&self, node: &str) -> Result<(), String> {
         let decisions = self.group.copies.iter().map(|copy| copy.decisions).max().unwrap_or(0);
         self.ask(node, QueryKind::Choose(decisions), &mut |_| {})
     }
 
-    /// Has a node save the files that it has held back, and become like the owner.
+    /// Makes a node save the files that it has held back, and then match the owner.
     pub fn confirm(&self, node: &str) -> Result<(), String> {
         self.ask(node, QueryKind::Confirm, &mut |_| {})?;
         let end = Instant::now() + SAVING;
@@ -201,7 +205,7 @@ impl GroupFiles<'_> {
         }
     }
 
-    /// Brings back all that `from` has lost, or what only it had changed (`merge`).
+    /// Restores all that `from` has lost, or only its one-sided changes (`merge`).
     pub fn undo(
         &self,
         from: &str,
@@ -212,7 +216,7 @@ impl GroupFiles<'_> {
         self.restore(from, if merge { RestoreScope::Merge } else { RestoreScope::All }, dry, steps)
     }
 
-    /// Brings back the conflict copies that `from` has at or below a path.
+    /// Restores the conflict copies that `from` has at or below a path.
     pub fn restore_below(&self, from: &str, path: &Path, steps: StepFn<'_>) -> Result<(), String> {
         self.restore(from, RestoreScope::Below(path.into()), false, steps)
     }
@@ -235,7 +239,7 @@ impl GroupFiles<'_> {
         )
     }
 
-    /// A person has reviewed a node's conflict copies.
+    /// Marks a node's conflict copies as reviewed.
     pub fn review(&self, node: &str) -> Result<(), String> {
         self.ask(node, QueryKind::Review, &mut |_| {})
     }

@@ -17,7 +17,7 @@ use std::{fs, io};
 /// A conflict copy.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct ConflictCopy {
-    /// Where it was.
+    /// Its original path.
     #[serde(serialize_with = "readable")]
     pub path: PathBuf,
     /// The group that it belongs to.
@@ -26,12 +26,12 @@ pub struct ConflictCopy {
     pub at: f64,
     /// Its size.
     pub bytes: u64,
-    /// Why.
+    /// Why it was saved.
     pub why: String,
     /// Where it is now.
     #[serde(serialize_with = "readable")]
     pub place: PathBuf,
-    /// A person has reviewed it: it expires.
+    /// It has been reviewed, so it can expire.
     pub reviewed: bool,
     /// The node that has it, in a list of several nodes.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -56,8 +56,8 @@ fn shelves(state_dir: &Path) -> Vec<PathBuf> {
     places.flat_map(|kept| below(&kept)).filter(|shelf| shelf.is_dir()).collect()
 }
 
-/// Shows each file that was saved on this machine, the oldest first. `path` is where it was or
-/// where it is now, or a directory above it.
+/// Visits the local conflict copies, oldest first. `path` filters by original path, current path or
+/// a parent directory.
 pub fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(ConflictCopy)) {
     let shelves = shelves(state_dir).into_iter();
     let mut all: Vec<(PathBuf, PathBuf, BatchInfo)> = shelves
@@ -91,14 +91,13 @@ fn all_kept(state_dir: &Path, path: Option<&Path>) -> Vec<ConflictCopy> {
     all
 }
 
-/// Counts again where something was taken away.
+/// Recounts the batches from which files were removed.
 fn settle(files: &[ConflictCopy]) -> io::Result<()> {
     let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
     batches.into_iter().try_for_each(|batch| recount(batch))
 }
 
-/// Removes what was saved of this path, or everything. Returns how many files that were, and
-/// their bytes.
+/// Removes the conflict copies of this path, or all. Returns their number and size in bytes.
 ///
 /// # Errors
 /// Something could not be removed.
@@ -110,15 +109,15 @@ pub fn remove_kept(state_dir: &Path, path: Option<&Path>) -> io::Result<(u64, u6
         forget_differences(state_dir);
     }
     if let Some(left) = files.iter().find(|file| fs::symlink_metadata(&file.place).is_ok()) {
-        return Err(io::Error::other(format!("{} is still there", left.place.display())));
+        return Err(io::Error::other(format!("cannot remove {}", left.place.display())));
     }
     Ok((files.len() as u64, files.iter().map(|file| file.bytes).sum()))
 }
 
-/// A person has reviewed all conflict copies on this machine. Returns how many nobody had before.
+/// Marks all local conflict copies as reviewed. Returns how many were unreviewed.
 ///
 /// # Errors
-/// That could not be written down.
+/// The mark cannot be written.
 pub fn review_kept(state_dir: &Path) -> io::Result<u64> {
     let mut files = 0;
     for (batch, note) in shelves(state_dir).iter().flat_map(|shelf| batches(shelf)) {
@@ -129,7 +128,7 @@ pub fn review_kept(state_dir: &Path) -> io::Result<u64> {
     Ok(files)
 }
 
-/// Nobody is going to undo anything.
+/// Removes the undo data, which is no longer needed.
 fn forget_differences(state_dir: &Path) {
     for place in fs::read_dir(state_dir).into_iter().flatten().flatten() {
         if place.file_name().to_string_lossy().starts_with("sync-") {
@@ -138,7 +137,7 @@ fn forget_differences(state_dir: &Path) {
     }
 }
 
-/// The last version of each file that was saved of this path.
+/// The latest conflict copy of each file at or below this path.
 pub fn last_kept(state_dir: &Path, path: &Path) -> Vec<ConflictCopy> {
     let mut seen = BTreeSet::new();
     let mut files = all_kept(state_dir, Some(path));
@@ -147,10 +146,10 @@ pub fn last_kept(state_dir: &Path, path: &Path) -> Vec<ConflictCopy> {
     files
 }
 
-/// Puts files back where they were. What is there now is saved in their stead.
+/// Restores files to their original paths. The files that they replace are saved.
 ///
 /// # Errors
-/// What is in the way, by its path. Those before it are back.
+/// The path that failed, and why. Earlier files have been restored.
 pub fn restore_kept(files: &[ConflictCopy]) -> Result<(), (PathBuf, io::Error)> {
     let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
     let done = batches.into_iter().try_for_each(|batch| {
@@ -165,11 +164,11 @@ pub fn restore_kept(files: &[ConflictCopy]) -> Result<(), (PathBuf, io::Error)> 
     done.and(settled)
 }
 
-/// Puts copies of files of a batch where they were, and returns when these are on their disk. What
-/// is there now is saved on `shelf`.
+/// Copies files of a batch to their original paths and flushes them to disk. The files that they
+/// replace are saved on `shelf`.
 ///
 /// # Errors
-/// What is in the way, by its path.
+/// The path that failed, and why.
 pub(super) fn put_back(
     shelf: &ConflictStore,
     batch: &Path,
@@ -216,25 +215,25 @@ fn restore(batch: &Path, path: &Path) -> io::Result<()> {
     let _ = fs::remove_file(&new);
     duplicate(&place, &new, &|| false)?;
     let done = fs::rename(&new, path);
-    // Where both are one file a rename does nothing.
+    // If both are hard links to one file, the rename does nothing.
     let _ = fs::remove_file(&new);
     done
 }
 
-/// A user may have put a link in the place of a directory, and root would write wherever it leads.
+/// A user may have replaced a directory with a symlink, and root would write to its target.
 pub(super) fn refuse_links(dir: &Path) -> io::Result<()> {
     let trusted = [0, rustix::process::geteuid().as_raw()];
     let is_foreign = |meta: fs::Metadata| meta.is_symlink() && !trusted.contains(&meta.uid());
     match dir.ancestors().find(|above| fs::symlink_metadata(above).is_ok_and(is_foreign)) {
         Some(link) => Err(io::Error::other(format!(
-            "{} is a link now, and belongs to another user",
+            "{} is now a symlink owned by another user",
             link.to_string_lossy().escape_debug()
         ))),
         None => Ok(()),
     }
 }
 
-/// Makes the directories above a file as they were.
+/// Recreates a file's parent directories with their original metadata.
 fn make_parents(batch: &Path, parent: &Path) -> io::Result<()> {
     let missing: Vec<&Path> = parent.ancestors().take_while(|path| !path.exists()).collect();
     for dir in missing.iter().rev() {
@@ -253,7 +252,7 @@ mod as_root {
     use std::time::{SystemTime, UNIX_EPOCH};
 
     const DAY: u64 = 86_400;
-    /// A batch that is so many days old was never reviewed.
+    /// The age in days that marks a test batch as unreviewed.
     const UNREVIEWED: u64 = 400;
 
     fn shelf(scratch: &TempDir, mib: u64) -> ConflictStore {
@@ -303,12 +302,12 @@ mod as_root {
         restore_kept(&last).expect("back");
         assert_eq!(fs::read(&file).expect("back"), b"second");
         assert_eq!(fs::read(scratch.join("www/c")).expect("back"), b"other");
-        // By its place: an older one.
+        // An older version is selected by its storage path.
         restore_kept(&last_kept(&scratch, &kept[0].place)).expect("back");
         assert_eq!(fs::read(&file).expect("back"), b"first");
         let left = all_kept(&scratch, None);
         assert!(left.len() == 1 && fs::read(&left[0].place).expect("kept") == b"second");
-        // Files of the same size and time are two files all the same.
+        // Files of the same size and time may still differ.
         let time = UNIX_EPOCH + Duration::from_secs(1_700_000_000);
         let set = |path: &Path| {
             let file = fs::File::options().write(true).open(path).expect("there");
@@ -336,9 +335,9 @@ mod as_root {
         give(1000).expect("this test needs root: run it as root");
         let kept = last_kept(&scratch, &link);
         let (_, why) = restore_kept(&kept).expect_err("refused");
-        assert!(why.to_string().contains("notes is a link now"), "{why}");
+        assert!(why.to_string().contains("notes is now a symlink"), "{why}");
         assert!(!outside.join("today").exists() && kept[0].place.exists());
-        // Root's own links are part of the machine, as /var/www that leads to another disk.
+        // Root's symlinks are trusted, such as /var/www pointing to another disk.
         give(0).expect("given");
         restore_kept(&kept).expect("back");
         assert_eq!(fs::read(outside.join("today")).expect("back"), b"hers");

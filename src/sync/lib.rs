@@ -57,19 +57,19 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::{Duration, Instant};
 
-/// The engine cuts an event there, in characters.
+/// The length at which the engine truncates an event, in characters.
 const EVENT_MAX: usize = 600;
 const STACK: usize = 256 << 10;
-/// Between two looks at who owns what, when no event has told of a change.
+/// Polling interval for ownership, in the absence of events.
 const LOOK: Duration = Duration::from_secs(5);
-/// Between two looks at how far the files are.
+/// Polling interval for sync progress.
 const TICK: Duration = Duration::from_secs(1);
-/// What has not changed is told again after this time: the engine forgets it after 30 s.
+/// Unchanged reports are repeated at this interval: the engine expires them after 30 s.
 const REMIND: Duration = Duration::from_secs(10);
 
-/// The process itself. Returns the exit code.
+/// The entry point of the process. Returns the exit code.
 pub fn run() -> u8 {
-    // It reads and writes everybody's files.
+    // It reads and writes the files of all users.
     let root = |_: &_| companion::Privileges::Root;
     companion::main(c"latido-sync", AfterEngine::Killed, Client::sync_settings, root, work)
 }
@@ -80,7 +80,7 @@ fn work(client: Client, settings: SyncSettings) -> CompanionExit {
     let opened = socket::open(&door, groups.clone())
         .map_err(|error| format!("{}: {error}", door.display()))
         .and_then(|()| {
-            let none = |error| format!("a thread cannot be started: {error}");
+            let none = |error| format!("cannot start a thread: {error}");
             Ok((follow(&settings.runtime).map_err(none)?, SyncPort::open(settings).map_err(none)?))
         });
     match opened {
@@ -91,7 +91,7 @@ fn work(client: Client, settings: SyncSettings) -> CompanionExit {
     }
 }
 
-/// Rings whenever something has happened.
+/// Returns a channel that is signalled on each new event.
 fn follow(runtime: &Path) -> std::io::Result<Receiver<()>> {
     let (ring, news) = sync_channel(1);
     let runtime = runtime.to_owned();
@@ -114,9 +114,9 @@ struct SyncLoop {
     client: Client,
     groups: Arc<SyncGroups>,
     port: SyncPort,
-    /// What the engine has heard of each group, and when.
+    /// The last report sent for each group, and when.
     told: Vec<(ControlRequest, Instant)>,
-    /// When it was last looked at who owns what.
+    /// When ownership was last polled.
     looked: Option<Instant>,
 }
 

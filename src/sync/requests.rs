@@ -17,36 +17,36 @@ use std::time::Duration;
 /// The other node may be restoring many files.
 const PATIENCE: Duration = Duration::from_secs(86_400);
 
-/// A question about one group's files.
+/// A query about one group's files.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct SyncQuery {
     pub(super) group: String,
     pub(super) what: QueryKind,
 }
 
-/// What is asked.
+/// The type of a query.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum QueryKind {
-    /// Its conflict copies, and what waits for a decision.
+    /// List the conflict copies and the files awaiting a decision.
     Conflicts,
-    /// Only whether something waits, and whether it is still comparing.
+    /// Report only the held files, and whether a comparison is running.
     Held,
-    /// A person has reviewed its conflict copies.
+    /// Mark the conflict copies as reviewed.
     Review,
-    /// The owner's files are to replace its own, however many that saves as conflict copies.
+    /// Accept the owner's files, however many conflict copies that creates.
     Confirm,
-    /// Its copy is the one that counts. The highest number of decisions that any node has shown.
+    /// Make this copy authoritative. Carries the highest decision count of any node.
     Choose(u16),
-    /// These conflict copies are back in their places at the owner's.
+    /// Remove these conflict copies, which were restored on the owner.
     Forget(Vec<WirePath>),
-    /// Of the owner: what the others lack.
+    /// For the owner: list the files that the peers are missing.
     Pending,
-    /// Of the owner: bring back what `from` has lost; `dry`: only say what that would do.
+    /// For the owner: restore what `from` has lost; `dry`: only list the steps.
     Restore { from: String, which: RestoreScope, dry: bool },
 }
 
-/// What is brought back.
+/// What to restore.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum RestoreScope {
@@ -74,24 +74,24 @@ pub(super) enum QueryReply {
 /// A file that a node has saved.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct SavedFile {
-    /// Where it was, and the batch in which it is.
+    /// Its original path.
     pub(super) path: WirePath,
     pub(super) batch: WirePath,
     pub(super) at: f64,
     pub(super) bytes: u64,
     pub(super) why: String,
     pub(super) reviewed: bool,
-    /// It is no conflict copy, but undoes a change of the owner's.
+    /// It is undo data for a change by the owner, not a conflict copy.
     pub(super) undo: bool,
 }
 
-/// What is done with a file of the owner's.
+/// The action taken on a file on the owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RestoreStep {
     /// The other node's version takes its place.
     Restore,
-    /// The deletion that waits is carried out.
+    /// The pending deletion is carried out.
     Delete,
     /// Both have changed it: it stays, and so does the conflict copy.
     Both,
@@ -99,7 +99,7 @@ pub enum RestoreStep {
     Unsaved,
 }
 
-/// Asks a node. `each` hears the lines of a list.
+/// Queries a node, and calls `each` for every line of a list.
 ///
 /// # Errors
 /// Why it was not done, with the remedy.
@@ -120,13 +120,13 @@ pub(super) fn ask(
     };
     let silence = match node == settings.node {
         true => ask_here(&settings.runtime, node, &line, &mut hear)
-            .map_or_else(|error| error.to_string(), |()| "it has ended".to_owned()),
+            .map_or_else(|error| error.to_string(), |()| "it has exited".to_owned()),
         false => ask_there(settings, report, node, &line, &mut hear)?,
     };
     outcome.unwrap_or_else(|| {
         Err(format!(
-            "the companion `sync` on {node} does not answer ({silence}): see `latido status` \
-             there, and whether it runs the same release"
+            "the companion `sync` on {node} is not responding ({silence}): run `latido status` \
+             there and check that it runs the same release"
         ))
     })
 }
@@ -142,7 +142,7 @@ fn ask_here(
     BufReader::new(door).split(b'\n').try_for_each(|line| line.map(|line| hear(&line)))
 }
 
-/// Returns what ssh has complained of last.
+/// Returns ssh's last error message.
 fn ask_there(
     settings: &SyncSettings,
     report: &Report,
@@ -152,7 +152,7 @@ fn ask_there(
 ) -> Result<String, String> {
     let words = ssh::words(settings, node, &ssh::addresses(settings, report, node))?;
     let mut command = Command::new("ssh");
-    // It must not become the connection that others share: it would not end before them.
+    // It must not become the shared master connection, which would outlive this request.
     command.args(words.iter().skip(1)).args(["-o", "ControlMaster=no", node, "ask"]);
     let mut last = String::new();
     let run = || -> std::io::Result<OutputEnd> {
@@ -169,6 +169,6 @@ fn ask_there(
             true
         })
     };
-    run().map_err(|error| format!("ssh cannot be started: {error}"))?;
+    run().map_err(|error| format!("cannot start ssh: {error}"))?;
     Ok(last)
 }

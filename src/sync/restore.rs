@@ -22,7 +22,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Mutex;
 use std::{fs, io};
 
-/// Files of another node pass through the state directory: so many at once, or so many bytes.
+/// Limits, in files and bytes, for each batch of a peer's files staged in the state directory.
 const AT_ONCE: (usize, u64) = (1000, 64 << 20);
 
 /// One restoration.
@@ -51,7 +51,7 @@ fn plan<'a>(
         }
         RestoreScope::All | RestoreScope::Merge => !file.reviewed,
     };
-    // Acknowledged ones may be what an earlier restoration has displaced.
+    // Reviewed copies may be files that an earlier restore replaced.
     let any_new = saved.iter().any(|file| named(file) && !file.undo && !file.reviewed);
     let wanted = |file: &&SavedFile| named(file) && !(any_new && file.reviewed);
     // They come oldest first: the last version of each counts.
@@ -96,10 +96,11 @@ fn plan<'a>(
 }
 
 impl RestoreJob<'_> {
-    /// Says each step, and takes it unless this is a `dry` run.
+    /// Reports each step, and performs it unless this is a `dry` run.
     ///
     /// # Errors
-    /// What is in the way. The steps that were said are done, and no version is lost.
+    /// The reason for the failure. The reported steps are complete, and no version is
+    /// lost.
     pub(super) fn run(
         &self,
         which: &RestoreScope,
@@ -114,7 +115,7 @@ impl RestoreJob<'_> {
         })?;
         let now = |path: &Path| Some(version(path, &self.found(path)?));
         let plan = plan((&saved, &differences), which, &now);
-        // What is deleted may stand in the way of what is restored.
+        // Delete first: those files may block the ones being restored.
         let (restored, others): (Vec<_>, Vec<_>) =
             plan.into_iter().partition(|(_, (step, _))| *step == RestoreStep::Restore && !dry);
         let deleted = others.iter().filter(|(_, (step, _))| *step == RestoreStep::Delete && !dry);
@@ -152,15 +153,15 @@ impl RestoreJob<'_> {
         plain && self.sync.paths.iter().any(|root| path.starts_with(root) && path != root)
     }
 
-    /// What is at a path. Below the group's directories no link is followed: what it leads to is
-    /// not copied, or is another file.
+    /// The metadata at a path. Symlinks below the group's directories are not followed: their
+    /// target is not synced, or is a different file.
     fn found(&self, path: &Path) -> Option<fs::Metadata> {
         let mut roots = self.sync.paths.iter();
         roots.find_map(|root| here(root, path.strip_prefix(root).ok()?))
     }
 
-    /// Whether no file or link is in the place of a directory above this one, and no directory with
-    /// files in its own. An empty one is removed.
+    /// Whether a file can be created here: no parent is a file or symlink, and the path is not a
+    /// directory with files. An empty directory is removed.
     fn has_room(&self, path: &Path) -> bool {
         let is_other = |above: &Path| self.found(above).is_some_and(|it| !it.is_dir());
         let is_dir = || self.found(path).is_some_and(|it| it.is_dir());
@@ -226,7 +227,7 @@ impl RestoreJob<'_> {
     }
 }
 
-/// Removes a directory that has no files in it. Whether it was one.
+/// Removes a directory tree that contains no files. Returns whether it did.
 fn remove_empty(dir: &Path) -> bool {
     let mut below = fs::read_dir(dir).into_iter().flatten().flatten();
     let is_dir = |entry: &fs::DirEntry| entry.file_type().is_ok_and(|kind| kind.is_dir());
@@ -234,7 +235,7 @@ fn remove_empty(dir: &Path) -> bool {
 }
 
 fn not_done(path: &Path, error: &io::Error) -> String {
-    format!("{}: {error}; look what is there, then run the command again", path.display())
+    format!("{}: {error}; check that path, then run the command again", path.display())
 }
 
 #[cfg(test)]

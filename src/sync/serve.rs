@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-/// The companion has so long to say whether somebody may read.
+/// Timeout for the companion's access decision.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// The options of one letter that a receiver's rsync sends. Not among them: those that follow
 /// links out of the directory (`L`, `k`, `K`), and `s`, which hides the rest.
@@ -33,11 +33,11 @@ const LONG: &str = " append block-size bwlimit checksum-choice checksum-seed com
     no-implied-dirs no-msgs2stderr no-r no-relative no-specials numeric-ids old-compress \
     one-file-system open-noatime partial perms recursive safe-links size-only skip-compress \
     specials stats stderr suffix timeout times use-qsort ";
-/// These name directories of the receiver's, in the same word or in the next one. Who sends has no
-/// use for them.
+/// Options that name a directory on the receiver, in the same or the next argument. The sender does
+/// not need them.
 const THEIRS: &str = " backup-dir compare-dest copy-dest link-dest partial-dir temp-dir ";
 
-/// What rsync reads besides: its program and libraries, and who the users are.
+/// Other paths that rsync reads: its program, its libraries and the user database.
 const NEEDS: [&str; 14] = [
     "/usr",
     "/bin",
@@ -55,18 +55,17 @@ const NEEDS: [&str; 14] = [
     "/dev/urandom",
 ];
 
-/// Does for another node what it has asked for. Returns the exit code, unless this process becomes
-/// rsync.
+/// Serves a peer's request. Returns the exit code, unless it executes rsync.
 pub fn serve(node: &str, runtime: &Path, place: &Path) -> u8 {
     let asked = std::env::var_os("SSH_ORIGINAL_COMMAND").unwrap_or_default();
     let why = match asked.to_str() {
-        None | Some("") => "there is no shell here".to_owned(),
+        None | Some("") => "shell access is not allowed".to_owned(),
         Some(word @ ("session" | "ask")) => match relay(word, node, runtime) {
             Ok(()) => return 0,
             Err(why) => why,
         },
         Some(asked) => match send(asked, node, runtime, place) {
-            Ok(error) => format!("rsync cannot be started: {error}"),
+            Ok(error) => format!("cannot start rsync: {error}"),
             Err(why) => why,
         },
     };
@@ -74,16 +73,16 @@ pub fn serve(node: &str, runtime: &Path, place: &Path) -> u8 {
     1
 }
 
-/// Copies between the other node and the companion, until one of them ends.
+/// Relays between the peer and the companion until one of them disconnects.
 fn relay(word: &str, node: &str, runtime: &Path) -> Result<(), String> {
-    let lost = |error: io::Error| format!("the connection has ended: {error}");
+    let lost = |error: io::Error| format!("connection lost: {error}");
     let mut door = knock(runtime, &format!("{word} {node}"))?;
     let own = |fd: io::Result<std::os::fd::OwnedFd>| fd.map(File::from).map_err(lost);
-    // Not the buffered ones: each line is to leave at once.
+    // Unbuffered, so that each line is sent immediately.
     let mut input = own(io::stdin().as_fd().try_clone_to_owned())?;
     let mut output = own(io::stdout().as_fd().try_clone_to_owned())?;
     let mut back = door.try_clone().map_err(lost)?;
-    // A question ends before its answer begins.
+    // A query's input closes before its reply begins.
     let how = if word == "ask" { Shutdown::Write } else { Shutdown::Both };
     let sender = std::thread::Builder::new().name("sender".to_owned()).spawn(move || {
         let _ = pass_on(&mut input, &mut back);
@@ -94,9 +93,8 @@ fn relay(word: &str, node: &str, runtime: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Passes on what comes, until one side ends. Not by `io::copy`: that has the kernel move it, which
-/// locks the pipe to sshd while it waits for more. sshd would wait for the pipe, and all the files
-/// that it sends to that node with it.
+/// Copies until one side closes. Avoids `io::copy`, whose in-kernel copy locks the pipe to sshd
+/// while it waits for data. That would stall sshd and all its transfers to that node.
 fn pass_on(from: &mut impl Read, to: &mut impl Write) -> io::Result<()> {
     let mut part = [0; 1 << 14];
     loop {
@@ -109,19 +107,19 @@ fn pass_on(from: &mut impl Read, to: &mut impl Write) -> io::Result<()> {
     }
 }
 
-/// Becomes the rsync that sends files, if this may be. It returns only if that fails.
+/// Executes the sending rsync, if the request is allowed. Returns only on failure.
 fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Error, String> {
     let (options, path) = read(asked)?;
     let listed = std::fs::read(place.join("paths")).unwrap_or_default();
     let known: Vec<WirePath> = serde_json::from_slice(&listed).unwrap_or_default();
     let is_saved = [KEPT, UNDO].iter().any(|dir| path.starts_with(place.join(dir)));
     if !is_saved && !known.iter().any(|known| known.0 == path) {
-        return Err(format!("no [[sync]] here has {}", path.display()));
+        return Err(format!("no [[sync]] on this node lists {}", path.display()));
     }
     may(node, &path, runtime)?;
     let program = programs::find("rsync").ok_or("rsync is missing: install it")?;
     let mut command = Command::new(program);
-    // With a slash: what is in it, not the directory itself.
+    // The trailing slash selects the directory's contents.
     let contents = [path.as_os_str().as_bytes(), b"/"].concat();
     command.args(options).arg(".").arg(OsString::from_vec(contents));
     command.env_clear().env("PATH", "/usr/bin:/bin").current_dir("/");
@@ -130,20 +128,19 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     Ok(command.exec())
 }
 
-/// Leaves rsync nothing but to read the files that are sent, and what every program needs to run.
-/// Else a link in the directory, named by the receiver, would lead out of it. Kernels without that
-/// (before 5.13) leave it to rsync.
+/// Restricts rsync to reading the synced files and what it needs to run. Otherwise the receiver
+/// could name a symlink that leads out of the directory. Kernels before 5.13 leave this to rsync.
 fn confine(path: &Path) -> Result<(), String> {
     let paths: Vec<&Path> = NEEDS.iter().map(Path::new).chain([path]).collect();
     match read_only(&paths) {
         Err(error) if error.kind() != io::ErrorKind::Unsupported => {
-            Err(format!("rsync cannot be kept from the other files here: {error}"))
+            Err(format!("cannot restrict rsync to the synced files: {error}"))
         }
         _ => Ok(()),
     }
 }
 
-/// Whether this node owns the files, and the other one has a right to them.
+/// Whether this node owns the files and the peer may read them.
 fn may(node: &str, path: &Path, runtime: &Path) -> Result<(), String> {
     let name = serde_json::to_string(&WirePath::from(path)).unwrap_or_default();
     let door = knock(runtime, &format!("may {node} {}", name.trim_matches('"')))?;
@@ -152,24 +149,24 @@ fn may(node: &str, path: &Path, runtime: &Path) -> Result<(), String> {
     let read = read.and_then(|()| BufReader::new(door).read_line(&mut answer));
     match (read, answer.trim()) {
         (Ok(_), "yes") => Ok(()),
-        (Ok(_), "" | "no") => Err(format!("{} is not sent from here now", path.display())),
+        (Ok(_), "" | "no") => Err(format!("this node is not currently sending {}", path.display())),
         (Ok(_), why) => Err(why.to_owned()),
-        (Err(error), _) => Err(format!("the companion `sync` does not answer: {error}")),
+        (Err(error), _) => Err(format!("the companion `sync` is not responding: {error}")),
     }
 }
 
-/// Connects to the companion, and says this line.
+/// Connects to the companion and sends this line.
 fn knock(runtime: &Path, line: &str) -> Result<UnixStream, String> {
     let mut door = UnixStream::connect(runtime.join(SYNC_DOOR))
-        .map_err(|error| format!("the companion `sync` does not run: {error}"))?;
+        .map_err(|error| format!("the companion `sync` is not running: {error}"))?;
     let said = door.write_all(format!("{line}\n").as_bytes());
-    said.map_err(|error| format!("the companion `sync` does not listen: {error}"))?;
+    said.map_err(|error| format!("cannot write to the companion `sync`: {error}"))?;
     Ok(door)
 }
 
-/// Takes `rsync --server --sender …` apart: its options, and the one path.
+/// Parses `rsync --server --sender …` into its options and its single path.
 pub(super) fn read(asked: &str) -> Result<(Vec<String>, PathBuf), String> {
-    const ONLY: &str = "nothing but files is to be had here, and only to read";
+    const ONLY: &str = "only reading files is allowed";
     let mut words = split(asked).into_iter();
     let begins = [words.next(), words.next(), words.next()];
     if begins.iter().map(Option::as_deref).ne([Some("rsync"), Some("--server"), Some("--sender")]) {
@@ -182,21 +179,21 @@ pub(super) fn read(asked: &str) -> Result<(Vec<String>, PathBuf), String> {
         } else if is_harmless(&word) {
             options.push(word);
         } else {
-            return Err(format!("rsync's option {word} is not for this: {ONLY}"));
+            return Err(format!("rsync option {word} refused: {ONLY}"));
         }
     }
     let (Some(path), None) = (words.next(), words.next()) else {
-        return Err("one directory at a time: rsync is to name one".to_owned());
+        return Err("rsync must request exactly one directory".to_owned());
     };
-    let path = unescaped(&path).ok_or("this is no path")?;
+    let path = unescaped(&path).ok_or("invalid path")?;
     let path = Path::new(OsStr::from_bytes(&path));
-    // Whether it is one of the configured ones is decided by its very letters.
+    // It is compared literally with the configured paths.
     let plain: PathBuf = path.components().collect();
     Ok((options, plain))
 }
 
-/// The words that a shell would make of it. rsync itself puts a `\` before what means more to a
-/// shell; nothing else is understood, and nothing is expanded.
+/// Splits a command into words. rsync escapes shell metacharacters with `\`; no other syntax is
+/// supported, and nothing is expanded.
 fn split(text: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let mut letters = text.chars();
@@ -212,7 +209,7 @@ fn split(text: &str) -> Vec<String> {
     words
 }
 
-/// Whether an option of rsync's only says how to read.
+/// Whether an rsync option only affects how files are read.
 fn is_harmless(word: &str) -> bool {
     if let Some(long) = word.strip_prefix("--") {
         let (name, value) = long.split_once('=').unwrap_or((long, ""));
@@ -222,7 +219,7 @@ fn is_harmless(word: &str) -> bool {
     let Some(short) = word.strip_prefix('-').filter(|short| !short.is_empty()) else {
         return false;
     };
-    // What follows an `e` tells what the other rsync can: that option has no other sense here.
+    // Here `e` only introduces the capabilities of the remote rsync.
     let (letters, about) = short.split_once('e').unwrap_or((short, "."));
     let digit = |c: char| c.is_ascii_digit();
     letters.trim_end_matches(digit).chars().all(|letter| LETTERS.contains(letter))

@@ -1,15 +1,15 @@
 //! `latido sync setup`: two nodes exchange their public keys.
 //!
-//! They do it at the port at which files are fetched, sealed with a key that follows from the
-//! cluster's. A node takes a new key only while somebody has said so on it, within ten minutes; so
-//! who has got hold of the cluster's key alone cannot put in one.
+//! The exchange uses the sync port, and is encrypted with a key derived from the cluster key. A
+//! node accepts a new key only for ten minutes after the command was run on it, so a stolen cluster
+//! key is not enough to install one.
 //!
 //! ```text
-//!  who runs the command        the other node's companion
+//!  the requesting node         the other node's companion
 //!    LATIDO-SYNC 1        ──►
-//!                         ◄──  a word that is used once
-//!    sealed: Ask          ──►  that word is in it: nothing recorded is of use
-//!                         ◄──  sealed: Reply; nothing, if it cannot read the Ask
+//!                         ◄──  a nonce
+//!    encrypted: Ask       ──►  contains the nonce, which prevents replays
+//!                         ◄──  encrypted: Reply; nothing if it cannot decrypt the Ask
 //! ```
 use super::identity::{self, PublicKey};
 use super::programs;
@@ -31,31 +31,31 @@ use std::time::{Duration, Instant};
 const GREETING: &str = "LATIDO-SYNC 1";
 /// Its first byte.
 pub(super) const FIRST: u8 = GREETING.as_bytes()[0];
-/// What the sealed lines are for.
+/// The purposes to which the encrypted lines are bound.
 const ASK: &[u8] = b"latido sync setup: ask v1";
 const REPLY: &[u8] = b"latido sync setup: reply v1";
 /// Longest line, in bytes.
 const LINE_MAX: usize = 16 << 10;
-/// The whole of it takes no longer.
+/// Timeout for the whole exchange.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// A node takes new keys for so long after somebody has said so.
+/// How long a node accepts new keys after the command was run.
 const OPEN_FOR: Duration = Duration::from_secs(600);
-/// Until when it does: the boot, and the seconds since it.
+/// The file with that deadline: the boot id and the seconds since boot.
 const OPEN: &str = "open";
-/// Between two tries to reach the other nodes.
+/// Pause between attempts to reach the peers.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// Who asks, and its key.
+/// The requesting node and its key.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct SetupRequest {
-    /// The other side's word.
+    /// The responder's nonce.
     word: String,
-    /// Is to be in the reply.
+    /// A nonce that the reply must echo.
     question: String,
     cluster: String,
     from: String,
-    /// Whom it takes the other one for.
+    /// The expected name of the responder.
     to: String,
     key: String,
 }
@@ -65,18 +65,18 @@ struct SetupRequest {
 #[serde(default)]
 struct SetupReply {
     question: String,
-    /// The key of who answers; none: the asker's key was not taken.
+    /// The responder's key; `None`: the requester's key was not accepted.
     key: Option<String>,
-    /// It knows another key of who asks.
+    /// The responder knows a different key for the requester.
     renewed: bool,
-    /// Why there will be none, whatever is done there.
+    /// The reason for a refusal that running the command there cannot fix.
     refused: Option<String>,
     /// Programs that it lacks.
     missing: Vec<String>,
 }
 
-/// Answers one who is being set up. The node whose new key was taken, if one was. The settings are
-/// asked for when somebody has something to say.
+/// Answers a setup request. Returns the node whose new key was accepted, if any. The settings are
+/// fetched only once a request has arrived.
 pub(super) fn answer(
     stream: &TcpStream,
     settings: impl FnOnce() -> Arc<SyncSettings>,
@@ -87,7 +87,7 @@ pub(super) fn answer(
     }
     let word = to_hex(&random::<32>());
     send(stream, &word).ok()?;
-    // Strangers, and what was recorded, get nothing.
+    // Unauthenticated and replayed requests get no reply.
     let line = read_line(stream, end).ok()?;
     let settings = settings();
     let ask: SetupRequest = unseal(&settings, ASK, &line)?;
@@ -99,7 +99,7 @@ pub(super) fn answer(
     learned.then_some(ask.from)
 }
 
-/// What is said to it, and whether its key is a new one.
+/// The reply, and whether the requester's key is new.
 fn judge(ask: &SetupRequest, settings: &SyncSettings) -> (SetupReply, bool) {
     let reply = SetupReply {
         question: ask.question.clone(),
@@ -108,14 +108,14 @@ fn judge(ask: &SetupRequest, settings: &SyncSettings) -> (SetupReply, bool) {
     };
     let refuse = |why: String| (SetupReply { refused: Some(why), ..reply.clone() }, false);
     if ask.cluster != settings.cluster || ask.to != settings.node {
-        return refuse(format!("it is {} of {}", settings.node, settings.cluster));
+        return refuse(format!("it is node {} of cluster {}", settings.node, settings.cluster));
     }
     if !identity::others(settings).contains(&ask.from.as_str()) {
-        let why = "its configuration has no [[sync]] in which {} takes part: use the same file";
+        let why = "its configuration has no [[sync]] that includes {}: use the same file";
         return refuse(why.replace("{}", &ask.from));
     }
     let Some(key) = PublicKey::parse(&ask.key) else {
-        return refuse("it does not know keys of this kind".to_owned());
+        return refuse("unsupported key type".to_owned());
     };
     let known = identity::key_of(settings, &ask.from);
     let renewed = known.as_ref().is_some_and(|known| *known != key);
@@ -129,11 +129,11 @@ fn judge(ask: &SetupRequest, settings: &SyncSettings) -> (SetupReply, bool) {
     }
 }
 
-/// Has this node and the others know each other: waits until all others were told so, too. `say`
-/// prints a line for people.
+/// Exchanges keys with all peers, waiting until the command has been run there too. `say` prints a
+/// progress line.
 ///
 /// # Errors
-/// What stands in the way, with the cure.
+/// The reason for the failure, with the remedy.
 pub fn set_up(
     client: &mut Client,
     wait: Duration,
@@ -169,7 +169,7 @@ pub fn set_up(
         if waiting.is_empty() {
             let _ = std::fs::remove_file(settings.place.join(OPEN));
             let others = identity::others(&settings).join(", ");
-            return Ok(Ok(format!("{} and {others} know each other", settings.node)));
+            return Ok(Ok(format!("{} and {others} have exchanged keys", settings.node)));
         }
         if Instant::now() + PAUSE >= end {
             break;
@@ -178,27 +178,29 @@ pub fn set_up(
     }
     let list: Vec<String> = waiting.iter().map(|(node, why)| format!("{node}: {why}")).collect();
     Ok(Err(format!(
-        "{}. This node takes the others' keys for {} from the start of this command: it is enough \
-         to run it there within that time",
+        "{}. This node accepts its peers' keys for {} from the start of this command: just run \
+         it there within that time",
         list.join("; "),
         format_duration(OPEN_FOR)
     )))
 }
 
-/// Sees whether there is anything to set up, and takes new keys from now on.
+/// Checks the prerequisites and starts accepting new keys.
 fn begin(settings: &SyncSettings) -> Result<(), String> {
     if settings.syncs.is_empty() {
-        return Err("nothing is copied: the configuration has no [[sync]]: add one, then `latido \
-                    reload`"
-            .to_owned());
+        return Err(
+            "the configuration has no [[sync]]: add one, then run `latido reload`".to_owned()
+        );
     }
     if settings.keys.is_empty() {
-        return Err("the heartbeats carry no secret, so nobody can tell the other nodes from \
-                    strangers: `latido keygen` makes a key file for all nodes"
-            .to_owned());
+        return Err(
+            "there is no cluster key, so peers cannot be authenticated: run `latido keygen` to \
+             create a key file for all nodes"
+                .to_owned(),
+        );
     }
     if identity::others(settings).is_empty() {
-        return Err(format!("{} owns none of the groups whose files are copied", settings.node));
+        return Err(format!("{} shares no synced group with another node", settings.node));
     }
     let missing = programs::missing();
     if !missing.is_empty() {
@@ -211,8 +213,8 @@ fn begin(settings: &SyncSettings) -> Result<(), String> {
     Ok(())
 }
 
-/// Whether somebody has said that this node is to take new keys. Counted by a clock that nobody
-/// sets: that of the calendar may jump after the start.
+/// Whether this node currently accepts new keys. Uses the monotonic clock, because the wall clock
+/// may jump after boot.
 fn is_open(settings: &SyncSettings) -> bool {
     let text = std::fs::read_to_string(settings.place.join(OPEN)).unwrap_or_default();
     let Some((boot, until)) = text.trim().split_once(' ') else { return false };
@@ -222,12 +224,12 @@ fn is_open(settings: &SyncSettings) -> bool {
         && left.is_some_and(|left| (1..=OPEN_FOR.as_secs()).contains(&left))
 }
 
-/// Exchanges keys with one node. The error is what is in the way.
+/// Exchanges keys with one node.
 fn introduce(settings: &SyncSettings, report: &Report, node: &str) -> Result<(), String> {
     let alive = report.nodes.iter().any(|known| known.name == node && known.is_heard());
     let addresses = addresses(settings, report, node);
     let mut last = ConnectError::Nowhere.say(node, alive).to_string();
-    // Several may answer, and one be the node.
+    // Several addresses may respond, but only one may be the right node.
     for address in &addresses {
         let outcome = connect(std::slice::from_ref(address))
             .map_err(|why| why.say(node, alive).to_string())
@@ -249,9 +251,9 @@ fn exchange(
     let end = Instant::now() + PATIENCE;
     let lost = |error: io::Error| match error.kind() {
         ErrorKind::WouldBlock | ErrorKind::TimedOut => {
-            format!("{address} took the connection, and says nothing: try again")
+            format!("{address} accepted the connection but timed out: try again")
         }
-        _ => format!("{address} is not Latido, or has too much to do: {error}"),
+        _ => format!("{address} is not Latido, or is overloaded: {error}"),
     };
     let word = send(stream, GREETING).and_then(|()| read_line(stream, end)).map_err(lost)?;
     let question = to_hex(&random::<32>());
@@ -267,12 +269,12 @@ fn exchange(
     let reply = answer.ok().and_then(|line| unseal::<SetupReply>(settings, REPLY, &line));
     let Some(reply) = reply.filter(|reply| reply.question == question) else {
         return Err(format!(
-            "{address} cannot read what this node says: the key files differ. Copy this node's \
-             there, then `latido reload`"
+            "{address} cannot decrypt the request: the key files differ. Copy this node's key \
+             file there, then run `latido reload`"
         ));
     };
     if let Some(why) = reply.refused {
-        return Err(format!("{address} refuses: {why}"));
+        return Err(format!("{address} refused: {why}"));
     }
     let Some(key) = reply.key.as_deref().and_then(PublicKey::parse) else {
         let known = if reply.renewed { ", as this node has a new key" } else { "" };
@@ -281,7 +283,7 @@ fn exchange(
     identity::learn(settings, node, &key)?;
     match reply.missing.is_empty() {
         true => Ok(()),
-        false => Err(format!("it says: {}", reply.missing.join("; "))),
+        false => Err(format!("it reports: {}", reply.missing.join("; "))),
     }
 }
 
@@ -350,7 +352,7 @@ mod tests {
         }
     }
 
-    /// Has somebody ask a node, over a real connection: what became of it on both sides.
+    /// Runs a request against a node over a real connection. Returns the results of both sides.
     fn meet<T>(settings: &SyncSettings, ask: impl FnOnce(&TcpStream) -> T) -> (T, Option<String>) {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let address = listener.local_addr().expect("its number");
@@ -378,7 +380,7 @@ mod tests {
         let (said, learned) = meet(&pi, ask);
         assert_eq!(said, Err("run `latido sync setup` there, too".to_owned()));
         assert_eq!((learned, identity::key_of(&laptop, "pi")), (None, None));
-        // Of another boot, of long ago, and of a clock that makes no sense.
+        // Deadlines from another boot, in the past, and implausibly far ahead.
         std::fs::write(pi.place.join(OPEN), "other 99999999999\n").expect("written");
         assert!(!is_open(&pi));
         open_for(&pi, 0);
@@ -390,12 +392,12 @@ mod tests {
         assert_eq!(meet(&pi, ask).1.as_deref(), Some("laptop"));
         assert_eq!(identity::key_of(&pi, "laptop"), identity::own_key(&laptop).ok());
         assert_eq!(identity::key_of(&laptop, "pi"), identity::own_key(&pi).ok());
-        // Who is known already needs nobody there.
+        // A known key needs no command on the responder.
         std::fs::remove_file(pi.place.join(OPEN)).expect("removed");
         std::fs::remove_file(laptop.place.join("known/pi")).expect("removed");
         assert_eq!(meet(&pi, ask).1, None, "nothing new");
         assert!(identity::key_of(&laptop, "pi").is_some());
-        // One that was installed anew has another key.
+        // A reinstalled node has a different key.
         let anew = node(&dir, "laptop", 'c');
         let (said, _) = meet(&pi, |stream| exchange(stream, &anew, "pi", "127.0.0.1"));
         assert!(said.is_err_and(|why| why.contains("this node has a new key")));
@@ -460,6 +462,6 @@ mod tests {
         assert!(begin(&settings).is_err_and(|why| why.contains("`latido keygen`")));
         settings.keys.push((1, [7; 32]));
         settings.members = vec![vec!["laptop".to_owned()]];
-        assert!(begin(&settings).is_err_and(|why| why.contains("owns none of the groups")));
+        assert!(begin(&settings).is_err_and(|why| why.contains("shares no synced group")));
     }
 }

@@ -14,16 +14,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// Connections at once; more are refused.
+/// Maximum number of concurrent connections.
 const CLIENTS: usize = 64;
 const STACK: usize = 256 << 10;
-/// Who says nothing for so long after connecting is dropped.
+/// A client that sends nothing for this long after connecting is dropped.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Opens it, and serves it on threads of its own.
 ///
 /// # Errors
-/// The socket cannot be made.
+/// The socket cannot be created.
 pub(super) fn open(path: &Path, groups: Arc<SyncGroups>) -> io::Result<()> {
     // The companion before this one is dead: the engine starts one at a time.
     let _ = std::fs::remove_file(path);
@@ -33,7 +33,7 @@ pub(super) fn open(path: &Path, groups: Arc<SyncGroups>) -> io::Result<()> {
     thread::start("door", STACK, move || {
         for stream in listener.incoming() {
             let Ok(stream) = stream else {
-                // Out of descriptors, most likely: not a hundred times a millisecond.
+                // Probably out of descriptors: avoid spinning.
                 std::thread::sleep(Duration::from_millis(100));
                 continue;
             };
@@ -43,7 +43,7 @@ pub(super) fn open(path: &Path, groups: Arc<SyncGroups>) -> io::Result<()> {
             }
             let (groups, guests) = (groups.clone(), clients.clone());
             let served = thread::start("guest", STACK, move || {
-                // Whoever has gone hears no answer.
+                // A client that has disconnected needs no reply.
                 let _ = serve(stream, &groups);
                 guests.fetch_sub(1, Ordering::AcqRel);
             });
@@ -55,7 +55,7 @@ pub(super) fn open(path: &Path, groups: Arc<SyncGroups>) -> io::Result<()> {
     Ok(())
 }
 
-/// One line, and not a byte more: what follows may be for somebody else.
+/// Reads exactly one line, because the following bytes may be for another reader.
 fn line(stream: &mut UnixStream, longest: u64) -> io::Result<String> {
     let (mut line, mut byte) = (Vec::new(), [0]);
     while uninterrupted(|| stream.read(&mut byte))? == 1 && byte[0] != b'\n' {
@@ -78,7 +78,7 @@ fn serve(mut stream: UnixStream, groups: &Arc<SyncGroups>) -> io::Result<()> {
         }
         "ended" => {
             let (limit, group) = limit(rest);
-            // Whoever has given up has hung up.
+            // The caller cancels by disconnecting.
             let gone = || {
                 let mut byte = [0];
                 let waiting = rustix::net::RecvFlags::PEEK | rustix::net::RecvFlags::DONTWAIT;
@@ -98,22 +98,22 @@ fn serve(mut stream: UnixStream, groups: &Arc<SyncGroups>) -> io::Result<()> {
             groups.may_read(node, &path.0).err().unwrap_or_else(|| "yes".to_owned())
         }
         "now" => groups.compare_now(rest),
-        _ => format!("there is no command {word}"),
+        _ => format!("unknown command {word}"),
     };
     writeln!(stream, "{}", answer.replace('\n', " "))
 }
 
-/// A question of `latido sync`, on this node or on another one.
+/// Answers a local or remote query from `latido sync`.
 fn answer(stream: UnixStream, node: &str, groups: &SyncGroups) -> io::Result<()> {
     let mut line = Vec::new();
     BufReader::new(&stream).take(LINE_MAX).read_until(b'\n', &mut line)?;
     let mut output = BufWriter::new(&stream);
-    // What was begun is finished, even if nobody listens any more.
+    // Finish the work even if the client has disconnected.
     let mut say = |answer: QueryReply| {
         let _ = serde_json::to_writer(&mut output, &answer).map(|()| output.write_all(b"\n"));
     };
     let done = serde_json::from_slice(&line)
-        .map_err(|error| format!("this release does not know that question: {error}"))
+        .map_err(|error| format!("this release does not support that request: {error}"))
         .and_then(|question| groups.answer(node, &question, &mut say));
     say(done.map_or_else(QueryReply::Failed, |()| QueryReply::Done));
     output.flush()
@@ -125,7 +125,7 @@ fn limit(text: &str) -> (Duration, &str) {
     (Duration::from_millis(limit.parse().unwrap_or(0)), group)
 }
 
-/// The receiver of another node, which ssh has let in.
+/// Serves a peer's receiver, which ssh has authenticated.
 fn session(mut stream: UnixStream, node: &str, groups: &Arc<SyncGroups>) -> io::Result<()> {
     let hello = line(&mut stream, LINE_MAX)?;
     let hello: Hello = serde_json::from_slice(hello.as_bytes())?;

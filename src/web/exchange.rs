@@ -1,10 +1,10 @@
 //! The exchange of node status between the web companions of a cluster.
 //!
-//! Each one asks every other one by HTTP, again and again: the answer comes as soon as there is
-//! news, or after [`HOLD`]. Questions and answers are sealed by a key that follows from the
-//! cluster's, so that they need no TLS. A recorded question, sent again, is answered with what its
-//! sender cannot read. An order (somebody has logged in here and moves a group there) is carried
-//! out once: it bears a word that the other desk has given out for one order.
+//! Each companion long-polls every peer over HTTP: the reply comes as soon as something changes, or
+//! after [`HOLD`]. Requests and replies are encrypted with a key derived from the cluster key, so
+//! they need no TLS. A replayed request gets a reply that the attacker cannot read. A command (a
+//! user logged in here moves a group there) runs only once, because it carries the peer's
+//! single-use token.
 use super::ddns;
 use super::logouts::EndedSessions;
 use super::notify::ChannelReport;
@@ -29,70 +29,70 @@ use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
-/// Where questions go.
+/// The route for requests.
 pub(super) const PATH: &str = "/exchange";
-/// A desk that was not heard for so long is not there.
+/// A peer that is silent for this long is unreachable.
 pub(super) const SILENT: Duration = Duration::from_secs(5);
-/// An answer waits so long for news.
+/// How long a reply waits for a change.
 const HOLD: Duration = Duration::from_secs(2);
-/// Between two tries to reach a desk.
+/// Pause between attempts to reach a peer.
 const AGAIN: Duration = Duration::from_secs(1);
-/// Longest question and longest answer, in bytes.
+/// Maximum size of a request or reply, in bytes.
 pub(super) const WORDS_MAX: usize = 2 << 20;
 /// Records in one answer.
 const BATCH: usize = 300;
-/// Bytes that are kept of another node's history, twice.
+/// Size in bytes of each of the two files of a peer's history.
 const KEPT: u64 = 512 << 10;
-/// Words for orders that may be out at once.
+/// Maximum number of outstanding command tokens.
 const TICKETS: usize = 64;
 
-/// A question.
+/// A request.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct PeerRequest {
-    /// Who asks.
+    /// The sender.
     node: String,
-    /// The number of the last event that it has of us.
+    /// The number of our last event that it has received.
     since: u64,
-    /// The last news that it has of us.
+    /// The last value of our change counter that it has seen.
     seen: u64,
-    /// What somebody wants done here, and the word that permits it.
+    /// A command to run here, with the token that permits it.
     order: Option<(String, ControlRequest)>,
 }
 
-/// What one desk tells another.
+/// The reply to a peer.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct PeerUpdate {
-    /// Who says it.
+    /// The sender.
     pub(super) node: String,
     /// Its clock, in seconds since 1970.
     pub(super) time: f64,
-    /// Counts its news.
+    /// Its change counter.
     pub(super) news: u64,
     /// The cluster as that node sees it.
     pub(super) status: Option<Report>,
-    /// So old is that, in seconds: its engine may hang.
+    /// The age of the status, in seconds: its engine may hang.
     pub(super) age: f64,
-    /// What it has noted since the last time.
+    /// Its events since the last request.
     pub(super) events: Vec<Record>,
     /// The number of its last event.
     pub(super) last: u64,
-    /// What people were told by it, or are being told.
+    /// The notifications that it has sent or is sending.
     pub(super) told: Vec<ChannelReport>,
-    /// What those who answer for names were told by it.
+    /// The updates that it has sent to DNS providers.
     pub(super) names: Vec<ddns::SentUpdate>,
-    /// Its own addresses of the page.
+    /// The addresses of its status page.
     pub(super) pages: Vec<SocketAddr>,
     /// Sessions that were ended by "Log out", on any node.
     pub(super) logouts: EndedSessions,
-    /// Permits one order.
+    /// A token that permits one command.
     pub(super) ticket: String,
-    /// What came of an order.
+    /// The result of a command.
     pub(super) done: Option<ControlReply>,
 }
 
-/// Words that permit an order, each once.
+/// Single-use command tokens.
 #[derive(Default)]
 pub(super) struct OneTimeTokens(std::sync::Mutex<VecDeque<String>>);
 
@@ -114,7 +114,7 @@ impl OneTimeTokens {
     }
 }
 
-/// Answers a question of another desk; `None`: it is from none.
+/// Answers a peer's request; `None`: it is not from a peer.
 pub(super) async fn answer(desk: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8>> {
     let text = desk.open(b"question", sealed).await?;
     let question: PeerRequest = serde_json::from_slice(&text).ok()?;
@@ -132,9 +132,9 @@ pub(super) async fn answer(desk: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8
     }
     words.node = desk.node().to_owned();
     words.news = *desk.own_news().borrow();
-    // Until the engine has said it, as far as it is known there.
+    // Until the engine has reported it, echo the peer's value.
     words.last = desk.noted().unwrap_or(question.since);
-    // Its own count may be that of a history that was removed since.
+    // The peer's number may refer to a history that has since been removed.
     let since = if question.since > words.last { 0 } else { question.since };
     words.events = desk.own_since(since, BATCH);
     if let Some((report, age)) = desk.status() {
@@ -146,11 +146,11 @@ pub(super) async fn answer(desk: &Arc<WebState>, sealed: &[u8]) -> Option<Vec<u8
     words.logouts = desk.logouts.current();
     words.ticket = desk.tickets.give();
     words.time = now();
-    // Bound to the question: nobody can send an older answer in its place.
+    // Bound to the request, so that an older reply cannot be replayed.
     Some(seal(&desk.keys(), &purpose(sealed), &serde_json::to_vec(&words).ok()?))
 }
 
-/// What an answer to this question is sealed for.
+/// The encryption context of the reply to this request.
 fn purpose(question: &[u8]) -> Vec<u8> {
     [b"answer", question.get(..41).unwrap_or(question)].concat()
 }
@@ -160,7 +160,7 @@ fn now() -> f64 {
     since.as_secs_f64()
 }
 
-/// Asks every other node's desk until the end.
+/// Polls every peer until the process exits.
 pub(super) async fn run(desk: Arc<WebState>) {
     for node in desk.others().into_keys() {
         tokio::spawn(ask(desk.clone(), node));
@@ -181,7 +181,7 @@ async fn ask(desk: Arc<WebState>, node: String) {
     }
 }
 
-/// The numbers of a reinstalled node begin again. What it noted before would pass for news.
+/// A reinstalled node restarts its numbering, so its earlier records would appear to be new.
 fn latest_history(mut records: Vec<Record>) -> Vec<Record> {
     let again = records.windows(2).rposition(|two| two[1].number < two[0].number);
     records.split_off(again.map_or(0, |before| before + 1))
@@ -192,14 +192,14 @@ fn kept(desk: &WebState, node: &str) -> PathBuf {
     history::place(&desk.known.place, &desk.known.cluster, node).join(history::ELSEWHERE)
 }
 
-/// Writes another node's records. Nobody waits for that: a disk may hang.
+/// Writes a peer's records in the background, because a disk may hang.
 async fn keep(ring: Ring, place: PathBuf, mut waiting: mpsc::Receiver<Vec<Record>>) {
     while let Some(events) = waiting.recv().await {
         let (ring, place) = (ring.clone(), place.clone());
         let write = move || {
             let made = place.parent().map_or(Ok(()), std::fs::create_dir_all);
             if let Err(error) = made.and_then(|()| ring.append(&events)) {
-                println!("the other node's history is not kept: {}: {error}", place.display());
+                println!("cannot save the peer's history in {}: {error}", place.display());
             }
         };
         let _ = tokio::task::spawn_blocking(write).await;
@@ -226,8 +226,8 @@ async fn connect(desk: &WebState, node: &str) -> Result<(PeerConn, SocketAddr), 
     Err(why)
 }
 
-/// Where a node's desk may be: where it was, from where its heartbeats come, then what the
-/// configuration names.
+/// A peer's candidate addresses: the last working one, the source of its heartbeats, then the
+/// configured ones.
 async fn addresses(desk: &WebState, node: &str) -> Vec<SocketAddr> {
     let status = desk.status();
     let known = status.iter().flat_map(|(report, _)| &report.nodes).find(|one| one.name == node);
@@ -250,7 +250,7 @@ async fn addresses(desk: &WebState, node: &str) -> Vec<SocketAddr> {
     desk.with_other(node, |other| {
         found.retain(|address| Some(*address) != other.place);
         found.splice(0..0, other.place);
-        // Once all were strangers everything may have changed.
+        // If all belonged to other nodes, retry them: they may have changed.
         if found.iter().all(|address| other.strangers.contains(address)) {
             other.strangers.clear();
         }
@@ -319,7 +319,7 @@ async fn send(
     timeout(SILENT, work).await.map_err(|_| msg!(web_peer_silent))?
 }
 
-/// Notes what another desk has said.
+/// Stores a peer's update.
 pub(super) fn take(
     desk: &Arc<WebState>,
     node: &str,
@@ -331,7 +331,7 @@ pub(super) fn take(
         // A third node may not reach the one where it happened.
         desk.changed();
     }
-    // By our clock: only then the records of both can be put into one order.
+    // Convert to our clock, so that the records of both nodes can be sorted together.
     let late = now() - words.time;
     let mut events = std::mem::take(&mut words.events);
     events.retain(|record| record.node == node);
@@ -354,7 +354,7 @@ pub(super) fn take(
     if events.is_empty() {
         return desk.changed_elsewhere();
     }
-    // What had happened before the two met is no news.
+    // Events from before the first contact are not announced.
     if fresh {
         desk.tell(&events);
     }
@@ -362,10 +362,10 @@ pub(super) fn take(
     let _ = writes.try_send(events);
 }
 
-/// Has another node's desk carry out an order.
+/// Runs a command through a peer's web companion.
 ///
 /// # Errors
-/// Why not, and what to do.
+/// The reason for the failure, with the remedy.
 pub(super) async fn order(desk: &WebState, node: &str, order: ControlRequest) -> ControlReply {
     let ticket =
         desk.with_other(node, |other| other.said.as_ref().map(|(words, _)| words.ticket.clone()));

@@ -1,18 +1,17 @@
 //! The web companion (`latido desk`): the engine's interface to the outside. It serves the page and
 //! the metrics, sends notifications, and points dynamic DNS names at the serving node.
 //!
-//! A process of its own, because it faces the network, needs large libraries, and may wait for
-//! anybody. It runs ([`run`]) as an unprivileged user of its own. Its standard input is a
-//! connection to the control socket that may do no more than what the page offers. When that
-//! connection ends it ends.
+//! It is a separate process, because it faces the network, needs large libraries, and may block. It
+//! runs ([`run`]) as its own unprivileged user. Its standard input is a control socket connection
+//! restricted to what the status page offers; it exits when that connection closes.
 //!
-//! One thread does everything, as tasks that wait for each other's news:
+//! All work runs as asynchronous tasks on one thread:
 //!
 //! ```text
-//!  engine ──events, status──► Desk ◄──what they see── exchange ◄──► the other nodes' desks
+//!  engine ──events, status──► Desk ◄──what they see── exchange ◄──► the peers
 //!                              │
 //!            page, metrics ◄───┼───► notify ──► mail, webhooks, brokers, programs
-//!                              └───► names ──► who answers for names in the Internet
+//!                              └───► names ──► DNS providers
 //! ```
 mod body;
 mod clock;
@@ -57,16 +56,16 @@ use std::os::unix::net::UnixStream;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The engine takes a companion that prints nothing for so long for a dead one.
+/// The engine treats a companion that prints nothing for too long as dead.
 const ALIVE: Duration = Duration::from_secs(2);
 
-/// The files of the page in every situation that it must tell at a glance: for a browser's eyes.
+/// Sample status pages for every situation, for visual review in a browser.
 #[doc(hidden)]
 pub fn sample_pages() -> Vec<(String, String)> {
     page::sample_pages()
 }
 
-/// The process itself. Returns the exit code.
+/// The entry point of the process. Returns the exit code.
 pub fn run() -> u8 {
     companion::main(c"latido-desk", AfterEngine::Killed, Client::desk, role, |client, known| {
         match tokio::runtime::Builder::new_current_thread().enable_all().build() {
@@ -96,7 +95,7 @@ async fn serve(connection: UnixStream, known: DeskReport) -> CompanionExit {
     let (engine, events) = match EngineClient::connect(connection) {
         Ok(connected) => connected,
         Err(error) => {
-            let why = format!("the connection to the engine cannot be used: {error}");
+            let why = format!("cannot use the connection to the engine: {error}");
             return CompanionExit::Failed(why);
         }
     };
@@ -114,7 +113,7 @@ async fn serve(connection: UnixStream, known: DeskReport) -> CompanionExit {
     CompanionExit::Ended
 }
 
-/// Says that this process does its work.
+/// Signals that this process is alive.
 async fn live() {
     loop {
         companion::keep_alive();

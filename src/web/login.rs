@@ -12,19 +12,19 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// How long a login lasts.
 pub(super) const LASTS: Duration = Duration::from_secs(12 * 3600);
-/// Wrong passwords in a row that cost nothing: a typing mistake.
+/// Consecutive wrong passwords allowed without a delay, for typing mistakes.
 const FREE: u32 = 3;
 /// The same for all clients of a proxy together. The proxy may pass on an address that a client has
 /// made up, and that must not buy more guesses.
 const FREE_BY_PROXY: u32 = 50;
-/// Addresses whose mistakes are counted; the one that was quiet longest makes room.
+/// Maximum number of tracked addresses; the least recently seen is evicted.
 const COUNTED: usize = 256;
-/// The pauses for those who guess.
+/// Back-off after further failed logins.
 const PAUSES: Backoff = Backoff::millis(1000, 300_000);
-/// Passwords that are looked at or wait for that: each takes memory and a good part of a second.
+/// Maximum password checks running or queued: each takes memory and a good part of a second.
 const WAITING: usize = 4;
 
-/// What a hash costs: OWASP's recommendation with the least memory.
+/// The hash cost: OWASP's recommendation with the least memory.
 fn hasher() -> Argon2<'static> {
     let params = Params::new(7 << 10, 5, 1, None).unwrap_or_default();
     Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
@@ -39,22 +39,22 @@ pub fn hash(password: &str) -> Result<String, String> {
     hash.map(|hash| hash.to_string()).map_err(|error| error.to_string())
 }
 
-/// Who has logged in, as a cookie says it.
+/// A login session, as stored in its cookie.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Session {
     pub(super) user: String,
-    /// It ends then, in seconds since 1970.
+    /// Its expiry, in seconds since 1970.
     pub(super) until: u64,
-    /// What forms must bring back.
+    /// The CSRF token that forms must send back.
     pub(super) token: String,
-    /// The beginning of the password's hash: another password ends what was begun by the old one.
+    /// The salt of the password hash, so that a password change ends existing sessions.
     hash: String,
 }
 
 impl Session {
-    /// The session of a cookie; `None`: it is none, or over, or its user is gone.
+    /// The session in a cookie; `None`: it is invalid or expired, or its user was removed.
     ///
-    /// Every node of the cluster opens it: after a takeover nobody has to log in again.
+    /// Every node can decrypt it, so logins survive a takeover.
     pub(super) fn read(
         cookie: &str,
         keys: &SealKeys,
@@ -63,7 +63,7 @@ impl Session {
         let text = open(keys, b"session", &from_hex(cookie)?)?;
         let session: Session = serde_json::from_slice(&text).ok()?;
         let (_, hash) = users.iter().find(|(name, _)| *name == session.user)?;
-        // One from a time when the clock was far ahead would never end.
+        // A session created while the clock was far ahead would never expire.
         let lasts = now()..now() + LASTS.as_secs() + 3600;
         (lasts.contains(&session.until) && mark(hash) == session.hash).then_some(session)
     }
@@ -79,7 +79,7 @@ pub(super) fn now() -> u64 {
     since.as_secs()
 }
 
-/// Tells one hash from another, and nothing of the password: its salt.
+/// The salt, which identifies a hash and reveals nothing about the password.
 fn mark(hash: &str) -> String {
     hash.split('$').nth(4).unwrap_or_default().to_owned()
 }
@@ -114,7 +114,7 @@ struct FailedLogins {
     last: Instant,
 }
 
-/// Lets people in.
+/// Verifies and throttles logins.
 pub(super) struct Authenticator {
     guesses: Mutex<Vec<FailedLogins>>,
     /// One at a time: hashes take memory.
@@ -122,12 +122,12 @@ pub(super) struct Authenticator {
     waiting: tokio::sync::Semaphore,
 }
 
-/// Why somebody does not come in.
+/// Why a login failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LoginError {
     /// The name or the password is wrong.
     Wrong,
-    /// Too many wrong ones came from there: so long nobody is asked.
+    /// Too many failures from this source: logins are refused for this long.
     Wait(Duration),
 }
 
@@ -143,7 +143,7 @@ impl Default for Authenticator {
 }
 
 impl Authenticator {
-    /// Looks at a name and a password that came from these sources.
+    /// Verifies a name and password from these sources.
     pub(super) async fn enter(
         &self,
         (name, password): (&str, String),
@@ -158,7 +158,7 @@ impl Authenticator {
         };
         let Ok(_turn) = self.turn.acquire().await else { return Err(LoginError::Wrong) };
         let known = users.iter().find(|(user, _)| user == name).map(|(_, hash)| hash.clone());
-        // Who does not exist takes as long as who does.
+        // Hash for unknown users too, so timing reveals nothing.
         let hash = known.clone().unwrap_or_else(|| NOBODY.to_owned());
         let looked = tokio::task::spawn_blocking(move || fits(&password, &hash)).await;
         let hash = known.filter(|_| looked.unwrap_or(false));
@@ -171,7 +171,7 @@ impl Authenticator {
         Ok(Session { user, until: now() + LASTS.as_secs(), token, hash: mark(&hash) })
     }
 
-    /// How long nobody from there is asked.
+    /// How much longer this source is blocked.
     fn pause(&self, from: LoginSource) -> Option<Duration> {
         let guesses = lock(&self.guesses);
         let one = guesses.iter().find(|one| one.from == from)?;
@@ -186,7 +186,7 @@ impl Authenticator {
             (one.count, one.last) = (one.count.saturating_add(1), last);
             if one.count > from.free() && one.count.is_power_of_two() {
                 println!(
-                    "page: {} wrong passwords from {from}; it has to wait longer now",
+                    "page: {} wrong passwords from {from}; increasing the login delay",
                     one.count
                 );
             }

@@ -1,7 +1,7 @@
 //! Sessions that "Log out" has ended.
 //!
-//! A session is a sealed cookie that every node can open, so its end has to be remembered: each
-//! node keeps the list on disk, and sends it with each answer to the other nodes.
+//! A session is an encrypted cookie that every node accepts, so logouts must be recorded. Each node
+//! keeps the list on disk and includes it in each reply to its peers.
 use super::login::{LASTS, Session, now};
 use latido_config::{Durability, StateFile};
 use latido_platform::thread::lock;
@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-/// So many sessions are remembered one by one.
+/// The number of sessions recorded individually.
 const REMEMBERED: usize = 256;
 /// Longest token of a session, in bytes.
 const TOKEN_MAX: usize = 64;
@@ -21,7 +21,7 @@ const TOKEN_MAX: usize = 64;
 pub(super) struct EndedSessions {
     /// When each would have expired, and its token.
     each: BTreeSet<(u64, String)>,
-    /// All that expire by then are over: the oldest entries, for which there is no room.
+    /// All sessions that expire by this time have ended. This covers the evicted entries.
     all_until: u64,
 }
 
@@ -53,7 +53,7 @@ impl Logouts {
         self.merge(EndedSessions { each, all_until: 0 });
     }
 
-    /// Adds another node's list. Whether there was news in it.
+    /// Merges a peer's list. Returns whether anything changed.
     pub(super) fn merge(&self, other: EndedSessions) -> bool {
         let mut ended = lock(&self.ended);
         let before = ended.clone();
@@ -84,7 +84,7 @@ impl Logouts {
             let file = lock(&file);
             let ended = lock(&ended).clone();
             if let Err(error) = file.write(&ended) {
-                println!("a logout cannot be saved in {}: {error}", file.path().display());
+                println!("cannot save a logout in {}: {error}", file.path().display());
             }
         };
         let limit = std::time::Duration::from_secs(2);

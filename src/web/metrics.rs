@@ -1,4 +1,4 @@
-//! Figures for Prometheus and for whatever else reads its format. docs/metrics.md lists them all.
+//! Metrics in the Prometheus format. docs/metrics.md lists them all.
 mod services;
 
 use super::state::WebState;
@@ -12,19 +12,19 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
-/// The route has just asked the engine: an older status is that of one that does not answer.
+/// The route has just refreshed the status, so an older one means an unresponsive engine.
 const UNANSWERED: Duration = Duration::from_secs(2);
 /// Events that are always about a group, beside `group-…`; and those that may be.
 const OF_GROUPS: [&str; 4] = ["takeover", "switchover", "split-brain", "health"];
 const OF_EITHER: [&str; 4] = ["held-back", "resource", "data", "command"];
 
-/// Families of series: each with its type and its help once.
+/// Writes metric families, each with one TYPE and one HELP line.
 #[derive(Default)]
 struct MetricsWriter {
     text: String,
     /// How often each series of the present family has been written.
     written: BTreeMap<String, u32>,
-    /// As OpenMetrics has it: a counter's family lacks the `_total` of its series.
+    /// OpenMetrics format: a counter's family name omits `_total`.
     open: bool,
 }
 
@@ -52,7 +52,7 @@ impl MetricsWriter {
             let before = if place == 0 { '{' } else { ',' };
             let _ = write!(self.text, "{before}{label}=\"{}\"", escape(text));
         }
-        // Two links or devices may have one name, but no series may stand twice.
+        // Two links or devices may share a name, but series must be unique.
         let count = self.written.entry(self.text[start..].to_owned()).or_default();
         *count += 1;
         if *count > 1 && !labels.is_empty() {
@@ -75,23 +75,19 @@ fn truth(yes: bool) -> f64 {
     f64::from(u8::from(yes))
 }
 
-/// Names may have anything in them.
+/// Names may contain any character.
 fn escape(text: &str) -> String {
     text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
 }
 
-/// Everything, in the format that is asked for.
+/// All metrics, in the requested format.
 pub(super) async fn text(desk: &WebState, open: bool) -> String {
     let mut figures = MetricsWriter { open, ..MetricsWriter::default() };
     figures.family("latido_build_info", MetricKind::Gauge, "The version of Latido on this node.");
     let build = [("version", env!("CARGO_PKG_VERSION")), ("node", desk.node())];
     figures.put("latido_build_info", &build, 1.0);
     let status = desk.status().filter(|(_, age)| *age < UNANSWERED);
-    figures.family(
-        "latido_engine_up",
-        MetricKind::Gauge,
-        "Whether the engine of this node answers.",
-    );
+    figures.family("latido_engine_up", MetricKind::Gauge, "Whether this node's engine responds.");
     figures.put("latido_engine_up", &[], truth(status.is_some()));
     if let Some((report, _)) = &status {
         own(&mut figures, report);
@@ -107,7 +103,7 @@ pub(super) async fn text(desk: &WebState, open: bool) -> String {
     figures.family(
         "latido_desk_up",
         MetricKind::Gauge,
-        "Whether the page of another node is reached.",
+        "Whether a peer's web companion is reachable.",
     );
     for (name, other) in desk.others() {
         figures.put("latido_desk_up", &[("node", &name)], truth(other.is_there()));
@@ -126,28 +122,24 @@ fn own(figures: &mut MetricsWriter, report: &Report) {
         figures.put(name, &[], value);
     };
     let problems = report.problems.len() as f64;
-    gauge("latido_problems", "What needs attention: the sentences in `latido status`.", problems);
+    gauge("latido_problems", "Number of problems listed by `latido status`.", problems);
     gauge("latido_ready", "Whether this node may claim groups.", truth(report.ready));
     let cut_off = truth(report.cut_off);
-    gauge("latido_cut_off", "Whether this node hears no other, by its own fault.", cut_off);
+    gauge("latido_cut_off", "Whether a local fault isolates this node.", cut_off);
     let uptime = report.uptime_s as f64;
     gauge("latido_engine_uptime_seconds", "Time since the engine was started.", uptime);
     let safe = truth(report.quorum.safe);
-    gauge("latido_quorum_safe", "Whether no two nodes can own one group.", safe);
+    gauge("latido_quorum_safe", "Whether the quorum rule prevents split brain.", safe);
     let maintenance = truth(report.maintenance.is_some());
-    gauge("latido_maintenance", "Whether people are at work on this node.", maintenance);
+    gauge("latido_maintenance", "Whether this node is in maintenance mode.", maintenance);
     let unfit = truth(!report.unfit.is_empty());
-    gauge("latido_unfit", "Whether this machine is not fit to serve: heat, voltage, disk.", unfit);
+    gauge("latido_unfit", "Whether this machine is unhealthy: heat, voltage, disk.", unfit);
     let gate = truth(report.gate.active);
-    gauge(
-        "latido_lease_gate_active",
-        "Whether the kernel silences addresses without a lease.",
-        gate,
-    );
+    gauge("latido_lease_gate_active", "Whether the kernel blocks addresses without a lease.", gate);
     let armed = report.watchdog.kind.known().is_some_and(|kind| kind != WatchdogKind::None);
     gauge(
         "latido_watchdog_armed",
-        "Whether something resets this machine when it hangs.",
+        "Whether a watchdog resets this machine if it hangs.",
         truth(armed),
     );
     let counters = &report.counters;
@@ -156,7 +148,7 @@ fn own(figures: &mut MetricsWriter, report: &Report) {
     figures.family(
         "latido_frames_received_total",
         MetricKind::Counter,
-        "Frames that came, by what they were.",
+        "Frames received, by result.",
     );
     for (result, count) in [
         ("fresh", counters.fresh),
@@ -178,22 +170,18 @@ fn nodes(figures: &mut MetricsWriter, report: &Report) {
     };
     figures.family("latido_node_state", MetricKind::Gauge, "The state of each node and witness.");
     for (node, kind) in voters() {
-        // It reports, so it lives.
+        // The reporting node is alive.
         let state = if node.me { StateWord::Known(NodeState::Alive) } else { node.state.clone() };
         figures.states("latido_node_state", &[("node", &node.name), ("type", kind)], &state);
     }
-    figures.family(
-        "latido_node_standby",
-        MetricKind::Gauge,
-        "Whether a node takes nothing, on purpose.",
-    );
+    figures.family("latido_node_standby", MetricKind::Gauge, "Whether a node is in standby.");
     for node in &report.nodes {
         figures.put("latido_node_standby", &[("node", &node.name)], truth(node.standby));
     }
     figures.family(
         "latido_node_silence_seconds",
         MetricKind::Gauge,
-        "Time since a node was heard.",
+        "Time since a node's last heartbeat.",
     );
     for node in voters().map(|(node, _)| node) {
         if let Some(ms) = node.silence_ms {
@@ -222,31 +210,28 @@ fn paths(figures: &mut MetricsWriter, nodes: &[NodeReport]) {
             "Whether a link to a node works both ways.",
             |link| Some(truth(link.state == LinkState::Up)),
         ),
-        ("latido_path_rtt_seconds", MetricKind::Gauge, "Round trip on a link, smoothed.", |link| {
+        ("latido_path_rtt_seconds", MetricKind::Gauge, "Smoothed round-trip time.", |link| {
             link.rtt_mean_us.map(|us| us as f64 / 1e6)
         }),
         (
             "latido_path_jitter_seconds",
             MetricKind::Gauge,
-            "How much the travelling time varies.",
+            "Variation of the transit time.",
             |link| link.jitter_us.map(|us| us as f64 / 1e6),
         ),
         (
             "latido_path_loss_ratio",
             MetricKind::Gauge,
-            "Frames lost within the last minute.",
+            "Fraction of frames lost in the last minute.",
             |link| link.loss_ppm.map(|ppm| f64::from(ppm) / 1e6),
         ),
-        (
-            "latido_path_frames_total",
-            MetricKind::Counter,
-            "Frames that the node has sent.",
-            |link| Some(link.sent as f64),
-        ),
+        ("latido_path_frames_total", MetricKind::Counter, "Frames sent by the peer.", |link| {
+            Some(link.sent as f64)
+        }),
         (
             "latido_path_frames_lost_total",
             MetricKind::Counter,
-            "Those that did not come.",
+            "Frames from the peer that were lost.",
             |link| Some(link.lost as f64),
         ),
     ];
@@ -271,15 +256,11 @@ fn groups(figures: &mut MetricsWriter, report: &Report) {
             figures.put("latido_group_owner", &labels, truth(owns));
         }
     }
-    figures.family(
-        "latido_group_state",
-        MetricKind::Gauge,
-        "What the owner of a group does with it.",
-    );
+    figures.family("latido_group_state", MetricKind::Gauge, "The state of a group on its owner.");
     for group in &report.groups {
         figures.states::<Phase>("latido_group_state", &[("group", &group.name)], &group.state);
     }
-    figures.family("latido_group_health", MetricKind::Gauge, "Whether a group is served.");
+    figures.family("latido_group_health", MetricKind::Gauge, "The health of a group.");
     for group in &report.groups {
         figures.states("latido_group_health", &[("group", &group.name)], &group.health.state);
     }
@@ -294,10 +275,10 @@ fn known_health(group: &GroupReport) -> Option<HealthState> {
 fn group_values(figures: &mut MetricsWriter, report: &Report) {
     type Value = fn(&GroupReport) -> Option<f64>;
     let families: [(&str, &str, Value); 7] = [
-        ("latido_group_serving", "Whether a group runs, and its checks pass.", |group| {
+        ("latido_group_serving", "Whether a group is running and its checks pass.", |group| {
             Some(truth(known_health(group)? == HealthState::Serving))
         }),
-        ("latido_group_outage_seconds", "How long the present outage has lasted.", |group| {
+        ("latido_group_outage_seconds", "Duration of the current outage.", |group| {
             known_health(group)?;
             Some(if group.health.is_outage() { group.health.since_s as f64 } else { 0.0 })
         }),
@@ -307,13 +288,13 @@ fn group_values(figures: &mut MetricsWriter, report: &Report) {
         ("latido_group_candidates", "How many nodes could own a group now.", |group| {
             Some(group.candidates.len() as f64)
         }),
-        ("latido_group_stopped_by_hand", "Whether a group was stopped on purpose.", |group| {
+        ("latido_group_stopped_by_hand", "Whether a group was stopped manually.", |group| {
             Some(truth(group.stopped_by_hand))
         }),
-        ("latido_group_term", "How often a group has changed its owner.", |group| {
+        ("latido_group_term", "Number of ownership changes of a group.", |group| {
             Some(f64::from(group.term.count))
         }),
-        ("latido_lease_remaining_seconds", "What is left of this node's lease.", |group| {
+        ("latido_lease_remaining_seconds", "Time left on this node's lease.", |group| {
             group.lease_left_ms.map(|ms| ms as f64 / 1e3)
         }),
     ];
@@ -337,7 +318,11 @@ fn around(figures: &mut MetricsWriter, report: &Report) {
         let labels = [("condition", condition.name.as_str())];
         figures.states::<Quality>("latido_condition", &labels, &condition.state);
     }
-    figures.family("latido_reference_reached", MetricKind::Gauge, "Whether a reference answers.");
+    figures.family(
+        "latido_reference_reached",
+        MetricKind::Gauge,
+        "Whether a reference host responds.",
+    );
     for reference in &report.references {
         let labels = [("reference", reference.name.as_str())];
         figures.put("latido_reference_reached", &labels, truth(reference.reached == Some(true)));
@@ -356,13 +341,12 @@ fn around(figures: &mut MetricsWriter, report: &Report) {
     }
 }
 
-/// How far the copies of each group's files are behind. The owner reports it of all others, each of
-/// these of itself.
+/// The sync lag of each group. The owner reports it for all peers, and each receiver for itself.
 fn files(figures: &mut MetricsWriter, report: &Report) {
     type Value = fn(&SyncPeerReport) -> u64;
     let families: [(&str, &str, Value); 2] = [
-        ("latido_files_lag_seconds", "How old the files of a node are.", |peer| peer.lag_s),
-        ("latido_files_missing", "How many files a node lacks.", |peer| peer.files),
+        ("latido_files_lag_seconds", "Sync lag of a node's files.", |peer| peer.lag_s),
+        ("latido_files_missing", "Files missing on a node.", |peer| peer.files),
     ];
     for (name, help, value) in families {
         figures.family(name, MetricKind::Gauge, help);
@@ -385,10 +369,10 @@ fn files(figures: &mut MetricsWriter, report: &Report) {
 fn uplinks(figures: &mut MetricsWriter, report: &Report) {
     type Value = fn(&UplinkReport) -> bool;
     let families: [(&str, &str, Value); 2] = [
-        ("latido_uplink_up", "Whether the Internet answers through an uplink.", |way| {
+        ("latido_uplink_up", "Whether an uplink reaches the Internet.", |way| {
             way.state == UplinkState::Up
         }),
-        ("latido_uplink_used", "Whether packets leave by it.", |way| way.used),
+        ("latido_uplink_used", "Whether an uplink is in use.", |way| way.used),
     ];
     for (name, help, value) in families {
         figures.family(name, MetricKind::Gauge, help);
@@ -401,12 +385,12 @@ fn uplinks(figures: &mut MetricsWriter, report: &Report) {
 /// The availability of each group, by the history of all nodes.
 fn served(figures: &mut MetricsWriter, desk: &WebState, report: &Report) {
     let name = "latido_availability_ratio";
-    figures.family(name, MetricKind::Gauge, "The part of the time in which a group was served.");
+    figures.family(name, MetricKind::Gauge, "Fraction of time a group was available.");
     for (group, window, ratio) in &desk.past().ratios {
         figures.put(name, &[("group", group), ("window", window)], *ratio);
     }
     let name = "latido_availability_objective";
-    figures.family(name, MetricKind::Gauge, "The part that is to be reached.");
+    figures.family(name, MetricKind::Gauge, "A group's availability objective.");
     for group in &report.groups {
         if let Some(objective) = group.objective {
             figures.put(name, &[("group", &group.name)], objective);
@@ -414,8 +398,8 @@ fn served(figures: &mut MetricsWriter, desk: &WebState, report: &Report) {
     }
 }
 
-/// What has happened since this process was started. Each counter begins at 0, or Prometheus'
-/// `increase` would miss its first step.
+/// Event counters since this process started. Each begins at 0, or Prometheus' `increase` would
+/// miss its first step.
 fn happened(figures: &mut MetricsWriter, desk: &WebState) {
     let (mut events, mut lost) = (desk.happened(), desk.lost());
     let status = desk.status();
@@ -429,12 +413,12 @@ fn happened(figures: &mut MetricsWriter, desk: &WebState) {
     }
     groups().for_each(|group| _ = lost.entry(group).or_default());
     let name = "latido_events_total";
-    figures.family(name, MetricKind::Counter, "What has happened on this node, by kind and group.");
+    figures.family(name, MetricKind::Counter, "Events on this node, by type and group.");
     for ((event, group), count) in events {
         figures.put(name, &[("event", &event), ("group", &group)], count as f64);
     }
     let name = "latido_outage_seconds_total";
-    figures.family(name, MetricKind::Counter, "The length of the outages that ended on this node.");
+    figures.family(name, MetricKind::Counter, "Total duration of outages that ended on this node.");
     for (group, seconds) in lost {
         figures.put(name, &[("group", &group)], seconds);
     }

@@ -23,26 +23,26 @@ use tokio::time::timeout;
 
 /// Longest form, in bytes.
 const FORM_MAX: usize = 16 << 10;
-/// A whole request has to be here after so long.
+/// Timeout for receiving a whole request.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// A page that follows hears something at least this often: a browser does not notice that the node
-/// behind an address has lost its power.
+/// Keep-alive interval of a live page: a browser does not notice that the node behind an address
+/// has lost power.
 const BEAT: Duration = Duration::from_secs(1);
 const ALIVE: &str = "event: alive\ndata:\n\n";
-/// So long after a new page comes no other.
+/// Minimum interval between page updates.
 const GATHER: Duration = Duration::from_millis(50);
-/// Who was removed from the users is out after so long.
+/// A removed user loses access within this time.
 const USERS_KNOWN: Duration = Duration::from_secs(30);
-/// Who was just added, or changed the password, waits at most this long.
+/// A new user or password takes effect within this time.
 const USERS_RENEWED: Duration = Duration::from_secs(1);
-/// Who logs in finds the users as they are; strangers have them read no more often than this.
+/// Each login attempt rereads the users, but no more often than this.
 const USERS_ASKED: Duration = Duration::from_millis(10);
-/// A status that is older than this after a refresh is that of an engine that does not answer.
+/// A status older than this after a refresh means that the engine is not responding.
 const UNANSWERED: Duration = Duration::from_secs(2);
 const SESSION: &str = "latido";
 /// The login page sets this cookie, which a browser sends with no other site's form.
 const SAME_SITE: &str = "latido-form";
-/// What a page of ours may load, and where it may send forms.
+/// The content security policy: what a page may load, and where it may send forms.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; \
                       img-src 'self' data:; form-action 'self'; base-uri 'none'; \
                       frame-ancestors 'none'; connect-src 'self'";
@@ -59,20 +59,20 @@ pub(super) struct RouteScope {
 }
 
 impl RouteScope {
-    /// Where people expect TLS, and somebody comes without.
+    /// The scope of a plain HTTP connection where TLS is expected.
     pub(super) fn without_tls(self) -> RouteScope {
         RouteScope { page: false, health: false, metrics: false, ..self }
     }
 }
 
-/// Who asks.
+/// The client of a request.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct HttpPeer {
     pub(super) from: IpAddr,
-    /// The port of ours that it has connected to.
+    /// The local port that it connected to.
     pub(super) port: u16,
     pub(super) scope: RouteScope,
-    /// By TLS.
+    /// Whether it uses TLS.
     pub(super) secure: bool,
 }
 
@@ -108,12 +108,14 @@ pub(super) async fn answer(
         };
         return match answer {
             Some(words) => plain(StatusCode::OK, "application/octet-stream", words),
-            None => plain(StatusCode::FORBIDDEN, "text/plain", "not by a key of this cluster\n"),
+            None => {
+                plain(StatusCode::FORBIDDEN, "text/plain", "not authenticated by a cluster key\n")
+            }
         };
     }
     let session = match cookie(&head.headers, SESSION) {
         Some(cookie) => match desk.session(cookie, USERS_KNOWN).await {
-            // The user may have been added, or the password changed, since we asked.
+            // The user may have been added, or the password changed, since the last read.
             None => desk.session(cookie, USERS_RENEWED).await,
             session => session,
         },
@@ -123,7 +125,7 @@ pub(super) async fn answer(
     let accepted = head.headers.get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
     let language = page::choose_language(query.get("lang").map(String::as_str), accepted);
     if path == "/login" {
-        // Its page says so if nobody can log in.
+        // The login page shows a notice if there are no users.
         desk.users(USERS_RENEWED).await;
     }
     let asked = WebRequest { desk, visitor, head: head.headers, origin, query, session, language };
@@ -182,26 +184,25 @@ impl WebRequest<'_> {
         self.session.is_none() && page.is_some_and(|page| page.login)
     }
 
-    /// Figures say what the page says: where that needs a login, only this machine's own programs
-    /// get them there, and not those for which a proxy asks.
+    /// Metrics reveal as much as the status page. If that needs a login, its addresses serve
+    /// metrics only to local clients that do not come through a proxy.
     fn is_kept_out(&self) -> bool {
         let is_local = self.visitor.from.is_loopback() && !self.origin.is_proxied;
         self.visitor.scope.health && self.must_log_in() && !is_local
     }
 
-    /// For programs that watch pages: the status says whether all is well, the text what is wrong.
+    /// For uptime monitors: the HTTP status shows health, and the body lists the problems.
     async fn health(&self) -> WebResponse {
         self.desk.refresh().await;
         let problems = match self.desk.status().filter(|(_, age)| *age < UNANSWERED) {
             Some((report, _)) => page::health_problems(&report),
-            None => vec!["the engine does not answer".to_owned()],
+            None => vec!["the engine is not responding".to_owned()],
         };
         let (status, text) = match problems.is_empty() {
             true => (StatusCode::OK, "all is well\n".to_owned()),
-            false if self.must_log_in() => (
-                StatusCode::SERVICE_UNAVAILABLE,
-                "look at the page: it says what is wrong\n".into(),
-            ),
+            false if self.must_log_in() => {
+                (StatusCode::SERVICE_UNAVAILABLE, "see the status page for the problems\n".into())
+            }
             false => (StatusCode::SERVICE_UNAVAILABLE, problems.join("\n") + "\n"),
         };
         plain(status, "text/plain; charset=utf-8", text)
@@ -247,7 +248,7 @@ impl WebRequest<'_> {
                 if sender.send(piece.into()).await.is_err() {
                     return;
                 }
-                // What comes together is one new page.
+                // Coalesce a burst of changes into one update.
                 tokio::time::sleep(if filter.is_some() { BEAT } else { GATHER }).await;
                 let _ = timeout(BEAT, news.changed()).await;
             }
@@ -310,7 +311,7 @@ impl WebRequest<'_> {
             }
             "/do" => match commands::carry_out(self.desk, &session.user, &action).await {
                 Ok(()) => {
-                    // The next question may be for another node.
+                    // The next request may be for another node.
                     let mut answer = self.go("/");
                     put(&mut answer, CONNECTION, "close");
                     answer
@@ -322,14 +323,14 @@ impl WebRequest<'_> {
     }
 
     async fn log_in(&self, user: String, password: String) -> WebResponse {
-        // Asked anew: somebody may have been added since.
+        // Reread, because a user may have been added.
         let users = self.desk.users(USERS_ASKED).await;
         let from = match self.origin.client.filter(|_| self.visitor.from.is_loopback()) {
             Some(client) => vec![LoginSource::Client(client), LoginSource::Proxy],
             None => vec![LoginSource::Client(self.visitor.from)],
         };
         let desk = self.desk.clone();
-        // A task of its own: it counts even if the browser breaks off.
+        // A separate task, so that the attempt counts even if the browser disconnects.
         let entered = async move { desk.door.enter((&user, password), &from, &users).await };
         let entered = tokio::spawn(entered).await.unwrap_or(Err(LoginError::Wrong));
         let (status, why) = match entered {
@@ -396,7 +397,7 @@ impl WebRequest<'_> {
     /// Nothing is served here, or not in this way.
     fn nothing(&self, path: &str) -> WebResponse {
         if self.visitor.scope.health {
-            let text = "the page's certificate cannot be used: see `latido status`\n";
+            let text = "cannot use the page's certificate: see `latido status`\n";
             return plain(StatusCode::SERVICE_UNAVAILABLE, "text/plain", text);
         }
         let page = self.desk.known.desk.page.as_ref();
@@ -408,12 +409,12 @@ impl WebRequest<'_> {
                 put(&mut answer, LOCATION, &format!("https://{host}{path}"));
                 answer
             }
-            None => plain(StatusCode::NOT_FOUND, "text/plain", "nothing is served here\n"),
+            None => plain(StatusCode::NOT_FOUND, "text/plain", "not found\n"),
         }
     }
 }
 
-/// What a page shows to somebody.
+/// The data that a page shows to this session.
 fn view(desk: &WebState, session: Option<&Session>) -> View {
     let mut view = View::of(desk);
     if let Some(session) = session {
@@ -422,7 +423,7 @@ fn view(desk: &WebState, session: Option<&Session>) -> View {
     view
 }
 
-/// As server-sent events have it: each line of its own.
+/// Formats a server-sent event, with one `data:` field per line.
 fn event(text: &str) -> String {
     let lines: String = text.lines().map(|line| format!("data: {line}\n")).collect();
     format!("event: page\n{lines}\n")
@@ -443,14 +444,14 @@ fn plain(status: StatusCode, kind: &str, text: impl Into<Bytes>) -> WebResponse 
     answer
 }
 
-/// What cannot stand in a head is left out.
+/// Sets a header; an invalid value is skipped.
 fn put(answer: &mut WebResponse, name: HeaderName, value: &str) {
     if let Ok(value) = HeaderValue::from_str(value) {
         answer.headers_mut().insert(name, value);
     }
 }
 
-/// `None`: it is too long, or does not come.
+/// `None`: the body is too long or timed out.
 async fn read(body: Incoming, most: usize) -> Option<Bytes> {
     let whole = timeout(PATIENCE, Limited::new(body, most).collect()).await;
     Some(whole.ok()?.ok()?.to_bytes())

@@ -1,5 +1,5 @@
-//! TLS for the page: by a certificate that was given and is followed when it is renewed, or by one
-//! that is made at the first start.
+//! TLS for the status page, with a configured certificate that is reloaded on renewal, or a
+//! self-signed one created at the first start.
 use super::state::WebState;
 use super::view::now;
 use latido_api::DeskReport;
@@ -16,17 +16,17 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 use tokio_rustls::TlsAcceptor;
 
-/// So many seconds before a certificate expires there is a warning.
+/// How long before a certificate expires the warning begins, in seconds.
 pub(super) const WARNING_S: i64 = 14 * 86_400;
 /// The engine reads the files again this often.
 const RELOAD: Duration = Duration::from_secs(4);
-/// Its key among the things that are not served.
+/// Its key in the list of reasons why the page is not served.
 const SUBJECT: &str = "certificate";
-/// Where the page's own certificate is kept, in the desk's directory.
+/// The file of the self-signed certificate, in the web companion's directory.
 const OWN: &str = "page.pem";
 
 /// The ciphers of every TLS connection of this process.
-#[expect(deprecated, reason = "the other one builds for fewer machines, and is twice as large")]
+#[expect(deprecated, reason = "the alternative supports fewer targets and is twice as large")]
 pub(super) fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
@@ -65,7 +65,8 @@ struct LoadedCertificate {
     acceptor: TlsAcceptor,
     /// In seconds since 1970.
     expires: Option<i64>,
-    /// It is the node's own, for metrics and `/health`, while the configured one cannot be used.
+    /// It is the self-signed fallback for metrics and `/health`, while the configured one is
+    /// unusable.
     stands_in: bool,
 }
 
@@ -74,7 +75,7 @@ struct LoadedCertificate {
 pub(super) struct PageCertificate(Mutex<Option<LoadedCertificate>>);
 
 impl PageCertificate {
-    /// What answers by TLS.
+    /// The TLS acceptor.
     pub(super) fn acceptor(&self) -> Option<TlsAcceptor> {
         lock(&self.0).as_ref().map(|loaded| loaded.acceptor.clone())
     }
@@ -107,7 +108,7 @@ impl PageCertificate {
     }
 }
 
-/// Loads the certificate, if the page has one, and follows its renewals from now on.
+/// Loads the certificate, if the page has one, and watches for renewals.
 pub(super) fn start(desk: &Arc<WebState>) {
     let desk = desk.clone();
     match desk.known.desk.page.as_ref().and_then(|page| page.tls.clone()) {
@@ -121,7 +122,7 @@ pub(super) fn start(desk: &Arc<WebState>) {
             let files = PemFiles::of(&desk.known);
             let error = desk.certificate.replace(&files).err();
             if error.is_some() {
-                // Without it they are still served by HTTP.
+                // If this fails, metrics and `/health` are still served over HTTP.
                 let _ = desk.certificate.use_own(&desk.known, true);
             }
             tokio::spawn(follow(desk, certificate, files, error));
@@ -166,7 +167,7 @@ async fn report_unusable(desk: &WebState, error: Option<Message>) {
     desk.set_unserved(SUBJECT, why).await;
 }
 
-/// People are notified of the cause `certificate`: once for each warning, whatever is restarted.
+/// The cause `certificate` triggers a notification: once per warning, even across restarts.
 async fn report_expiry(desk: &WebState, warning: Option<&Message>) {
     let Some(warning) = warning else {
         return desk.note("certificate-renewed", &msg!(web_certificate_renewed)).await;
@@ -198,7 +199,7 @@ pub fn certificate_problem(certificate: &Path, key: &Path) -> Option<[Message; 2
     }
 }
 
-/// The page's own certificate and its key: browsers ask once whether they may trust it.
+/// The self-signed certificate and its key; browsers ask once whether to trust it.
 fn own(place: &Path, nodes: &[String]) -> Result<(String, String), Message> {
     let path = place.join(OWN);
     if let Ok(text) = std::fs::read_to_string(&path) {
@@ -212,7 +213,10 @@ fn own(place: &Path, nodes: &[String]) -> Result<(String, String), Message> {
     if let Err(error) =
         file.and_then(|mut file| std::io::Write::write_all(&mut file, text.as_bytes()))
     {
-        println!("{}: {error}: the page has another certificate after each start", path.display());
+        println!(
+            "cannot write {}: {error}; the page's certificate will change at each start",
+            path.display()
+        );
     }
     Ok((text.clone(), text))
 }

@@ -1,40 +1,40 @@
-//! One event, as it is kept and as programs get it.
+//! One event, as stored and as passed to programs.
 use latido_messages::{Message, MessageSource};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// What can have happened, and in a few words what it means. docs/history.md has them, too.
+/// The event types, with short descriptions. docs/history.md lists them too.
 pub const EVENTS: [(&str, &str); 30] = [
-    ("takeover", "this node takes a group from a dead one"),
-    ("switchover", "this node takes a group that was handed over"),
-    ("group-running", "a group runs here"),
+    ("takeover", "this node takes over a group from a dead node"),
+    ("switchover", "this node takes a group in a planned move"),
+    ("group-running", "a group is running here"),
     ("group-stopping", "a group is being stopped here"),
-    ("group-stopped", "it is stopped here"),
-    ("group-failed", "it could not be started or stopped here, or fails again and again"),
-    ("group-nowhere", "no node is able and willing to run it"),
-    ("group-by-hand", "somebody has stopped it on purpose, or lets it run again"),
-    ("held-back", "a silent node is not taken over from"),
+    ("group-stopped", "a group has stopped here"),
+    ("group-failed", "a group failed to start or stop here, or fails repeatedly"),
+    ("group-nowhere", "no node is available to run a group"),
+    ("group-by-hand", "a group was stopped or started manually"),
+    ("held-back", "a takeover from a silent node is held back"),
     ("split-brain", "two nodes owned a group at the same time"),
-    ("resource", "something of a group has failed here, or works again"),
-    ("node-alive", "another node or a witness is heard"),
-    ("node-dead", "it is silent on every link"),
-    ("node-left", "it was stopped on purpose"),
+    ("resource", "a resource has failed or recovered here"),
+    ("node-alive", "a peer or witness is reachable"),
+    ("node-dead", "a peer is silent on every link"),
+    ("node-left", "a peer was shut down"),
     ("node-why", "why a node is silent"),
     ("link-up", "a link to another node works both ways"),
-    ("link-down", "it does not"),
-    ("fenced", "another node's power was certainly cut"),
-    ("fence-failed", "it could not be"),
-    ("uplink", "packets leave by another way out, or by none"),
+    ("link-down", "a link has failed"),
+    ("fenced", "a peer is confirmed to be powered off"),
+    ("fence-failed", "fencing failed"),
+    ("uplink", "the active uplink changed, or none works"),
     ("started", "Latido has started on this node"),
-    ("ending", "Latido is ending on this node"),
-    ("stalled", "this node stood still for a while"),
-    ("clock", "somebody or something has set this machine's clock"),
-    ("data", "files of a group are older than they should be, in conflict, or not copied"),
-    ("command", "somebody has given a command"),
-    ("acknowledged", "somebody takes care of it"),
-    ("notified", "people were told, or could not be"),
-    ("name", "a name in the Internet leads to another address, or cannot be kept right"),
-    ("watch", "an alert of a watched service, of which people are to be told"),
+    ("ending", "Latido is stopping on this node"),
+    ("stalled", "this node stalled for a while"),
+    ("clock", "this machine's clock was set"),
+    ("data", "a group's files are out of date, in conflict, or not copied"),
+    ("command", "a user ran a command"),
+    ("acknowledged", "a problem was acknowledged"),
+    ("notified", "a notification was sent or failed"),
+    ("name", "a DNS record was updated, or the update failed"),
+    ("watch", "an alert for a watched service that triggers a notification"),
 ];
 
 /// One more event, which the released type of [`EVENTS`] has no room for: an outage of a group
@@ -45,17 +45,17 @@ pub const HEALTH_EVENT: &str = "health";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Record {
-    /// Its number on the node that has noted it; each next one is larger.
+    /// Its sequence number on the node that recorded it.
     pub number: u64,
-    /// Who has noted it.
+    /// The node that recorded it.
     pub node: String,
-    /// Seconds since 1970, by that node's clock; 0: nobody had set it.
+    /// Seconds since 1970, by that node's clock; 0: the clock was not set.
     pub time: f64,
-    /// Which start of that machine: the first digits of its boot id.
+    /// The first digits of that machine's boot id.
     pub boot: String,
-    /// Microseconds since then.
+    /// Microseconds since that boot.
     pub up_us: u64,
-    /// What has happened: one of [`EVENTS`], or [`HEALTH_EVENT`].
+    /// The event type: one of [`EVENTS`], or [`HEALTH_EVENT`].
     pub event: String,
     /// error, warning, notice or info.
     pub level: String,
@@ -68,38 +68,38 @@ pub struct Record {
     /// The link.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link: Option<String>,
-    /// The ownership of the group.
+    /// The group's term.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub term: Option<RecordTerm>,
     /// Why, in one word: docs/history.md.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
-    /// How long this node took for it, in milliseconds.
+    /// How long the operation took on this node, in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub took_ms: Option<f64>,
-    /// For so long nobody served the group, in milliseconds.
+    /// How long the group was not served, in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost_ms: Option<f64>,
-    /// Who has given the command.
+    /// The user who ran the command.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by: Option<String>,
-    /// The line of the log.
+    /// The log line.
     pub text: String,
     /// Its id and arguments.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<MessageSource>,
-    /// Of the event `resource`: `web/nginx`, or a fence device.
+    /// For the event `resource`: `web/nginx`, or a fence device.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
 }
 
-/// Names one ownership of a group.
+/// Identifies one period of ownership of a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RecordTerm {
     /// Its number.
     pub count: u32,
-    /// Who claimed it.
+    /// The node that claimed it.
     pub node: String,
 }
 
@@ -111,7 +111,7 @@ impl fmt::Display for RecordTerm {
 }
 
 impl Record {
-    /// An event of this kind with these words; the rest says [`Journal::note`](super::Journal).
+    /// An event with this type and text; [`Journal::note`](super::Journal) fills in the rest.
     pub fn new(event: &str, level: &str, text: impl Into<String>) -> Record {
         let (event, level) = (event.to_owned(), level.to_owned());
         Record { event, level, text: text.into(), ..Record::default() }
@@ -122,13 +122,12 @@ impl Record {
         Record { message: message.source().cloned(), ..Record::new(event, level, message.as_str()) }
     }
 
-    /// What it says, in any language.
+    /// Its text as a translatable message.
     pub fn says(&self) -> Message {
         Message::from_parts(&self.text, self.message.as_ref())
     }
 
-    /// Whether the availability of a group is counted from it, or people want to know for long who
-    /// has changed something.
+    /// Whether it is needed to calculate availability, or for the long-term audit trail.
     pub fn is_of_group(&self) -> bool {
         self.group.is_some() && self.event != "resource"
             || ["started", "ending", "clock", "command"].contains(&self.event.as_str())

@@ -11,10 +11,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-/// What a companion has told holds for so long: it tells it again all ten seconds.
+/// How long a report is valid. Companions repeat it every ten seconds.
 const HOLDS: std::time::Duration = std::time::Duration::from_secs(30);
 
-/// What was told last. Shared by the server and whoever reports.
+/// The latest reports, shared by the server and the status report.
 #[derive(Clone, Debug, Default)]
 pub struct CompanionReports(Arc<Mutex<ReportTable>>);
 
@@ -22,17 +22,17 @@ pub struct CompanionReports(Arc<Mutex<ReportTable>>);
 struct ReportTable {
     syncs: BTreeMap<String, (SyncReport, MessageTable, Instant)>,
     uplinks: Option<(UplinksReport, MessageTable, Instant)>,
-    /// The companion that has reported them has ended. Its condition is still its own.
+    /// The uplink companion has exited. Its condition name stays reserved.
     uplinks_ended: bool,
-    /// The way out that somebody wants to be used.
+    /// The manually selected uplink.
     wanted: Option<String>,
     watches: Option<(WatchesReport, Instant)>,
-    /// How often somebody has said `reload`.
+    /// The number of reloads so far.
     reloads: u64,
     on_record: Option<OnRecord>,
 }
 
-/// What is called with a group's name when its generation record may have changed.
+/// A callback that gets a group's name when its generation record may have changed.
 #[derive(Clone)]
 struct OnRecord(Arc<dyn Fn(&str) + Send + Sync>);
 
@@ -43,19 +43,19 @@ impl std::fmt::Debug for OnRecord {
 }
 
 impl CompanionReports {
-    /// The watched services; `None`: nobody asks them.
+    /// The watched services; `None` without a current report.
     pub fn watches(&self) -> Option<WatchesReport> {
         let table = self.lock();
         let fresh = table.watches.as_ref().filter(|(_, at)| at.elapsed() < HOLDS);
         fresh.map(|(report, _)| report.clone())
     }
 
-    /// The companion `monitor` reads its files and its keys again when it hears of it.
+    /// The companion `monitor` rereads its files and keys when the count changes.
     pub(super) fn count_reload(&self) {
         self.lock().reloads += 1;
     }
 
-    /// Has this called, on the server's thread, whenever the companion `sync` speaks of a group.
+    /// Sets the callback that runs on the server thread when `sync` reports on a group.
     pub(crate) fn on_record(&self, call: impl Fn(&str) + Send + Sync + 'static) {
         self.lock().on_record = Some(OnRecord(Arc::new(call)));
     }
@@ -67,20 +67,19 @@ impl CompanionReports {
         fresh.map(|(report, ..)| report.clone()).collect()
     }
 
-    /// The companion `sync` has ended, and its connections with it: what it has said of the other
-    /// nodes does not hold any more.
+    /// Discards the peer states of the companion `sync`, whose connections closed when it exited.
     pub(crate) fn forget_sync_peers(&self) {
         self.lock().syncs.values_mut().for_each(|(report, ..)| report.peers.clear());
     }
 
-    /// The ways out; `None`: nobody asks them.
+    /// The uplinks; `None` without a current report.
     pub fn uplinks(&self) -> Option<UplinksReport> {
         let table = self.lock();
         let fresh = table.uplinks.as_ref().filter(|(.., at)| at.elapsed() < HOLDS);
         fresh.filter(|_| !table.uplinks_ended).map(|(report, ..)| report.clone())
     }
 
-    /// The companion `uplink` has ended: its report does not hold any more.
+    /// Invalidates the report of the companion `uplink` after it has exited.
     pub(crate) fn forget_uplinks(&self) {
         self.lock().uplinks_ended = true;
     }
@@ -98,7 +97,7 @@ impl CompanionReports {
         syncs.chain(uplinks).for_each(|messages| to.absorb(&mut messages.clone()));
     }
 
-    /// Whether a companion tells this condition.
+    /// Whether a companion sets this condition.
     pub(super) fn has(&self, condition: &str) -> bool {
         let mut syncs = self.syncs().into_iter().map(|sync| FileSync::condition(&sync.group));
         let holds = || self.lock().uplinks.as_ref().is_some_and(|(.., at)| at.elapsed() < HOLDS);
@@ -106,8 +105,8 @@ impl CompanionReports {
         syncs.any(|known| known == condition) || uplinks()
     }
 
-    /// Somebody wants this way out to be used; `None`: the best one. The companion hears it when it
-    /// tells something next.
+    /// Selects an uplink; `None`: the best one. The companion gets the selection in the reply to
+    /// its next report.
     pub(super) fn want_uplink(&self, name: Option<String>) {
         self.lock().wanted = name;
     }
@@ -117,7 +116,7 @@ impl CompanionReports {
     }
 }
 
-/// Notes what a companion tells, and the condition that follows from it.
+/// Stores a companion's report and sets the resulting condition.
 pub(super) fn tell(
     request: &ControlRequest,
     journal: Option<&Journal>,
@@ -126,7 +125,7 @@ pub(super) fn tell(
     if let Some(watches) = &request.watches {
         let mut told = facts.told.lock();
         told.watches = Some((watches.clone(), Instant::now()));
-        // By these two it knows when to ask for the status, and when to read its files.
+        // These counters show it when to fetch the status and when to reread its files.
         return ControlReply::done(Some(format!(
             "{} {}",
             journal.map_or(0, Journal::last),
@@ -144,7 +143,7 @@ pub(super) fn tell(
         if !facts.names.groups.contains(&sync.group) {
             return ControlReply::no(
                 format!("there is no group {}", sync.group),
-                "ask for the settings",
+                "request the settings",
             );
         }
         conditions.push((FileSync::condition(&sync.group), sync.behind.clone()));
@@ -153,9 +152,9 @@ pub(super) fn tell(
     }
     let mut wanted = None;
     if let Some(uplinks) = &request.uplinks {
-        // Until something has answered, or nothing has for long enough, it is unknown.
+        // The condition is unknown until an uplink has responded or timed out.
         if uplinks.ways.iter().any(|way| way.state != UplinkState::Unknown) {
-            // Why it is bad: that follows `none` with some delay.
+            // The failure reason follows `none` with some delay.
             conditions.push((UPLINK_CONDITION.to_owned(), request.why.clone()));
         }
         let mut told = facts.told.lock();
@@ -169,7 +168,7 @@ pub(super) fn tell(
             return ControlReply::no(why, "see `latido status`");
         }
     }
-    // For the companion `uplink`: the way out that somebody wants.
+    // For the companion `uplink`: the manually selected uplink.
     ControlReply::done(wanted)
 }
 

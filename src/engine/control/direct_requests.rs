@@ -13,10 +13,10 @@ use latido_messages::msg;
 use latido_node::resource::{CheckAnswer, CheckStatus};
 use latido_platform::clock;
 
-/// The longest time that somebody can name.
+/// The longest duration accepted in a request.
 const LONGEST: u64 = 366 * 86_400_000;
 
-/// A reply, and what all nodes are to do.
+/// A reply, and an optional order for all nodes.
 type DirectAnswer = Result<(ControlReply, Option<ClusterOrder>), ControlReply>;
 
 /// The answer, if it need not wait for the engine.
@@ -31,7 +31,7 @@ pub(super) fn answer(request: &ControlRequest, facts: &Facts) -> Option<DirectAn
     })
 }
 
-/// Does for this node's resources what was ordered for all nodes.
+/// Applies a cluster-wide order to this node's resources.
 pub(super) fn obey(order: ClusterOrder, facts: &Facts) {
     match order {
         ClusterOrder::ClearFailures(groups) => clear_restarts(groups, facts),
@@ -42,7 +42,7 @@ pub(super) fn obey(order: ClusterOrder, facts: &Facts) {
     }
 }
 
-/// What goes with a command for the core: a failback forgets restarts, as it does failures.
+/// Side effects of a core command: a failback clears restart counts as well as failures.
 pub(super) fn prepare(command: Command, facts: &Facts) {
     if let Command::Failback(groups) = command {
         clear_restarts(groups, facts);
@@ -61,7 +61,7 @@ pub(super) fn list(facts: &Facts) -> ChecksReport {
 fn lasts(request: &ControlRequest) -> Result<Option<Duration>, ControlReply> {
     match request.for_ms {
         Some(0 | LONGEST..) => {
-            Err(ControlReply::no("this time is out of range", "from 1 ms to a year"))
+            Err(ControlReply::no("duration out of range", "use 1 ms to one year"))
         }
         span => Ok(span.map(Duration::from_millis)),
     }
@@ -70,23 +70,20 @@ fn lasts(request: &ControlRequest) -> Result<Option<Duration>, ControlReply> {
 fn condition(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, ControlReply> {
     const SAMPLE: &str = r#"send {"command":"condition","name":"uplink","state":"bad"}"#;
     let name =
-        request.name.as_deref().ok_or_else(|| ControlReply::no("no name is given", SAMPLE))?;
+        request.name.as_deref().ok_or_else(|| ControlReply::no("a name is required", SAMPLE))?;
     let own = ["health", "failfast"].contains(&name) || name.starts_with("drbd:");
     if own || facts.told.has(name) {
-        let why = format!("{name} is told by Latido itself");
-        return Err(ControlReply::no(
-            why,
-            "choose another name, and write it into `needs` of the groups",
-        ));
+        let why = format!("{name} is set by Latido itself");
+        return Err(ControlReply::no(why, "choose another name and add it to the groups' `needs`"));
     }
     let bad = match request.state.as_deref().map(|state| StateWord::from(state).known()) {
         Some(Some(Quality::Good)) => false,
         Some(Some(Quality::Bad)) => true,
         Some(Some(Quality::Unknown)) => {
             facts.conditions.forget(name);
-            return Ok(ControlReply::done(Some(format!("nothing is known of {name} any more"))));
+            return Ok(ControlReply::done(Some(format!("{name} is now unknown"))));
         }
-        _ => return Err(ControlReply::no("a condition is good, bad or unknown", SAMPLE)),
+        _ => return Err(ControlReply::no("a condition must be good, bad or unknown", SAMPLE)),
     };
     let why = request.messages.get(request.why.as_deref().unwrap_or_default());
     facts
@@ -116,7 +113,7 @@ fn maintenance(request: &ControlRequest, facts: &Facts) -> DirectAnswer {
         Some("off") => (None, msg!(maintenance_ended, everywhere)),
         _ => {
             let sample = r#"send {"command":"maintenance","state":"on","for_ms":3600000}"#;
-            return Err(ControlReply::no("maintenance is on or off", sample));
+            return Err(ControlReply::no("maintenance must be on or off", sample));
         }
     };
     facts.conditions.maintain(lasts);
@@ -125,7 +122,7 @@ fn maintenance(request: &ControlRequest, facts: &Facts) -> DirectAnswer {
     Ok((ControlReply::noted(&note), everywhere.then_some(order)))
 }
 
-/// The resource that is meant, by its name or by `GROUP/NAME`: its group, place and full name.
+/// Finds a resource by name or `GROUP/NAME`. Returns its group, index and full name.
 fn find(name: &str, facts: &Facts) -> Result<(GroupId, usize, String), ControlReply> {
     let mut found = Vec::new();
     for (id, resources) in GroupId::all().zip(&facts.resources) {
@@ -169,13 +166,13 @@ fn checked(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Cont
     let known = facts.checks.iter().find(|check| check.place == place);
     let (Some(known), Some(group), Some(orders)) = (known, checks::group_of(place), &facts.orders)
     else {
-        return Err(ControlReply::no("there is no such check", "ask for the list again"));
+        return Err(ControlReply::no("no such check", "request the list again"));
     };
     // The resource was restarted since: whether it works is not known yet.
     if facts.resource_board.of(place.0).get(place.1).is_none_or(|known| known.run != run) {
         return Err(ControlReply::no(
-            "that was asked before its last start",
-            "ask for the list again",
+            "the check predates the resource's last start",
+            "request the list again",
         ));
     }
     let (question, answer) = (known.check.question.text(), request.messages.get(&finding.text));
@@ -196,13 +193,13 @@ fn checked(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Cont
     Ok(ControlReply::done(None))
 }
 
-/// What is told of this node from outside, for a report.
+/// This node's conditions, for the status report.
 pub(super) fn conditions(
     facts: &Facts,
     messages: &mut latido_messages::MessageTable,
 ) -> Vec<ConditionReport> {
     let mut all = facts.conditions.report_with(&facts.needs, clock::now(), messages);
-    // `unfit` tells of it.
+    // Already reported as `unfit`.
     all.retain(|condition| condition.name != "health");
     all
 }

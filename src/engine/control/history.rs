@@ -6,13 +6,13 @@ use latido_api::protocol::{ControlReply, ControlRequest, Order};
 use latido_platform::user;
 use rustix::fd::AsFd;
 
-/// Longest name of who gives a command, and longest text of what a companion notes.
+/// Maximum length of a user name, and of a text recorded by a companion.
 const TEXT_MAX: usize = 600;
 
-/// What a companion may note.
+/// The events that a companion may record.
 const NOTED: [&str; 7] = ["acknowledged", "notified", "command", "data", "uplink", "name", "watch"];
 
-/// Events after the number that was asked for.
+/// The events after number `since`.
 pub(super) fn events(journal: Option<&Journal>, since: u64) -> EventsReport {
     let events = journal.map(|journal| journal.since(since)).unwrap_or_default();
     let place = journal.map(|journal| journal.place().to_owned()).unwrap_or_default();
@@ -20,19 +20,18 @@ pub(super) fn events(journal: Option<&Journal>, since: u64) -> EventsReport {
     EventsReport { ok: true, more: events.len() == BATCH, last, events, place }
 }
 
-/// Notes what a companion tells. That people cannot be told stands among the defects until they
-/// can.
+/// Records a companion's event. Failing notifications are listed as a defect until they work again.
 pub(super) fn note(
     request: &ControlRequest,
     journal: Option<&Journal>,
     facts: &Facts,
 ) -> ControlReply {
     let Some(event) = &request.event else {
-        return ControlReply::no("no event is given", r#"send {"command":"note","event":{…}}"#);
+        return ControlReply::no("an event is required", r#"send {"command":"note","event":{…}}"#);
     };
     if !NOTED.contains(&event.event.as_str()) {
-        let others = format!("one of {}", NOTED.join(", "));
-        return ControlReply::no(format!("nobody may note `{}`", event.event), others);
+        let others = format!("use one of {}", NOTED.join(", "));
+        return ControlReply::no(format!("cannot record event `{}`", event.event), others);
     }
     let clean = |text: &String| {
         text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TEXT_MAX).collect()
@@ -64,7 +63,7 @@ pub(super) fn note(
     ControlReply::done(None)
 }
 
-/// Whether it changes something, so that people want to know later who has given it.
+/// Whether the command changes state and therefore belongs in the history.
 fn is_told(order: Order) -> bool {
     use Order::{
         ClearResource, ConfirmDead, Failback, Fence, Maintenance, RestartResource, Standby,
@@ -75,8 +74,8 @@ fn is_told(order: Order) -> bool {
     moves || recovers || matches!(order, Fence | ConfirmDead | UseUplink)
 }
 
-/// Notes that somebody has given a command, and who: whoever has logged in on the page, or on this
-/// machine, whatever he has become since.
+/// Records a command and its user: the status page login, or the original login on this machine,
+/// even after a change of user.
 pub(super) fn command(request: &ControlRequest, client: &impl AsFd, journal: Option<&Journal>) {
     let Some(journal) = journal.filter(|_| is_told(request.command)) else { return };
     let by = request.by.clone().or_else(|| user::behind(client));

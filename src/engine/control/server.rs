@@ -28,44 +28,43 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::{Duration, Instant};
 
-/// Clients at once; more are refused.
+/// Maximum number of concurrent clients.
 const CLIENTS: usize = 16;
-/// A client that asks nothing, or does not take its reply, for this long is dropped.
+/// A client that sends no request, or does not read its reply, for this long is dropped.
 const IDLE: Duration = Duration::from_secs(30);
 /// How long the engine may take for a snapshot or a reply.
 const ENGINE: Duration = Duration::from_secs(2);
-/// For the disk to take the last events before the engine is started again.
+/// Time allowed for writing the last events before the engine restarts.
 const NOTED: Duration = Duration::from_secs(5);
-/// Between two looks for the socket's file.
+/// Interval between checks that the socket file exists.
 const LOOK: Duration = Duration::from_secs(3);
-/// Who follows events hears something at least this often.
+/// Keep-alive interval for clients that follow events.
 const ALIVE: Duration = Duration::from_secs(10);
 /// Enough for reading a whole configuration.
 const STACK: usize = 512 << 10;
-/// Events that are looked through for a report.
+/// Number of recent events examined for a report.
 const HISTORY: usize = 64;
 
-/// What a reload has come to so far.
+/// The result of the first stage of a reload.
 pub enum Reloaded {
-    /// The new configuration is in force, or nothing has changed: the facts as they are now, and
-    /// the answer.
+    /// The new configuration is active, or nothing has changed: the current facts and the reply.
     Done(Box<Facts>, ControlReply),
-    /// Something must be stopped or started first, which takes a while: the server calls this on a
-    /// thread of its own. If the answer says so, the engine is started again afterwards.
+    /// Resources must be stopped or started first, so the server calls this on a separate thread.
+    /// The engine restarts afterwards if the reply requests it.
     Rest(Box<dyn FnOnce() -> ControlReply + Send>),
 }
 
-/// What the server calls for, and the engine's module does.
+/// Callbacks from the server into the engine.
 pub struct ServerHooks {
-    /// Reads the configuration again and hands it to the engine. True: the caller has made sure
-    /// that the other nodes accept a change of the keys. It runs on the server's thread, so it may
-    /// read files, but must not wait for anything else. After an error nothing has changed.
+    /// Rereads the configuration and passes it to the engine. The argument is true if the caller
+    /// has verified that the peers accept a key change. Runs on the server thread, so it may read
+    /// files but must not block otherwise. On error nothing has changed.
     #[allow(clippy::type_complexity)]
     pub reload: Box<dyn FnMut(bool) -> Result<Reloaded, ControlReply> + Send>,
-    /// Makes the runtime directory again that somebody has removed, before the socket is made
-    /// again there. Runs on the server's thread.
+    /// Recreates a deleted runtime directory before the socket is recreated in it. Runs on the
+    /// server thread.
     pub restore: Box<dyn FnMut() -> Result<(), String> + Send>,
-    /// Gathers what the companion `desk` works by. Runs on the server's thread, too.
+    /// Collects the web companion's settings. Also runs on the server thread.
     pub desk: Box<dyn FnMut() -> Result<DeskReport, ControlReply> + Send>,
     /// The same for the companion `sync`.
     pub sync: Box<dyn FnMut() -> Result<SyncSettings, ControlReply> + Send>,
@@ -73,7 +72,7 @@ pub struct ServerHooks {
     pub uplink: Box<dyn FnMut() -> Result<UplinkSettings, ControlReply> + Send>,
     /// The same for the companion `monitor`.
     pub monitor: Box<dyn FnMut() -> Result<MonitorSettings, ControlReply> + Send>,
-    /// Keeps which way out somebody wants to be used; `None`: the best one that works.
+    /// Saves the manually selected uplink; `None`: the best working one.
     #[allow(clippy::type_complexity)]
     pub use_uplink: Box<dyn FnMut(Option<&str>) -> Result<(), ControlReply> + Send>,
 }
@@ -86,11 +85,11 @@ pub struct Server {
 }
 
 impl Server {
-    /// Opens the socket (mode 0600) and serves it; returns the engine's end too. The caller holds
-    /// the runtime directory's lock: a socket found there is a dead daemon's, and is replaced.
+    /// Opens the socket (mode 0600) and serves it; also returns the engine's port. The caller holds
+    /// the runtime directory's lock, so an existing socket is stale and is replaced.
     ///
     /// # Errors
-    /// The socket cannot be made; the path may be too long (107 bytes at most).
+    /// The socket cannot be created; the path may be too long (107 bytes at most).
     pub fn start(
         path: &Path,
         facts: Facts,
@@ -135,8 +134,8 @@ impl Drop for Server {
     }
 }
 
-/// A socket that nobody else can open, not even between bind and chmod: it is made under a name
-/// of its own and renamed once it is private.
+/// Binds a socket that other users cannot open, even between bind and chmod: it is created under a
+/// temporary name and renamed once it is private.
 fn bind_private(path: &Path) -> io::Result<(UnixListener, SocketInode)> {
     let mut hidden = path.as_os_str().to_owned();
     hidden.push(".new");
@@ -174,9 +173,9 @@ struct ClientConn {
     waiting: ClientWait,
     active: Instant,
     gone: bool,
-    /// What commands it may give; `None`: all.
+    /// The commands that it may send; `None`: all.
     may: Option<&'static [Order]>,
-    /// It is told of events after this number, between the replies; when that was last done.
+    /// For a client that follows events: the number of the last event sent, and when.
     follows: Option<(u64, Instant)>,
 }
 
@@ -201,14 +200,14 @@ impl ClientConn {
         self.follows = request.follow.then_some((last, now));
     }
 
-    /// Sends a line, and waits for what it has waited for.
+    /// Sends a line without changing what the client waits for.
     fn say(&mut self, reply: &impl Serialize) {
         self.output = serde_json::to_vec(reply).unwrap_or_default();
         self.output.push(b'\n');
         self.push();
     }
 
-    /// Sends what the socket takes.
+    /// Writes as much as the socket accepts.
     fn push(&mut self) {
         while !self.output.is_empty() {
             match self.stream.write(&self.output) {
@@ -224,7 +223,7 @@ impl ClientConn {
         }
     }
 
-    /// Takes what has come; a line that is too long ends the connection.
+    /// Reads available input; an overlong line closes the connection.
     fn pull(&mut self) {
         let mut buffer = [0u8; 1024];
         match self.stream.read(&mut buffer) {
@@ -262,7 +261,7 @@ impl ClientConn {
     }
 }
 
-/// What the server's thread works with.
+/// The state of the server thread.
 struct ServerLoop {
     peer: ServerPort,
     facts: Facts,
@@ -274,11 +273,11 @@ struct ServerLoop {
     next: u32,
     path: PathBuf,
     place: SocketInode,
-    /// When the socket's file was last looked for.
+    /// When the socket file was last checked.
     looked: Instant,
-    /// It could not be made again, which has been told.
+    /// Recreating the socket has failed, and this was logged.
     lost: bool,
-    /// A change of what runs here is under way; where its outcome comes.
+    /// Receives the outcome of the resource change in progress.
     changing: Option<Receiver<ControlReply>>,
 }
 
@@ -311,7 +310,7 @@ impl ServerLoop {
             PollFd::new(&self.peer.bells.server, PollFlags::IN),
             PollFd::new(listener, PollFlags::IN),
         ];
-        // Only for those who follow what happens.
+        // Needed only for clients that follow events.
         let follows = self.clients.iter().any(|client| client.follows.is_some());
         let news = self.news.as_ref().filter(|_| follows);
         fds.extend(news.map(|news| PollFd::from_borrowed_fd(news.as_fd(), PollFlags::IN)));
@@ -322,7 +321,7 @@ impl ServerLoop {
         // Without clients the thread wakes only to see whether the socket's file is still there.
         let patience = match self.clients.is_empty() {
             true => LOOK,
-            // There is more to tell than fits into one answer.
+            // More events are pending than fit into one reply.
             false if self.clients.iter().any(|client| self.is_behind(client)) => Duration::ZERO,
             false => Duration::from_millis(500),
         };
@@ -339,7 +338,7 @@ impl ServerLoop {
         self.news.iter().for_each(|news| news.clear());
     }
 
-    /// Makes the socket again if its file has gone: without it no command reaches the daemon.
+    /// Recreates the socket if its file was removed: without it no command reaches the daemon.
     fn look_for_socket(&mut self) -> Option<UnixListener> {
         if self.looked.elapsed() < LOOK {
             return None;
@@ -356,9 +355,9 @@ impl ServerLoop {
                 self.teller.say(
                     Level::Error,
                     format!(
-                        "{path} was removed while the daemon runs; it is there again, but what \
-                         must survive a crash of the engine is lost: at a quiet moment `latido \
-                         stop`, then start the service again"
+                        "{path} was removed while the daemon was running; it was recreated, but \
+                         the engine's crash recovery state is lost: when convenient, run `latido \
+                         stop` and restart the service"
                     ),
                 );
                 (self.place, self.lost) = (place, false);
@@ -369,9 +368,9 @@ impl ServerLoop {
                     self.teller.say(
                         Level::Error,
                         format!(
-                            "{path} was removed while the daemon runs, and cannot be made again \
-                             ({error}): no command reaches this daemon; end it with SIGTERM to \
-                             process {}, then start the service again",
+                            "{path} was removed while the daemon was running and cannot be \
+                             recreated ({error}): commands cannot reach the daemon; send SIGTERM \
+                             to process {}, then restart the service",
                             self.facts.supervisor.unwrap_or_else(std::process::id)
                         ),
                     );
@@ -424,7 +423,7 @@ impl ServerLoop {
                 msg!(refusal_engine_silent_fix),
             ));
         }
-        // At most one request of each client in a turn, so that none keeps the others waiting.
+        // One request per client and iteration, so that no client starves the others.
         if let Some(line) = client.line() {
             match parse(&line) {
                 Ok(request) => self.request(index, &request, now),
@@ -515,7 +514,7 @@ impl ServerLoop {
         }
     }
 
-    /// Tells the companion `uplink` what it works by, or notes which way out somebody wants.
+    /// Sends the companion `uplink` its settings, or saves a manual uplink selection.
     fn uplink(&mut self, index: usize, request: &ControlRequest) {
         let (client, told) = (&mut self.clients[index], &self.facts.told);
         if request.command == Order::Uplink {
@@ -533,15 +532,14 @@ impl ServerLoop {
         }));
     }
 
-    /// Whether something has happened that a client who follows can be told now.
+    /// Whether a following client has pending events and can receive them now.
     fn is_behind(&self, client: &ClientConn) -> bool {
         let idle = client.waiting == ClientWait::Nothing && client.output.is_empty();
         let last = self.teller.journal().map_or(0, Journal::last);
         idle && client.follows.is_some_and(|(told, _)| told < last)
     }
 
-    /// Tells who follows what happens what has happened since; now and then nothing, so that both
-    /// ends know that the other one lives.
+    /// Sends new events to a following client, or an empty list as a keep-alive.
     fn tell_events(&mut self, index: usize, now: Instant) {
         let behind = self.is_behind(&self.clients[index]);
         let client = &mut self.clients[index];
@@ -560,7 +558,7 @@ impl ServerLoop {
     fn reload(&mut self, sure: bool) -> Option<ControlReply> {
         if self.changing.is_some() {
             return Some(self.tell_reload(ControlReply::no(
-                "an earlier reload is still stopping what it takes away, or waits for a start",
+                "an earlier reload is still stopping removed resources or waiting for a start",
                 "see `latido status`; reload again when that is done",
             )));
         }
@@ -574,7 +572,7 @@ impl ServerLoop {
                 Ok(()) => return None,
                 Err(error) => ControlReply::no(
                     format!("nothing was changed: cannot start a thread: {error}"),
-                    "see `ulimit -u` and the free memory",
+                    "check `ulimit -u` and free memory",
                 ),
             },
             Err(answer) => answer,
@@ -589,7 +587,7 @@ impl ServerLoop {
         let journal = self.teller.journal().cloned();
         let work = move || {
             let answer = rest();
-            // The engine then ends at once, and what still waits for the disk would be lost.
+            // The engine then exits immediately, and unwritten events would be lost.
             if let Some(journal) = journal.filter(|_| answer.restarts) {
                 journal.finish(NOTED);
             }
@@ -601,8 +599,8 @@ impl ServerLoop {
         Ok(())
     }
 
-    /// Answers the clients when the slow part of a reload has ended. Only then the engine is told:
-    /// it ends at once, and is started again with the new configuration.
+    /// Replies to the clients when the slow part of a reload has finished, and only then signals
+    /// the engine, which restarts immediately with the new configuration.
     fn changed(&mut self) {
         let Some(answer) = self.changing.as_ref().and_then(|outcome| outcome.try_recv().ok())
         else {
@@ -622,22 +620,22 @@ impl ServerLoop {
         self.facts.told.count_reload();
         self.teller.reopen();
         if answer.ok {
-            let note = answer.note.as_deref().unwrap_or("in force");
-            self.teller.say(Level::Notice, format!("configuration read again: {note}"));
+            let note = answer.note.as_deref().unwrap_or("applied");
+            self.teller.say(Level::Notice, format!("configuration reloaded: {note}"));
         } else {
             self.teller.say(
                 Level::Error,
                 format!(
                     "configuration not changed: {}; {}",
-                    answer.why.as_deref().unwrap_or("it is not valid"),
-                    answer.cure.as_deref().unwrap_or("see `latido check`")
+                    answer.why.as_deref().unwrap_or("it is invalid"),
+                    answer.cure.as_deref().unwrap_or("run `latido check`")
                 ),
             );
         }
         answer
     }
 
-    /// Passes on what the engine has answered.
+    /// Forwards the engine's replies.
     fn answers(&mut self) {
         while let Some(order) = self.peer.orders.dequeue() {
             direct_requests::obey(order, &self.facts);

@@ -17,15 +17,15 @@ pub(super) const UNREACHABLE: u8 = 5;
 const PRIMARY: u8 = 6;
 const FENCED: u8 = 7;
 
-/// A peer that has just started echoes our frames a moment before it takes what they say.
+/// A peer that has just started echoes our frames shortly before it acts on them.
 const IGNORED: Duration = Duration::from_secs(3);
 
-/// What a call has come to.
+/// The result of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct HandlerResult {
     pub(super) code: u8,
     pub(super) why: String,
-    /// The group is not this node's any more: it is the peer's data that counts.
+    /// This node no longer owns the group, so the peer's data is authoritative.
     pub(super) yields: bool,
 }
 
@@ -34,7 +34,7 @@ impl HandlerResult {
         HandlerResult { code, why, yields: false }
     }
 
-    /// Whether DRBD goes on without the peer.
+    /// Whether DRBD continues without the peer.
     pub(super) fn lets_write(&self) -> bool {
         ![UNFENCED, PRIMARY].contains(&self.code)
     }
@@ -47,9 +47,9 @@ pub(super) struct HandlerCall {
     node: String,
     rule: Rule,
     end: Instant,
-    /// Since when the peer ignores the request.
+    /// When the peer began ignoring the request.
     ignored: Option<Instant>,
-    /// What was left of the group's lease at the last look, while the peer was dead.
+    /// The group's remaining lease at the last poll, while the peer was dead.
     lease: Option<u64>,
 }
 
@@ -74,14 +74,14 @@ impl HandlerCall {
             let node = &self.node;
             let why = match reply {
                 DiskReply::Given(Answer::Failed) => {
-                    format!("{node} cannot mark its data as outdated: its log says why")
+                    format!("{node} cannot mark its data as outdated: see its log")
                 }
                 DiskReply::Given(_) => {
-                    format!("{node} has not marked its data as outdated in time")
+                    format!("{node} did not mark its data as outdated in time")
                 }
                 _ => format!(
-                    "{node} has not answered in time, and is not known to be off: see \
-                     `latido status`"
+                    "{node} did not respond in time and is not known to be off: see `latido \
+                     status`"
                 ),
             };
             (now >= self.end).then(|| HandlerResult::new(UNFENCED, why))
@@ -113,8 +113,7 @@ impl HandlerCall {
         Some(HandlerResult::new(code, why))
     }
 
-    /// The verdict on a peer that is not heard, as soon as the cluster's rule lets this node go on
-    /// without it.
+    /// The result for an unreachable peer, once the quorum rule lets this node continue without it.
     fn silent(&mut self, data: &DrbdResource, report: &Report) -> Option<HandlerResult> {
         let node = &self.node;
         let peer = report.nodes.iter().find(|peer| peer.name == *node)?;
@@ -131,7 +130,7 @@ impl HandlerCall {
         match self.rule {
             Rule::AssumeDead => Some(self.unreachable()),
             Rule::Fencing => match peer.fence.proof.as_ref()?.known() {
-                // DRBD logs an error for 7 unless it waits for just that.
+                // DRBD logs an error for 7 unless it is waiting for fencing.
                 Some(Proof::Fence) if data.suspended.is_some() => {
                     Some(HandlerResult::new(FENCED, format!("{node} was fenced")))
                 }
@@ -140,13 +139,14 @@ impl HandlerCall {
             Rule::Majority => {
                 let group = groups_with(report, &data.name).next()?;
                 if group.local != Phase::Starting && group.local != Phase::Running {
-                    let why = format!("{node} is not heard, and this node does not own the group");
+                    let why =
+                        format!("{node} is unreachable, and this node does not own the group");
                     return Some(HandlerResult {
                         yields: true,
                         ..HandlerResult::new(UNFENCED, why)
                     });
                 }
-                // An owner that is cut off from everybody has a lease, too, but gets no new one.
+                // An isolated owner also has a lease, but cannot renew it.
                 self.lease = group.lease_left_ms;
                 let renewed = before.is_some() && self.lease > before;
                 (renewed || !data.primary).then(|| self.unreachable())
@@ -156,7 +156,7 @@ impl HandlerCall {
 
     fn unreachable(&self) -> HandlerResult {
         let why = format!(
-            "{} is unreachable; its data is marked as outdated as soon as it is heard again",
+            "{} is unreachable; its data will be marked as outdated when it returns",
             self.node
         );
         HandlerResult::new(UNREACHABLE, why)
@@ -168,7 +168,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// The code after one more look at a peer in this state, while the group is `local` here.
+    /// The code after one more poll of a peer in this state, while the group is `local` here.
     fn code(
         call: &mut HandlerCall,
         data: &DrbdResource,

@@ -1,8 +1,8 @@
 //! The thread between DRBD's `fence-peer` handler, this node's disks and the core's requests.
 //!
-//! It requests of a peer to mark its data as outdated while the handler waits, and afterwards until
-//! DRBD is connected again. DRBD keeps in its metadata that the peer is outdated, so the request
-//! returns after a reboot without a record of our own. It also carries out the peers' requests.
+//! It asks a peer to mark its data as outdated while the handler waits, and afterwards until DRBD
+//! reconnects. DRBD's metadata records that the peer is outdated, so the request resumes after a
+//! reboot without a state file. The thread also carries out the peers' requests.
 use super::super::interfaces::SensorEvent;
 use super::answer::{self, OutdateContext};
 use super::call::{HandlerCall, HandlerResult, UNREACHABLE};
@@ -25,7 +25,7 @@ use std::sync::mpsc::SyncSender;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Between two looks while a handler waits, and otherwise.
+/// Polling intervals while a handler waits, and otherwise.
 const SOON: Duration = Duration::from_millis(200);
 const LATER: Duration = Duration::from_secs(5);
 /// DRBD notices a lost connection within `ping-int` and `ping-timeout`: 10.5 s by default.
@@ -39,7 +39,7 @@ pub(in super::super) struct DiskRequests {
 }
 
 impl DiskRequests {
-    /// Shows the core's requests to the thread. Never waits: the next turn of the loop tries again.
+    /// Publishes the core's requests to the thread. Never blocks: the next loop iteration retries.
     pub(in super::super) fn show(&self, cluster: &Cluster) {
         if let Ok(mut shown) = self.disks.try_lock()
             && *shown != *cluster.disks()
@@ -51,13 +51,13 @@ impl DiskRequests {
     }
 }
 
-/// One DRBD resource and one other node that may work with it.
+/// One DRBD resource and one peer that may use it.
 struct DrbdPair {
     resource: String,
     node: (NodeId, String),
-    /// What is requested of the node.
+    /// Our request to the peer.
     request: Option<Request>,
-    /// The node's request that was looked at last: its number, since when, and the answer.
+    /// The peer's latest request: its number, when it was first seen, and the answer.
     served: Option<(u32, Instant, Answer)>,
     calls: Vec<(HandlerCall, HandlerConn)>,
 }
@@ -65,7 +65,7 @@ struct DrbdPair {
 struct DrbdFencing {
     pairs: Vec<DrbdPair>,
     rule: Rule,
-    /// How long a call waits unless it names a time.
+    /// The default timeout of a call.
     patience: Duration,
     /// The number of the last request.
     number: u32,
@@ -76,7 +76,7 @@ struct DrbdFencing {
     teller: Logger,
 }
 
-/// Starts the thread; `told` gets a word when the core knows what is to be requested at first.
+/// Starts the thread; `told` is signalled once the core has the initial requests.
 ///
 /// # Errors
 /// The system refuses a thread, a descriptor or random numbers.
@@ -128,7 +128,7 @@ fn disks(
             if let Some((_, groups)) = disks.iter_mut().find(|(known, _)| known == name) {
                 groups.set(id, true);
             } else if disks.len() == DISKS_MAX {
-                let why = format!("the fence-peer handler serves {DISKS_MAX} resources at most");
+                let why = format!("the fence-peer handler supports at most {DISKS_MAX} resources");
                 teller.say(Level::Warning, format!("DRBD resource {name}: {why}"));
             } else {
                 disks.push((name.clone(), GroupSet::EMPTY.with(id)));
@@ -162,7 +162,7 @@ fn is_named(host: &str, node: &str) -> bool {
 }
 
 impl DrbdFencing {
-    /// Waits for news, or until something is due; whether DRBD is to be looked at in any case.
+    /// Waits for an event or a timeout. Returns whether DRBD's state must be read in any case.
     fn wait(&self) -> bool {
         let waits = self.pairs.iter().any(|pair| !pair.calls.is_empty());
         let fds = [Some(self.board.wake.as_fd()), self.door.fd()];
@@ -173,7 +173,7 @@ impl DrbdFencing {
     }
 
     fn turn(&mut self, news: bool) {
-        // Before the look: DRBD has changed its state before it calls the handler.
+        // Accept calls first: DRBD changes its state before it calls the handler.
         let visitors = self.door.visitors(&self.teller);
         let disks = lock(&self.board.disks).clone();
         let open =
@@ -222,14 +222,14 @@ impl DrbdFencing {
         let (name, host) = (&visitor.resource, &visitor.peer);
         let all = || (0..self.pairs.len()).filter(|index| self.pairs[*index].resource == *name);
         if all().count() == 0 {
-            return Err(no("no group of this node shares it with another node".to_owned()));
+            return Err(no("no group on this node shares it with another node".to_owned()));
         }
         let data = picture
             .of(name)
             .ok_or_else(|| no(format!("{name} is down here: drbdadm up {name}")))?;
         if !data.is_up_to_date() {
             // With its peer outdated, DRBD would promote a disk that is only `Consistent`.
-            return Err(no("the data here is not known to be the newest".to_owned()));
+            return Err(no("the local data is not known to be up to date".to_owned()));
         }
         let named = all().find(|index| is_named(host, &self.pairs[*index].node.1));
         let only = all().next().filter(|_| all().count() == 1 && data.peers.len() <= 1);
@@ -244,11 +244,11 @@ impl DrbdFencing {
             return Err(HandlerResult::new(UNREACHABLE, why));
         }
         Err(no(format!(
-            "no node is called `{host}`: use the same names for DRBD's hosts and Latido's nodes"
+            "unknown node `{host}`: use the same names for DRBD's hosts and Latido's nodes"
         )))
     }
 
-    /// A call makes a new request: what was answered before may not be true any more.
+    /// Each call creates a new request, because an earlier answer may be stale.
     fn begin(&mut self, index: usize, data: &DrbdResource, visitor: HandlerConn) {
         let written = data.primary || self.pairs[index].request.is_some_and(|it| it.written);
         self.number = self.number.wrapping_add(1);
@@ -258,7 +258,7 @@ impl DrbdFencing {
         pair.calls.push((HandlerCall::new(&pair.node.1, self.rule, end), visitor));
     }
 
-    /// Makes or ends the request that follows from DRBD's own state.
+    /// Creates or withdraws the request according to DRBD's own state.
     fn follow(&mut self, index: usize, data: Option<&DrbdResource>) {
         let peer = data.and_then(|data| self.peer(index, data));
         if !data.is_some_and(DrbdResource::is_up_to_date)
@@ -271,7 +271,7 @@ impl DrbdFencing {
         }
     }
 
-    /// Ends the calls of a pair that have their verdict.
+    /// Completes the calls of a pair that have a result.
     fn judge(&mut self, index: usize, data: Option<&DrbdResource>, exchange: &Exchange) {
         let calls = std::mem::take(&mut self.pairs[index].calls);
         if calls.is_empty() {
@@ -280,7 +280,7 @@ impl DrbdFencing {
         let report = Client::connect(&self.runtime).and_then(|mut client| client.status()).ok();
         for (mut call, visitor) in calls {
             let (Some(data), Some(request)) = (data, self.pairs[index].request) else {
-                let why = "its state has changed meanwhile".to_owned();
+                let why = "its state changed during the call".to_owned();
                 self.end(visitor, &HandlerResult::new(UNFENCED, why));
                 continue;
             };
@@ -300,7 +300,7 @@ impl DrbdFencing {
     fn end(&self, visitor: HandlerConn, verdict: &HandlerResult) {
         let HandlerResult { code, why, .. } = verdict;
         let level = if verdict.lets_write() { Level::Notice } else { Level::Warning };
-        let why = format!("the fence-peer handler ends with {code}: {why}");
+        let why = format!("the fence-peer handler exits with {code}: {why}");
         let text = format!("DRBD resource {}: {why}", visitor.resource);
         self.teller.say(level, text.clone());
         visitor.answer(*code, &text);
@@ -337,11 +337,11 @@ impl DrbdFencing {
             Ok(Answer::Outdated) => Some(super::outdated(name, node)),
             Ok(_) => None,
             Err(why) => Some(format!(
-                "DRBD resource {name}: it cannot be marked as outdated, as {node} requests: {why}"
+                "DRBD resource {name}: cannot mark it as outdated as {node} requested: {why}"
             )),
         };
         text.into_iter().for_each(|text| self.teller.say(Level::Warning, text));
-        // Also when it is no news: the core may have dropped the request and heard it again.
+        // Even if unchanged: the core may have dropped the request and received it again.
         self.tell(Step::Answer(hash(name), pair.node.0, request.number, answer));
         self.pairs[index].served = Some((request.number, since, answer));
     }
@@ -370,7 +370,7 @@ impl DrbdFencing {
     }
 
     fn tell(&self, step: Step) {
-        // False: the engine is ending, and this thread with it.
+        // False: the engine is exiting, and this thread with it.
         let _ = self.sender.put(SensorEvent::Disk(step));
     }
 }

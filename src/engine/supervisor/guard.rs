@@ -1,8 +1,8 @@
-//! The guard that ends services whose lease is over when the engine hangs: another node starts them
-//! then.
+//! The guard that kills services whose lease expires while the engine hangs, before another node
+//! starts them.
 //!
-//! An engine that works stops them in time, or kills them itself. One that hangs does not, and its
-//! supervisor, which does nothing else, still can. What both cannot is left to the watchdog.
+//! A working engine stops or kills them in time. If it hangs, the otherwise idle supervisor still
+//! can. If both fail, the watchdog resets the machine.
 use super::{Release, SupervisorHooks};
 use latido_api::Level;
 use latido_config::lease::Silencer;
@@ -16,19 +16,19 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-/// A new engine has noted its services after so long.
+/// A new engine has recorded its services within this time.
 const FIRST_LOOK: Duration = Duration::from_secs(2);
 /// Without a lease there is nothing to do. Another configuration may bring one.
 const NO_LEASE: Duration = Duration::from_secs(60);
 
-/// The supervisor's hands on a real machine: [`Release`], and what ends services.
+/// The supervisor's production hooks: [`Release`], and killing services.
 #[derive(Debug)]
 pub struct LeaseGuard {
     release: Release,
     vouch: Option<SharedDeadlines>,
-    /// For which end of each group's lease everything was done.
+    /// For each group, the lease deadline that was already handled.
     done: [u64; SharedDeadlines::WORDS],
-    /// Commands to the service manager; nobody waits for them.
+    /// Service manager commands running in the background.
     asked: Vec<Child>,
 }
 
@@ -48,7 +48,7 @@ impl LeaseGuard {
                 family.leave();
             }
             ProcessOwner::Unit(name) => {
-                // Without a stop it starts again what was killed.
+                // Without a stop, systemd would restart the killed unit.
                 let script = "systemctl stop --no-block -- \"$1\"; \
                               systemctl kill --signal=KILL -- \"$1\"";
                 let mut command = Command::new("/bin/sh");
@@ -58,7 +58,7 @@ impl LeaseGuard {
                 match admitted.and_then(|()| command.spawn()) {
                     Ok(child) => self.asked.push(child),
                     Err(error) => {
-                        let text = format!("systemctl cannot be run ({error}): {name} goes on");
+                        let text = format!("cannot run systemctl ({error}): {name} keeps running");
                         self.say(Level::Error, &text);
                     }
                 }
@@ -67,7 +67,7 @@ impl LeaseGuard {
     }
 }
 
-/// What is killed when its lease is over, for
+/// The services to kill when their lease expires, for
 /// [`note_services`](latido_node::run_dir::RuntimeDir::note_services).
 pub fn services(config: &NodeConfig) -> Vec<NotedService> {
     let mut services = Vec::new();
@@ -120,7 +120,7 @@ impl SupervisorHooks for LeaseGuard {
                 0 => 0,
                 _ => until.saturating_sub(ahead).saturating_sub(now),
             };
-            // A lease that begins after this look ends no sooner than a whole one.
+            // A lease that begins after this check lasts at least a full lease period.
             next = next.min(match left {
                 0 => service.lease.saturating_sub(service.ahead),
                 left => Duration::from_micros(left),
@@ -130,8 +130,7 @@ impl SupervisorHooks for LeaseGuard {
             }
         }
         if !late.is_empty() {
-            let text =
-                "the engine hangs, and a lease is over: the services of its group are killed";
+            let text = "the engine hangs and a group's lease has expired: killing its services";
             self.say(Level::Error, text);
         }
         for (service, until) in late {
@@ -160,7 +159,7 @@ mod tests {
         let mut guard = LeaseGuard::new(dir.clone());
         guard.begin();
         let now = clock::now().micros();
-        // No lease; one that is over, twice; one that goes on for a second.
+        // No lease; an expired one, twice; one with a second left.
         for (until, longest) in [
             (0, lease - ahead),
             (now, lease - ahead),

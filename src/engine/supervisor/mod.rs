@@ -1,13 +1,12 @@
 //! `latido run`: the parent process of the engine.
 //!
-//! It starts the engine as a process of its own and passes signals on to it. When the engine dies,
-//! it starts a new one within milliseconds. The new engine takes over the resources that run, so
-//! that a crash moves no group. When the engine cannot be started again, the supervisor removes the
-//! groups' addresses. It reads no configuration, and never waits for the engine to do anything.
-//! When the engine hangs, it ends services whose lease is over ([`LeaseGuard`]).
+//! It starts the engine as a child process and forwards signals to it. When the engine dies, it
+//! starts a new one within milliseconds, which adopts the running resources, so a crash moves no
+//! group. If the engine cannot be restarted, the supervisor removes the floating addresses. It
+//! reads no configuration and never depends on the engine responding. If the engine hangs, it kills
+//! services whose lease has expired ([`LeaseGuard`]).
 //!
-//! When only the supervisor is killed, the engine goes on. It notices that ([`guardian`]) and says
-//! so.
+//! If only the supervisor is killed, the engine keeps running and reports it ([`guardian`]).
 mod guard;
 mod release;
 
@@ -37,18 +36,18 @@ pub const EXIT_CONFIG: u8 = 78;
 /// Exit code of an engine that was refused what it needs before it ever ran (`EX_OSERR`): starting
 /// it again at once would not help, but a service manager's next try may.
 pub const EXIT_REFUSED: u8 = 71;
-/// Exit code of an engine that cannot use its runtime directory (`EX_TEMPFAIL`), because another
-/// engine uses it or it cannot be written, or whose machine has the name of no node. The addresses
-/// that are here may belong to another engine, so nothing is removed.
+/// Exit code of an engine whose runtime directory is in use or not writable, or whose host name
+/// matches no node (`EX_TEMPFAIL`). The addresses here may belong to another engine, so nothing is
+/// removed.
 pub const EXIT_BUSY: u8 = 75;
-/// Exit code of an engine that wants to be started again at once: its configuration has changed, or
-/// its incarnation is used up. That is no failure.
+/// Exit code of an engine that requests an immediate restart: its configuration has changed, or its
+/// incarnation is used up. This is not a failure.
 pub const EXIT_AGAIN: u8 = 76;
 
-/// An engine that asks for another start sooner than this is treated like one that dies quickly.
+/// A restart request sooner than this counts as an early crash.
 const AGAIN_APART: Duration = Duration::from_secs(1);
 
-/// The engine finds its supervisor's process number in this environment variable.
+/// The environment variable that passes the supervisor's PID to the engine.
 const ENV: &str = "LATIDO_SUPERVISOR";
 /// Set for every engine but the first.
 const AGAIN: &str = "LATIDO_AGAIN";
@@ -57,18 +56,17 @@ const THREAD: PidfdFlags = PidfdFlags::from_bits_retain(rustix::fs::OFlags::EXCL
 /// Signals that a new engine must not miss.
 static FORWARDED: [i32; 3] = [signal::TERMINATE, signal::INTERRUPT, signal::HANGUP];
 
-/// How the engine is started, and how patiently.
+/// How the engine is started and restarted.
 #[derive(Clone, Debug)]
 pub struct SupervisorPlan {
     /// The program.
     pub program: PathBuf,
     /// Its arguments.
     pub args: Vec<OsString>,
-    /// Start it with the signals held back that are passed on to it; it lets them through with
-    /// [`Signals::install`], so that none is lost while it starts.
+    /// Start it with the forwarded signals blocked, so that none is lost during start-up. It
+    /// unblocks them with [`Signals::install`].
     pub hold_back: bool,
-    /// What the supervisor ends with when starting the engine again would not help
-    /// ([`EXIT_CONFIG`]).
+    /// The supervisor's exit code when a restart would not help ([`EXIT_CONFIG`]).
     pub refused: u8,
     /// When it is started again.
     pub patience: RestartPolicy,
@@ -77,9 +75,9 @@ pub struct SupervisorPlan {
 /// When an engine that has died is started again.
 #[derive(Clone, Copy, Debug)]
 pub struct RestartPolicy {
-    /// An engine that lived shorter died quickly.
+    /// A shorter run counts as an early crash.
     pub quick: Duration,
-    /// After so many quick deaths in a row it is still started again at once.
+    /// The number of consecutive early crashes that still get an immediate restart.
     pub free: u32,
     /// The first wait after that; it doubles each time.
     pub first_wait: Duration,
@@ -105,38 +103,38 @@ impl Default for RestartPolicy {
 pub trait SupervisorHooks {
     /// Removes the groups' addresses; returns those removed, or what went wrong.
     fn release(&mut self) -> Result<Vec<String>, String>;
-    /// Tells people. Must not block.
+    /// Logs a message. Must not block.
     fn say(&mut self, level: Level, text: &str);
     /// An engine has just been started. When to [`look`](SupervisorHooks::look) first; `None`:
     /// never.
     fn begin(&mut self) -> Option<Duration> {
         None
     }
-    /// Does what an engine that hangs does not do. Must not block. When to look again.
+    /// Acts in place of a hung engine. Must not block. Returns the time until the next call.
     fn look(&mut self) -> Option<Duration> {
         None
     }
 }
 
-/// For the engine: a descriptor that becomes readable when its supervisor has gone. `None`: there
-/// is no supervisor (the engine was started by hand), or it has gone already.
+/// For the engine: a descriptor that becomes readable when its supervisor exits. `None`: the engine
+/// was started manually, or the supervisor has already exited.
 pub fn guardian() -> Option<OwnedFd> {
     rustix::process::pidfd_open(parent()?, PidfdFlags::empty()).ok()
 }
 
-/// The supervisor, while it is this process's parent: it lives.
+/// The supervisor, if it is still this process's parent and therefore alive.
 fn parent() -> Option<rustix::process::Pid> {
     let parent = rustix::process::getppid()?;
     (parent.as_raw_nonzero().get() as u32 == guardian_pid()?).then_some(parent)
 }
 
-/// For the engine: the supervisor's process number, if it was told one.
+/// For the engine: the supervisor's PID, if set.
 pub fn guardian_pid() -> Option<u32> {
     std::env::var(ENV).ok()?.parse().ok()
 }
 
-/// For the engine: whether the supervisor that has just started it is dead. When somebody kills
-/// both, the supervisor may start a new engine before it is killed itself.
+/// For the engine: whether its supervisor is dead. When both are killed, the supervisor may start a
+/// new engine just before it dies.
 pub fn is_gone() -> bool {
     guardian_pid().is_some() && parent().is_none()
 }
@@ -146,15 +144,15 @@ pub fn is_started_again() -> bool {
     std::env::var_os(AGAIN).is_some()
 }
 
-/// Waits until the engine has ended for good. Returns the exit code: that of an orderly engine
-/// (0), [`SupervisorPlan::refused`], else 1.
+/// Supervises the engine until its final exit. Returns 0 after a clean shutdown,
+/// [`SupervisorPlan::refused`], or 1.
 // Not inlined: packaging/link looks for it by its name.
 #[inline(never)]
 pub fn run(plan: &SupervisorPlan, signals: &Signals, hands: &mut dyn SupervisorHooks) -> u8 {
     let drawer = FdStore::new().ok();
     let mut watch =
         Supervisor { plan, signals, hands, drawer, quick_deaths: 0, stopping: false, again: false };
-    // To parse the command line took more than to wait does.
+    // Parsing the command line needed more memory than waiting does.
     sched::give_back_stack(32 << 10);
     sched::give_back_unlocked_code();
     loop {
@@ -180,7 +178,7 @@ struct Supervisor<'a> {
     plan: &'a SupervisorPlan,
     signals: &'a Signals,
     hands: &'a mut dyn SupervisorHooks,
-    /// Where engines leave the watchdog for their successors.
+    /// Holds the watchdog descriptor across engine restarts.
     drawer: Option<FdStore>,
     quick_deaths: u32,
     stopping: bool,
@@ -202,7 +200,7 @@ impl Supervisor<'_> {
         if self.plan.hold_back {
             signal::hold_back_in(&mut command, &FORWARDED);
         }
-        // If this fails, the engine only takes longer to end.
+        // If this fails, the engine only takes longer to exit.
         let _closer = closer::prepare(&mut command);
         // With short times each millisecond counts: the new engine starts with the real-time
         // priority that the old one had given to this process.
@@ -212,12 +210,12 @@ impl Supervisor<'_> {
     fn announce(&mut self, started: Instant) {
         if self.quick_deaths > 0 {
             let took = started.elapsed().as_secs_f64() * 1e3;
-            let text = format!("engine started again ({took:.1} ms); it adopts what runs");
+            let text = format!("engine restarted ({took:.1} ms); adopting running resources");
             self.hands.say(Level::Notice, &text);
         }
     }
 
-    /// Passes signals on until the engine has ended.
+    /// Forwards signals until the engine exits.
     fn attend(&mut self, mut child: Child) -> ExitStatus {
         let pid = Pid::from_child(&child);
         let pidfd = rustix::process::pidfd_open(pid, PidfdFlags::empty()).ok();
@@ -231,7 +229,7 @@ impl Supervisor<'_> {
             match child.try_wait() {
                 Ok(Some(status)) => return status,
                 Ok(None) => {}
-                // Somebody else has collected its exit code. It is known only that it has ended.
+                // It was reaped elsewhere, so its exit code is unknown.
                 Err(_) => return ExitStatus::from_raw(libc::SIGKILL),
             }
             let left = next.map(|at| at.saturating_duration_since(Instant::now()));
@@ -261,11 +259,11 @@ impl Supervisor<'_> {
             signal::HANGUP => Signal::HUP,
             _ => return,
         };
-        // The child is not reaped yet, so its number cannot be somebody else's.
+        // The child is not reaped yet, so its PID cannot have been reused.
         let _ = rustix::process::kill_process(engine, signal);
     }
 
-    /// Sleeps until a signal comes, the engine ends, or the time is over.
+    /// Sleeps until a signal arrives, the engine exits, or the timeout expires.
     fn wait(&self, engine: &[Option<&OwnedFd>], at_most: Option<Duration>) {
         let limit = at_most.and_then(|time| Timespec::try_from(time).ok());
         let mut fds = vec![PollFd::from_borrowed_fd(self.signals.as_fd(), PollFlags::IN)];
@@ -273,7 +271,7 @@ impl Supervisor<'_> {
         let _ = poll(&mut fds, limit.as_ref());
     }
 
-    /// Decides what follows from an end; `Some`: the supervisor ends with this code.
+    /// Handles the engine's exit; `Some`: the supervisor exits with this code.
     fn judge(&mut self, status: ExitStatus, lived: Duration) -> Option<u8> {
         match status.code().and_then(|code| u8::try_from(code).ok()) {
             Some(0) => return Some(0),
@@ -294,7 +292,7 @@ impl Supervisor<'_> {
             (None, code) => format!("the engine failed with code {}", code.unwrap_or(-1)),
         };
         if self.stopping {
-            self.release(&format!("{death} while it was ending: services may still run here"));
+            self.release(&format!("{death} during shutdown: services may still be running here"));
             return Some(1);
         }
         self.hands.say(Level::Error, &death);
@@ -306,7 +304,7 @@ impl Supervisor<'_> {
     fn cannot_start(&mut self, error: &io::Error) -> Option<u8> {
         let text = format!("cannot start {}: {error}", self.plan.program.display());
         match error.kind() {
-            // No memory or no process to be had just now.
+            // Temporarily out of memory or processes.
             io::ErrorKind::OutOfMemory | io::ErrorKind::WouldBlock => {
                 self.hands.say(Level::Error, &text);
                 self.quick_deaths += 1;
@@ -319,7 +317,7 @@ impl Supervisor<'_> {
         }
     }
 
-    /// Waits before the next start: the more quick deaths in a row, the longer.
+    /// Waits before the next start, longer after each consecutive early crash.
     fn back_off(&mut self) -> Option<u8> {
         let patience = self.plan.patience;
         let excess = self.quick_deaths.checked_sub(patience.free + 1)?;
@@ -328,19 +326,19 @@ impl Supervisor<'_> {
         if wait >= patience.release_from {
             let count = self.quick_deaths;
             self.release(&format!(
-                "the engine died {count} times in a row; next try in {} s",
+                "the engine died {count} times in a row; retrying in {} s",
                 wait.as_secs_f64()
             ));
         }
         let until = Instant::now() + wait;
         while let Some(left) = until.checked_duration_since(Instant::now()) {
-            // Leases go on while no engine does.
+            // Leases expire even while no engine is running.
             let look = self.hands.look().unwrap_or(left);
             self.wait(&[], Some(left.min(look)));
             while let Some(number) = self.signals.take() {
                 match number {
                     signal::TERMINATE | signal::INTERRUPT => {
-                        self.release("asked to end while the engine was not running");
+                        self.release("stop requested while the engine was not running");
                         return Some(1);
                     }
                     // `latido reload`: the configuration was corrected, so it is tried at once.
@@ -354,9 +352,9 @@ impl Supervisor<'_> {
 
     fn release(&mut self, why: &str) {
         let done = match self.hands.release() {
-            Ok(removed) if removed.is_empty() => "no address of a group was here".to_owned(),
+            Ok(removed) if removed.is_empty() => "no floating addresses to remove".to_owned(),
             Ok(removed) => format!("addresses removed: {}", removed.join(", ")),
-            Err(error) => format!("addresses could NOT be removed ({error}): do it by hand"),
+            Err(error) => format!("addresses could NOT be removed ({error}): remove them manually"),
         };
         self.hands.say(Level::Error, &format!("{why}; {done}"));
     }
@@ -367,8 +365,7 @@ fn is_ready(fd: &OwnedFd) -> bool {
     poll(&mut fds, Some(&Timespec::default())).is_ok_and(|ready| ready > 0)
 }
 
-/// As process 1 of a container, it has to collect the exit codes of all processes whose parents
-/// have ended.
+/// As PID 1 of a container, the supervisor must reap orphaned processes.
 fn reap_orphans(engine: Pid) {
     if std::process::id() != 1 {
         return;

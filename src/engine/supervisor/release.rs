@@ -1,4 +1,4 @@
-//! Removal of the groups' addresses when no engine is left that looks after them.
+//! Removal of the floating addresses when no engine is left to manage them.
 use super::SupervisorHooks;
 use latido_api::Level;
 use latido_config::{AddressConfig, NodeConfig};
@@ -8,10 +8,10 @@ use latido_platform::netlink::NetlinkSocket;
 use latido_platform::{gate, virtual_mac};
 use std::path::{Path, PathBuf};
 
-/// The supervisor's hands on a real machine.
+/// The supervisor's production hooks.
 #[derive(Clone, Debug)]
 pub struct Release {
-    /// Where the engine has noted the addresses.
+    /// Where the engine has recorded the addresses.
     pub runtime_dir: PathBuf,
 }
 
@@ -25,15 +25,15 @@ impl SupervisorHooks for Release {
     }
 }
 
-/// Removes the addresses that the last engine with this runtime directory has noted, and returns
-/// those that were there. The notes count, not the configuration, which may have changed since that
-/// engine read it. When none of the addresses is left, the lease gate is removed, too.
+/// Removes the addresses recorded by the last engine in this runtime directory, and returns those
+/// that were present. The configuration is not used, because it may have changed. If no address
+/// remains, the lease gate is removed too.
 ///
 /// # Errors
-/// The kernel refuses; the other addresses are removed all the same.
+/// The kernel refuses; the other addresses are still removed.
 pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
     let mut noted = noted_addresses(runtime_dir);
-    // An address that a living daemon with another runtime directory has belongs to that one.
+    // Skip addresses of a running daemon with another runtime directory.
     let theirs: Vec<_> = others(runtime_dir).into_iter().flat_map(|(_, theirs)| theirs).collect();
     noted.retain(|ours| !theirs.iter().any(|it| it.address == ours.address));
     let removed = remove(&noted)?;
@@ -53,8 +53,8 @@ pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
 /// Removes the addresses of all groups of a configuration; returns those that were there.
 ///
 /// # Errors
-/// The kernel refuses; the other addresses are removed all the same.
-#[deprecated(note = "release_noted goes by what the engine had, not by what the file says now")]
+/// The kernel refuses; the other addresses are still removed.
+#[deprecated(note = "use release_noted, which reads the engine's recorded addresses")]
 pub fn release_addresses(config: &NodeConfig) -> Result<Vec<String>, String> {
     remove(&addresses(config))
 }

@@ -178,7 +178,7 @@ fn an_engine_that_dies_while_ending_is_not_started_again() {
     scene.signal(signal::TERMINATE);
     let (code, said) = scene.end();
     assert_eq!((code, said[0].as_str()), (1, "RELEASE"), "{said:?}");
-    assert!(said[1].contains("services may still run"), "{said:?}");
+    assert!(said[1].contains("services may still be running"), "{said:?}");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use latido_core::witness::{Note, WitnessEvent};
 use latido_node::link::LossCause;
 use latido_node::logging::Logger;
 
-/// Makes sentences of events.
+/// Formats events as log lines.
 pub(super) struct EventFormatter {
     clusters: Vec<(u32, String)>,
     links: Vec<String>,
@@ -32,13 +32,13 @@ impl EventFormatter {
     }
 
     pub(super) fn lost(&self, link: LinkId, loss: LossCause) {
-        let text = format!("link {} is lost: {loss}; it is opened again", self.link(link));
+        let text = format!("link {} lost: {loss}; reopening", self.link(link));
         self.teller.say(Level::Warning, text);
     }
 
     pub(super) fn not_alone(&self) {
-        let text = "a node has heard a frame of ours that we have not sent: a second witness runs \
-                    with our random numbers (a clone or a restored snapshot); beginning anew";
+        let text = "a node received a frame that this witness did not send: a second witness is \
+             using the same random numbers (a clone or a restored snapshot); restarting";
         self.teller.say(Level::Error, text);
     }
 
@@ -54,9 +54,9 @@ impl EventFormatter {
         match event {
             WitnessEvent::Alive(who) => (Level::Notice, format!("{} is alive", node(who))),
             WitnessEvent::Silent(who) => {
-                (Level::Warning, format!("{} has fallen silent", node(who)))
+                (Level::Warning, format!("{} is not responding", node(who)))
             }
-            WitnessEvent::Left(who) => (Level::Notice, format!("{} said goodbye", node(who))),
+            WitnessEvent::Left(who) => (Level::Notice, format!("{} has shut down", node(who))),
             WitnessEvent::Restarted(who) => {
                 (Level::Notice, format!("{}: its daemon was restarted", node(who)))
             }
@@ -66,17 +66,17 @@ impl EventFormatter {
                 (Level::Debug, format!("{} {what}, unless it renews it", node(who)))
             }
             WitnessEvent::UnknownCluster(link) => {
-                let what = "frames of a cluster come that this witness has no keys of";
-                let cure = "add --cluster NAME=KEYFILE if it is to serve it, and compare the names";
+                let what = "received frames from a cluster for which this witness has no keys";
+                let cure = "to serve it, add --cluster NAME=KEYFILE and check the cluster name";
                 (Level::Warning, format!("link {}: {what}; {cure}", self.link(link)))
             }
             WitnessEvent::Unsealed(who, link) => {
-                let what = format!("frames come on link {}", self.link(link));
-                let cure = "copy the key file of the nodes";
-                (Level::Error, format!("{}: {what} that no key here opens; {cure}", node(who)))
+                let what = format!("received frames on link {}", self.link(link));
+                let cure = "copy the key file from the nodes";
+                (Level::Error, format!("{}: {what} that no local key decrypts; {cure}", node(who)))
             }
             WitnessEvent::Namesake(who) => {
-                let what = format!("another witness {} answers the nodes too", self.name);
+                let what = format!("another witness {} is also answering the nodes", self.name);
                 let cure = "stop one of the two: together they can give two nodes the same group";
                 (Level::Error, format!("{what}, as {}; {cure}", node(who)))
             }
@@ -86,7 +86,7 @@ impl EventFormatter {
                 (Level::Error, format!("{}: {what}; {cure}", node(who)))
             }
             WitnessEvent::Full(who) => {
-                let what = "there is no room for it or for one of its groups";
+                let what = "no free slot for it or for one of its groups";
                 (Level::Error, format!("{}: {what}; has its list changed too often?", node(who)))
             }
             WitnessEvent::Lost(count) => {
@@ -124,7 +124,10 @@ mod tests {
         for (event, said) in [
             (WitnessEvent::Alive(node), "cluster ftp: node 2 is alive"),
             (WitnessEvent::Granted(node, NameHash(0x12ab), until), "group 000012ab for 2.50 s"),
-            (WitnessEvent::UnknownCluster(link), "link eth0 broadcast: frames of a cluster"),
+            (
+                WitnessEvent::UnknownCluster(link),
+                "link eth0 broadcast: received frames from a cluster",
+            ),
             (WitnessEvent::Unsealed(node, link), "copy the key file"),
             (WitnessEvent::NotListed(node), "no witness pico; add `[[witness]]`"),
         ] {

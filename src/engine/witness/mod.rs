@@ -1,7 +1,7 @@
-//! `latido witness`: a vote without a node. A real-time loop around [`core::witness`].
+//! `latido witness`: a voter that runs no groups. A real-time loop around [`core::witness`].
 //!
-//! It writes nothing to any disk and remembers nothing: after a start it gives its vote to nobody
-//! until whatever it promised before has ended.
+//! It keeps no state on disk, so after a start it does not vote until any earlier grants have
+//! expired.
 //!
 //! [`core::witness`]: latido_core::witness
 mod messages;
@@ -29,15 +29,15 @@ use rustix::time::{
 };
 use std::io;
 
-const _: () = assert!(CLUSTERS_MAX <= TAGS_MAX, "the kernel's filter knows every cluster");
+const _: () = assert!(CLUSTERS_MAX <= TAGS_MAX, "the kernel filter must hold every cluster");
 
 /// Frames taken from one link before the others and the timers get their turn.
 const FRAMES_PER_TURN: usize = 64;
-/// Events taken from the kernel at once: all descriptors there are.
+/// Events read from the kernel at once: enough for all descriptors.
 const EVENTS: usize = LINKS_MAX + 4;
-/// The lowest real-time priority: it suffices to come before all ordinary processes.
+/// The lowest real-time priority, which is enough to preempt ordinary processes.
 const PRIORITY: u8 = 1;
-/// How often it is checked that interfaces and devices are still those that were opened.
+/// Interval between checks that the opened interfaces and devices are still valid.
 const LOOK: Duration = Duration::from_millis(2_000);
 
 /// Tokens of the descriptors in the epoll set; links are `0..LINKS_MAX`.
@@ -45,39 +45,39 @@ const OPENER: u64 = 100;
 const SIGNALS: u64 = 101;
 const TIMER: u64 = 102;
 
-/// Runs until a signal ends it; the exit code.
+/// Runs until a signal arrives. Returns the exit code.
 ///
 /// # Errors
-/// Why it cannot begin.
+/// The witness cannot start.
 // Not inlined: packaging/link looks for it by its name.
 #[inline(never)]
 pub fn run(config: &WitnessConfig, debug: u8) -> Result<u8, String> {
     let say = |what: &'static str| move |error: io::Error| format!("{what}: {error}");
     let wanted = [signal::TERMINATE, signal::INTERRUPT];
-    let signals = Signals::install(&wanted).map_err(say("cannot take signals"))?;
+    let signals = Signals::install(&wanted).map_err(say("cannot handle signals"))?;
     let keys = keys(config);
     let witness = start(config, &keys)?;
     let tags: Vec<u32> = config.clusters.iter().map(|ward| tag_of(&ward.cluster)).collect();
     let settings = logging::LogSettings::new(Log { debug, ..Log::default() });
     let links: Vec<String> = config.links.iter().map(|link| link.name.clone()).collect();
     let names = Names { links, ..Names::default() };
-    let (teller, _) = logging::start(settings, names).map_err(say("cannot start the log"))?;
+    let (teller, _) = logging::start(settings, names).map_err(say("cannot start logging"))?;
     teller.receive_log(debug);
     introduce(config, &teller);
-    // Other threads start before the priority is raised: only the loop's own is.
+    // Other threads start before the priority is raised, so that they do not inherit it.
     let filter = HeaderFilter::new(VERSION, &tags).with_strangers();
     let ports = Opener::new(config.links.clone(), filter, Some(PRIORITY))
         .and_then(Ports::new)
         .map_err(say("cannot open links"))?;
     become_real_time(&teller);
     let words = EventFormatter::new(config, teller.clone());
-    let mut engine =
-        WitnessLoop::new(witness, ports, signals, words).map_err(say("cannot start the loop"))?;
+    let mut engine = WitnessLoop::new(witness, ports, signals, words)
+        .map_err(say("cannot start the event loop"))?;
     loop {
         let ended = engine.run().map_err(say("cannot wait for events"))?;
         match ended {
             ExitReason::Signal => {
-                teller.say(Level::Notice, "asked to end: this vote is missing from now on");
+                teller.say(Level::Notice, "shutting down: this witness no longer votes");
                 teller.finish();
                 return Ok(0);
             }
@@ -98,21 +98,22 @@ fn keys(config: &WitnessConfig) -> Vec<Key> {
     config.clusters.iter().flat_map(of).collect()
 }
 
-/// A witness that remembers nothing.
+/// A witness with empty state.
 fn start(config: &WitnessConfig, keys: &[Key]) -> Result<Box<Witness<CLUSTERS_MAX>>, String> {
     let name = NameHash(name_hash(&config.name));
-    let incarnation = draw_incarnation().map_err(|error| format!("no random numbers: {error}"))?;
+    let incarnation =
+        draw_incarnation().map_err(|error| format!("cannot get random numbers: {error}"))?;
     let witness = Witness::new(name, keys, incarnation, clock::now());
     // Cannot fail: the configuration check has the same limits.
-    witness.map(Box::new).map_err(|error| format!("these keys cannot be used: {error:?}"))
+    witness.map(Box::new).map_err(|error| format!("cannot use these keys: {error:?}"))
 }
 
 fn introduce(config: &WitnessConfig, teller: &Logger) {
     let clusters: Vec<&str> = config.clusters.iter().map(|ward| ward.cluster.as_str()).collect();
     let links: Vec<&str> = config.links.iter().map(|link| link.name.as_str()).collect();
     let text = format!(
-        "latido {}: witness {} of {}, on {}; it remembers nothing, so it gives its vote to nobody \
-         for the first 10 s",
+        "latido {}: witness {} of {}, on {}; it keeps no state, so it does not vote for the \
+         first 10 s",
         env!("CARGO_PKG_VERSION"),
         config.name,
         clusters.join(", "),
@@ -120,13 +121,13 @@ fn introduce(config: &WitnessConfig, teller: &Logger) {
     );
     teller.say(Level::Info, text);
     for ward in config.clusters.iter().filter(|ward| !ward.keys.authenticated) {
-        let text = format!("cluster {}: unauthenticated: anybody can make frames", ward.cluster);
+        let text = format!("cluster {}: unauthenticated: anyone can forge frames", ward.cluster);
         teller.say(Level::Warning, text);
     }
 }
 
-/// Real-time priority and locked memory, as far as they are permitted: a late vote is a slow
-/// takeover, no unsafe one.
+/// Requests real-time priority and locked memory. Neither is required: a late vote makes a takeover
+/// slow, but not unsafe.
 fn become_real_time(teller: &Logger) {
     sched::prefault_stack();
     let refused = [sched::realtime(PRIORITY), sched::lock_memory()];
@@ -137,9 +138,9 @@ fn become_real_time(teller: &Logger) {
 
 /// Why the loop ended.
 enum ExitReason {
-    /// Somebody asked for it.
+    /// A signal requested it.
     Signal,
-    /// Somebody else has our incarnation.
+    /// Another witness has our incarnation.
     NotAlone,
 }
 
@@ -193,7 +194,7 @@ impl WitnessLoop {
         let mut events =
             [Event { flags: EventFlags::empty(), data: EventData::new_u64(0) }; EVENTS];
         self.now = clock::now();
-        // After a restart of the witness its links are there already.
+        // After a restart of the witness its links are already open.
         for link in LinkId::all() {
             let up = self.ports.get(link).is_some();
             self.feed(WitnessInput::Link { link, up });
@@ -212,7 +213,7 @@ impl WitnessLoop {
             };
             self.now = clock::now();
             let ready = events.get(..count).unwrap_or_default();
-            // Links first: no timer decides before what has arrived is read.
+            // Read the links before any timer is evaluated.
             let mut read = LinkSet::EMPTY;
             for link in ready.iter().filter_map(|event| Ports::link_of(event.data.u64())) {
                 self.read_link(link);
@@ -226,7 +227,7 @@ impl WitnessLoop {
                 }
             }
             self.feed(WitnessInput::Tick);
-            // What follows may have been sent after this turn began, and counts from its receipt.
+            // Later frames may have been sent during this iteration, so they need a fresh time.
             self.now = clock::now();
             for link in self.ports.with_copies(read).iter() {
                 self.read_link(link);
@@ -251,7 +252,7 @@ impl WitnessLoop {
                     self.witness.handle(self.now, WitnessInput::Frame { link, bytes });
                     self.drain();
                 }
-                // A vote is given to whoever is heard: lines tell a witness nothing.
+                // Votes depend only on frames, so a witness ignores the serial control lines.
                 Received::Lines(_) => {}
                 Received::Nothing | Received::Lost(_) => break,
             }
@@ -261,7 +262,7 @@ impl WitnessLoop {
 
     fn take_opened(&mut self) {
         while let Some((link, opened)) = self.ports.take_opened() {
-            // Why not, the opener has told.
+            // The opener has logged any failure.
             if opened.is_ok() {
                 self.words.opened(link);
                 self.feed(WitnessInput::Link { link, up: true });
@@ -305,7 +306,7 @@ impl WitnessLoop {
         }
     }
 
-    /// A socket on a vanished interface is silent until it sends.
+    /// Detects removed interfaces, whose sockets report no error until they send.
     fn look(&mut self) {
         if self.now.since(self.looked) < LOOK {
             return;
@@ -319,7 +320,7 @@ impl WitnessLoop {
         self.drop_lost();
     }
 
-    /// Tells systemd's watchdog that the loop turns.
+    /// Feeds systemd's watchdog.
     fn pet(&mut self) {
         let Some(every) = self.notify.watchdog_interval() else { return };
         if self.now >= self.next_pet {
@@ -339,7 +340,7 @@ impl WitnessLoop {
         };
         let never = Timespec { tv_sec: 0, tv_nsec: 0 };
         let spec = Itimerspec { it_interval: never, it_value: value };
-        // Setting it anew also makes it unreadable again.
+        // Rearming the timer also clears its readiness.
         let _ = timerfd_settime(&self.timer, TimerfdTimerFlags::ABSTIME, &spec);
     }
 }

@@ -13,14 +13,14 @@ use latido_core::replica::Replica;
 use std::collections::BTreeSet;
 use std::path::{Component, Path};
 
-/// So many missing paths are listed for each node.
+/// Maximum number of missing paths listed per node.
 const PENDING_MAX: usize = 10_000;
 
 impl SyncGroups {
-    /// Answers a question of `node`, which may be this one.
+    /// Answers a query from `node`, which may be this one.
     ///
     /// # Errors
-    /// Why it is not done, with the remedy.
+    /// The reason for the failure, with the remedy.
     pub(in super::super) fn answer(
         &self,
         node: &str,
@@ -30,9 +30,9 @@ impl SyncGroups {
         let (me, group) = (&self.settings.node, &question.group);
         let may = |part: &&SyncGroup| node == me || part.others.iter().any(|other| other == node);
         let Some(part) = self.part(group).filter(may) else {
-            return Err(format!("by the configuration of {me}, {node} gets no files of {group}"));
+            return Err(format!("{me} is not configured to send the files of {group} to {node}"));
         };
-        let not_owner = || format!("{me} does not own {group} any more: try again");
+        let not_owner = || format!("{me} no longer owns {group}: try again");
         match &question.what {
             QueryKind::Conflicts => part.list(say),
             QueryKind::Held => say(part.held()),
@@ -64,7 +64,7 @@ impl SyncGroups {
         Ok(())
     }
 
-    /// A person has chosen this node's copy.
+    /// Makes this node's copy authoritative, at an administrator's request.
     fn choose(&self, part: &SyncGroup, decisions: u16) {
         let mut state = part.lock();
         let choose = |replica: &mut Replica| replica.choose(new_epoch(), decisions);
@@ -119,7 +119,7 @@ impl SyncGroup {
 
     fn review(&self) -> Result<(), String> {
         for (batch, _) in batches(&ConflictStore::of(&self.place, &self.sync).dir) {
-            let failed = |error| format!("{}: {error}: make room there", batch.display());
+            let failed = |error| format!("{}: {error}: free disk space there", batch.display());
             review(&batch).map_err(failed)?;
         }
         Differences::of(&self.place, &self.sync).clear();
@@ -138,7 +138,7 @@ impl SyncGroup {
         for WirePath(place) in places {
             let Ok(name) = place.strip_prefix(&dir) else { continue };
             let plain = name.components().all(|part| matches!(part, Component::Normal(_)));
-            // A conflict copy may be a link: nothing is removed behind it.
+            // A conflict copy may be a symlink: never remove files through it.
             let linked =
                 place.ancestors().skip(1).take_while(|it| *it != dir).any(Path::is_symlink);
             if let Some(batch) = name.components().next().filter(|_| plain && !linked) {
@@ -147,7 +147,7 @@ impl SyncGroup {
                 changed.insert(batch);
             }
         }
-        // What cannot be counted is counted at the next start.
+        // A failed count is repeated at the next start.
         changed.iter().for_each(|batch| _ = recount(batch));
     }
 }

@@ -1,9 +1,8 @@
-//! The sender and receiver roles: for each group whose files are copied, what this node does with
-//! them now.
+//! This node's current role, sender or receiver, for each synced group.
 //!
-//! The engine's status says who owns a group. Its workers say it sooner: a group starts here only
-//! after the last thing of another node was written, and counts as stopped only after the others
-//! have what its services wrote last.
+//! Ownership comes from the engine's status, but its workers report it sooner: a group starts here
+//! only after receiving has stopped, and counts as stopped only after the peers have its last
+//! writes.
 mod answers;
 mod reports;
 
@@ -26,15 +25,15 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-/// What the worker has said counts for so long, whatever a status says that may be older.
+/// For this long, a worker's report overrides a possibly older status.
 const SETTLES: Duration = Duration::from_secs(2);
-/// Services wait so long before they start on files that have gone: the engine calls the start off
-/// if another node has them.
+/// Delay before services start with missing files, so that the engine can cancel the start if a
+/// peer has them.
 const CALLED_OFF: Duration = Duration::from_secs(1);
-/// The cause of an event that needs a person: notifications go by it.
+/// The cause of an event that needs an administrator; it triggers notifications.
 const CONFLICT: &str = "conflict";
 
-/// Something that people are to be told.
+/// An event to report.
 pub(super) struct SyncNotice {
     pub(super) group: String,
     pub(super) cause: Option<&'static str>,
@@ -48,12 +47,12 @@ pub(super) struct SyncGroups {
     notes: Mutex<Vec<SyncNotice>>,
 }
 
-/// One of them.
+/// One synced group.
 struct SyncGroup {
     sync: FileSync,
     /// The other nodes that may own its group.
     others: Vec<String>,
-    /// Where everything is kept that must outlive a reboot.
+    /// The directory for persistent state.
     place: PathBuf,
     recorder: Arc<RecordWriter>,
     state: Mutex<SyncGroupState>,
@@ -64,31 +63,31 @@ struct SyncGroup {
 #[derive(Default)]
 struct SyncGroupState {
     work: SyncMode,
-    /// When a worker has said last that the group starts here.
+    /// When a worker last reported that the group starts here.
     began: Option<Instant>,
     /// When the group was stopped here, and another node had all that was written.
     handed: Option<Instant>,
-    /// The other nodes that live.
+    /// The peers that are alive.
     heard: Vec<String>,
-    /// Since when this node sends; the group runs here.
+    /// When this node began sending.
     sends_since: Option<Instant>,
     owns: bool,
-    /// People were told that files wait for their decision.
+    /// Files awaiting a decision have been reported.
     told_held: bool,
     troubles: Vec<Message>,
 }
 
-/// What is done with the files.
+/// This node's role for the files.
 #[derive(Default)]
 enum SyncMode {
-    /// Nobody owns the group, or its owner is not reached.
+    /// The group has no owner, or the owner is unreachable.
     #[default]
     Nothing,
-    /// Another node owns it, and receiving cannot begin: why, in words.
+    /// A peer owns it, but receiving cannot begin, for this reason.
     Hindered(Message),
-    /// This node owns it in this term, or has the best copy while nobody does.
+    /// This node owns it in this term, or has the best copy while it has no owner.
     Sends(Arc<SyncOutbox>, u32),
-    /// That one does, in this term.
+    /// The named peer does, in this term.
     Receives(String, u32, Receiver),
 }
 
@@ -123,7 +122,7 @@ impl SyncGroup {
             if untouched {
                 record.unseen_by.clear();
             } else if record.live.watched_until.is_none() {
-                // Else only this companion has ended, and the services have gone on.
+                // Otherwise only this companion exited, and the services kept running.
                 record.unseen_by.clone_from(&self.others);
             }
             if serves {
@@ -139,7 +138,7 @@ impl SyncGroup {
         let _ = std::fs::remove_file(self.copies());
     }
 
-    /// Ends what is done. When it returns nothing of another node is written here any more.
+    /// Stops sending or receiving. After it returns, no peer's files are written here.
     fn rest(&self, state: &mut SyncGroupState) {
         match std::mem::take(&mut state.work) {
             SyncMode::Nothing | SyncMode::Hindered(_) => {}
@@ -174,21 +173,21 @@ impl SyncGroups {
 
     fn note(&self, group: &str, cause: Option<&'static str>, text: Message) {
         let mut notes = lock(&self.notes);
-        // Nobody takes them if the engine hangs.
+        // Bounded, because they are not consumed if the engine hangs.
         if notes.len() < 100 {
             notes.push(SyncNotice { group: group.to_owned(), cause, text });
         }
     }
 
-    /// What there is to tell people since the last call.
+    /// The events to report since the last call.
     pub(super) fn notes(&self) -> Vec<SyncNotice> {
         std::mem::take(&mut *lock(&self.notes))
     }
 
-    /// The group starts here: when this returns, nothing of another node is written any more. The
-    /// answer is empty if all is well.
+    /// Prepares the group's start: after it returns, no peer's files are written here. The reply is
+    /// empty on success.
     pub(super) fn begins(&self, group: &str) -> String {
-        let Some(part) = self.part(group) else { return format!("no files of {group} are copied") };
+        let Some(part) = self.part(group) else { return format!("{group} has no synced files") };
         let mut state = part.lock();
         (state.began, state.handed) = (Some(Instant::now()), None);
         let old = match &state.work {
@@ -209,7 +208,7 @@ impl SyncGroups {
         String::new()
     }
 
-    /// The group is to go to `node`: that gets the files while the group still runs.
+    /// Copies the files to `node` before a switchover, while the group still runs.
     ///
     /// # Errors
     /// What it lacks, and why.
@@ -222,10 +221,10 @@ impl SyncGroups {
         part.outbox().ok_or_else(not_yet)?.copy_first(node)
     }
 
-    /// The group was stopped here: the others get what was written last.
+    /// Sends the last writes to the peers after the group has stopped here.
     ///
     /// # Errors
-    /// Who lacks what.
+    /// Which peers are missing files.
     pub(super) fn ended(
         &self,
         group: &str,
@@ -239,11 +238,11 @@ impl SyncGroups {
             let SyncMode::Sends(outbox, _) = &state.work else { return Ok(()) };
             (outbox.clone(), state.heard.clone())
         };
-        // Not under the lock: the receivers have to come in meanwhile.
+        // Not under the lock: receivers must be able to connect meanwhile.
         let (recorded, late) = outbox.flush(limit, given_up);
         part.recorder.update(|record| {
             record.live.watched_until.take_if(|_| recorded);
-            // A node that ends alone stays the one that wrote last.
+            // A node that stops with no peer alive remains the last writer.
             record.change(|replica| replica.last_owner &= !recorded || heard.is_empty());
         });
         let mut state = part.lock();
@@ -253,10 +252,10 @@ impl SyncGroups {
         if late.is_empty() { Ok(()) } else { Err(late.join("; ")) }
     }
 
-    /// What a receiver of another node fetches from, and the term.
+    /// The outbox that a peer's receiver fetches from, and the term.
     ///
     /// # Errors
-    /// Why it gets nothing, in words.
+    /// The reason for the refusal.
     pub(super) fn outbox(
         &self,
         hello: &Hello,
@@ -277,10 +276,10 @@ impl SyncGroups {
         }
     }
 
-    /// Whether another node may read the files that are there.
+    /// Whether a peer may read the files at `path`.
     ///
     /// # Errors
-    /// Why it may not, in words.
+    /// The reason for the refusal.
     pub(super) fn may_read(&self, node: &str, path: &Path) -> Result<(), String> {
         let (me, shown) = (&self.settings.node, path.display());
         let has_saved = |part: &SyncGroup| {
@@ -300,18 +299,18 @@ impl SyncGroups {
         let part = self.parts.iter().find(of);
         let part = part.filter(|part| part.others.iter().any(|it| it == node));
         let Some(part) = part else {
-            return Err(format!("by the configuration of {me}, {node} gets no files of {shown}"));
+            return Err(format!("{me} is not configured to send {shown} to {node}"));
         };
         let outbox = match &part.lock().work {
             SyncMode::Sends(outbox, _) => outbox.clone(),
-            _ => return Err(format!("{me} does not own the group whose files {shown} has")),
+            _ => return Err(format!("{me} does not own the group that {shown} belongs to")),
         };
-        // Where a disk is not mounted the other node would remove its files.
+        // If a disk is not mounted here, the peer would delete its own files.
         outbox.unfit().map_or(Ok(()), |why| Err(why.into()))
     }
 
-    /// Whether something may change any moment of which no event tells: what stands in the way may
-    /// go, or another node may claim a group.
+    /// Whether the state may change without an event: an obstacle may clear, or a peer may claim a
+    /// group.
     pub(super) fn is_waiting(&self) -> bool {
         let waits = |state: &SyncGroupState| match &state.work {
             SyncMode::Nothing | SyncMode::Hindered(_) => true,
@@ -321,28 +320,28 @@ impl SyncGroups {
         self.parts.iter().any(|part| waits(&part.lock()))
     }
 
-    /// Has everything compared, of this group or (empty) of all. What will be done, in words.
+    /// Starts a full comparison of this group, or of all if empty. Returns a description.
     pub(super) fn compare_now(&self, group: &str) -> String {
         let mut said = Vec::new();
         for part in self.parts.iter().filter(|part| group.is_empty() || part.sync.group == group) {
             let name = &part.sync.group;
             said.push(match &part.lock().work {
-                SyncMode::Nothing => format!("{name}: nobody sends its files now"),
+                SyncMode::Nothing => format!("{name}: no node is sending its files"),
                 SyncMode::Hindered(why) => format!("{name}: {why}"),
                 SyncMode::Sends(outbox, _) => {
                     outbox.compare_now();
-                    format!("{name}: the other nodes compare everything with this one")
+                    format!("{name}: the peers are comparing all files with this node")
                 }
                 SyncMode::Receives(node, _, receiver) => {
                     receiver.compare_now();
-                    format!("{name}: everything is compared with {node}")
+                    format!("{name}: comparing all files with {node}")
                 }
             });
         }
-        if said.is_empty() { format!("no files of {group} are copied") } else { said.join("; ") }
+        if said.is_empty() { format!("{group} has no synced files") } else { said.join("; ") }
     }
 
-    /// Does what follows from who owns what.
+    /// Updates each group's role from its ownership.
     pub(super) fn follow(self: &Arc<Self>, report: &Report) {
         for part in &self.parts {
             let group = report.groups.iter().find(|group| group.name == part.sync.group);
@@ -361,26 +360,26 @@ impl SyncGroups {
         if let Some(own) = own {
             part.learn(own, owner == Some(me));
         }
-        // What runs here may write, whoever else owns the group as well.
+        // A group that runs here may write, even if a peer also owns it.
         let ours = owner == Some(me) || group.local != Phase::Stopped;
         if state.began.is_some_and(|at| at.elapsed() < SETTLES) && !ours {
             return;
         }
         if ours {
             if owner == Some(me) {
-                // Only a group that an earlier companion has seen start is news here.
+                // The start is new to us only if an earlier companion handled it.
                 let is_up =
                     group.local == Phase::Running && !matches!(state.work, SyncMode::Sends(..));
                 part.send(&mut state, group.term.count, is_up);
             } else if !matches!(state.work, SyncMode::Sends(..)) {
-                // After a start of the engine it is not known yet what runs.
+                // After an engine start, the group's state is still unknown.
                 part.rest(&mut state);
             }
             return;
         }
         state.owns = false;
-        // While nobody owns the group, the node with the best files sends them to those that lack
-        // them. Else the files stay as they are, and whoever sent or received them goes on.
+        // While the group has no owner, the node with the best copy sends to those that are behind.
+        // Otherwise the files and the roles stay as they are.
         let source = owner.or(own.and_then(|own| own.better.as_ref()));
         let Some(source) = source.filter(|source| state.heard.contains(source)) else {
             if owner.is_none() && group.copies.iter().any(|it| it.better.as_ref() == Some(me)) {
@@ -407,7 +406,7 @@ impl SyncGroups {
         }
     }
 
-    /// Begins to receive from the owner; else what is in the way, with the cure.
+    /// Starts receiving from the owner. The error includes the remedy.
     fn receive(self: &Arc<Self>, part: &SyncGroup, link: OwnerLink) -> Result<Receiver, Message> {
         let owner = &link.node.clone();
         if !ssh::is_known(&self.settings, owner) {
@@ -424,12 +423,12 @@ impl SyncGroups {
         let receiver =
             Receiver::start(sync, me, link, (part.place.clone(), part.recorder.clone()), tell)
                 .map_err(|error| msg!(sync_no_thread, error))?;
-        // From the first attempt on: where the owner is may take long to find out.
+        // Resolve the owner in the receiver, even the first time, because it may be slow.
         receiver.renew(self.way_to(owner.to_owned()));
         Ok(receiver)
     }
 
-    /// Finds out how a node is reached, by what the engine knows of it then.
+    /// Returns a function that builds the ssh command for a node from the engine's current status.
     fn way_to(self: &Arc<Self>, node: String) -> impl Fn() -> Result<Vec<String>, Message> + use<> {
         let groups = self.clone();
         move || {
@@ -442,14 +441,13 @@ impl SyncGroups {
 }
 
 impl SyncGroup {
-    /// The file that says that this node has copies of another node's files. It holds until this
-    /// node owns the group, through reboots, too: the engine reads it before the first group is
-    /// claimed.
+    /// The marker that this node's files are copies from a peer. It persists across reboots until
+    /// this node owns the group; the engine reads it before the first claim.
     fn copies(&self) -> PathBuf {
         FileSync::copies(&self.place, &self.sync.group)
     }
 
-    /// Why its files may be older than those of a node that is not there.
+    /// Why the local files may be older than those of an unreachable node.
     fn old(&self) -> Option<Message> {
         let owner = FileSync::copied_from(&self.place, &self.sync.group)?;
         Some(msg!(sync_may_be_older, owner))

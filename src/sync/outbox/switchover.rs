@@ -5,19 +5,19 @@ use super::{LOOK, OutboxPeer, OutboxState, SyncOutbox};
 use latido_core::generation::Generation;
 use std::time::{Duration, Instant};
 
-/// A node that lives has connected within this time, or cannot.
+/// Time allowed for a live peer to connect.
 const ARRIVES: Duration = Duration::from_secs(6);
-/// What was copied within this time leaves little for the time when the group is stopped.
+/// A round this short leaves little to copy while the group is stopped.
 const QUICK: Duration = Duration::from_secs(1);
-/// So many rounds are copied at most while the group runs.
+/// Maximum number of copy rounds while the group runs.
 const ROUNDS: usize = 10;
-/// After a switchover, what is written here does not count for so long.
+/// Local writes are ignored for this long after a switchover.
 const HANDED: Duration = Duration::from_secs(3);
 /// A stop that follows the copy for a switchover within this time belongs to it.
 const FOLLOWS: Duration = Duration::from_secs(120);
 
 impl OutboxPeer {
-    /// Whether it has reached this generation. A release without records never says.
+    /// Whether it has reached this generation. A release without records never reports one.
     pub(super) fn has(&self, generation: &Generation) -> bool {
         self.reached.is_some_and(|reached| reached.contains(generation))
     }
@@ -29,10 +29,10 @@ impl OutboxPeer {
 }
 
 impl SyncOutbox {
-    /// Copies to the node that is to get the group, while that still runs, until little is left.
+    /// Copies to the next owner while the group still runs, until little is left.
     ///
     /// # Errors
-    /// Why it does not get the files, in words.
+    /// Why the files could not be copied.
     pub(in super::super) fn copy_first(&self, node: &str) -> Result<(), String> {
         for _ in 0..ROUNDS {
             let began = Instant::now();
@@ -40,7 +40,7 @@ impl SyncOutbox {
             let (mut state, mut connected) = (self.lock(), Instant::now());
             loop {
                 let peer = state.peers.get(node).filter(|peer| peer.session.is_some());
-                // One that is welcomed and leaves, because its `paths` differ, has reached nothing.
+                // A peer that disconnects because its `paths` differ has reached no generation.
                 let follows = peer.filter(|peer| !peer.has_record || peer.reached.is_some());
                 if follows.zip(upto).is_some_and(|(peer, upto)| peer.has_all(upto)) {
                     break;
@@ -63,8 +63,8 @@ impl SyncOutbox {
         Ok(())
     }
 
-    /// The group was stopped: waits until every receiver that is connected has everything, at most
-    /// so long. Whether the record stands for all that was written, and who lacks what.
+    /// After the group has stopped, waits up to `limit` for all connected receivers to catch up.
+    /// Returns whether the record covers all writes, and what each peer is missing.
     pub(in super::super) fn flush(
         &self,
         limit: Duration,
@@ -81,7 +81,7 @@ impl SyncOutbox {
             let recorded = !peer.has_record || peer.has(&generation);
             upto.is_some_and(|upto| peer.has_all(upto)) && recorded
         };
-        // A third node that gets its first copy keeps nobody waiting.
+        // Do not wait for a third node's initial copy.
         let helps =
             |peer: &OutboxPeer| peer.session.is_some() && peer.complete && peer.trouble.is_none();
         while state.peers.values().any(|peer| helps(peer) && !has_all(peer))
@@ -100,8 +100,8 @@ impl SyncOutbox {
         self.lock().handed_until = None;
     }
 
-    /// Has every change up to now noticed, recorded and sent at once. The number of the last one;
-    /// `None`: that was not done in time.
+    /// Detects, records and sends all changes so far. Returns the number of the last one; `None` on
+    /// timeout.
     fn notice_all(&self, end: Instant, given_up: &dyn Fn() -> bool) -> Option<u64> {
         let mut state = self.lock();
         state.handed_until = None;
@@ -129,20 +129,20 @@ impl SyncOutbox {
 }
 
 impl OutboxState {
-    /// What a node lacks, in words.
+    /// Describes what a node is missing.
     pub(super) fn lack_of(&self, node: &str) -> String {
         let Some(peer) = self.peers.get(node) else { return format!("{node} is not connected") };
         let Amount { files, bytes } = peer.sum().1;
         let kib = bytes.div_ceil(1024);
         let lack = match files {
-            1 => format!("{node} lacks one file ({kib} KiB)"),
-            _ => format!("{node} lacks {files} files ({kib} KiB)"),
+            1 => format!("{node} is missing one file ({kib} KiB)"),
+            _ => format!("{node} is missing {files} files ({kib} KiB)"),
         };
         match (&peer.session, &peer.trouble) {
             (None, _) if files == 0 => format!("{node} is not connected"),
             (None, _) => format!("{lack}; it is not connected"),
             (_, Some(trouble)) => format!("{lack}; {trouble}"),
-            _ if !peer.complete => format!("{lack}; it has not compared everything yet"),
+            _ if !peer.complete => format!("{lack}; its full comparison has not finished"),
             _ => lack,
         }
     }

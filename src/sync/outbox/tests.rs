@@ -292,7 +292,7 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
             let flush = scope.spawn(|| outbox.flush(Duration::from_secs(2), &|| false));
             pi.entry(&ground.www("file"));
             let late = flush.join().expect("no panic").expect_err("nas is late");
-            assert_eq!(late, "nas lacks one file (2930 KiB)");
+            assert_eq!(late, "nas is missing one file (2930 KiB)");
         });
         assert!(outbox.flush(SOON, &|| true).is_err(), "given up");
         nas.say(&ReceiverReport {
@@ -304,7 +304,7 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
         drop(nas);
         until(|| outbox.peers().iter().any(|peer| !peer.connected));
         let late = outbox.flush(SOON, &|| false).expect_err("that is reported");
-        assert_eq!(late, "nas lacks one file (2930 KiB); it is not connected");
+        assert_eq!(late, "nas is missing one file (2930 KiB); it is not connected");
         fs::write(ground.www("more"), "").expect("written");
         pi.entry(&ground.www("more"));
         let nas = &outbox.peers()[0];

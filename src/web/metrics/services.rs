@@ -1,4 +1,4 @@
-//! Figures of resources, of their checks, and of watched services.
+//! Metrics of resources, their checks, and watched services.
 use super::super::state::WebState;
 use super::{Labels, MetricKind, MetricsWriter, truth};
 use latido_api::report::{CheckReport, GroupReport, Report, ResourceReport};
@@ -6,10 +6,10 @@ use latido_api::states::ResourceState;
 use latido_api::watched::{WatchReport, WatchedService};
 use std::time::Duration;
 
-/// A watcher that hangs must not cost the scrape, which Prometheus ends after 10 s.
+/// A hung monitor companion must not fail the scrape, which Prometheus aborts after 10 s.
 const WATCHER_PATIENCE: Duration = Duration::from_secs(3);
 
-/// Visits each resource, with the labels that tell it from all others.
+/// Visits each resource, with the labels that identify it.
 fn each_resource(
     report: &Report,
     visit: &mut dyn FnMut(&GroupReport, &ResourceReport, &Labels<'_>),
@@ -28,29 +28,29 @@ fn each_resource(
 
 pub(super) fn resources(figures: &mut MetricsWriter, report: &Report) {
     let name = "latido_resource_state";
-    figures.family(name, MetricKind::Gauge, "How a resource is on this node.");
+    figures.family(name, MetricKind::Gauge, "The state of a resource on this node.");
     each_resource(report, &mut |_, one, labels| {
         if !one.state.is_unsaid() {
             figures.states(name, &[labels, &[("kind", one.kind.as_str())]].concat(), &one.state);
         }
     });
     let name = "latido_resource_restarts";
-    figures.family(name, MetricKind::Gauge, "How often it was restarted lately.");
+    figures.family(name, MetricKind::Gauge, "Recent restarts of a resource.");
     each_resource(report, &mut |_, one, labels| figures.put(name, labels, one.restarts.into()));
 }
 
-/// Of the groups that this node owns: what it remembers of others is not the present.
+/// Only for the groups that this node owns: its results for other groups are stale.
 pub(super) fn checks(figures: &mut MetricsWriter, report: &Report) {
     type Value = fn(&ResourceReport, &CheckReport) -> Option<f64>;
     const WELL: &str = "latido_check_well";
     let families: [(&str, &str, Value); 3] = [
         (WELL, "Whether a check passes.", |one, check| Some(truth(passes(one, check)))),
-        ("latido_check_response_seconds", "How long the last answer took.", |one, check| {
+        ("latido_check_response_seconds", "Response time of the last check.", |one, check| {
             last_seconds(&check.times_us).filter(|_| passes(one, check))
         }),
         (
             "latido_check_certificate_expiry_timestamp_seconds",
-            "When the certificate of the server expires.",
+            "Expiry time of the server certificate.",
             |_, check| check.certificate_expires.map(|at| at as f64),
         ),
     ];
@@ -68,7 +68,7 @@ pub(super) fn checks(figures: &mut MetricsWriter, report: &Report) {
     }
 }
 
-/// The last answer before a service died was a good one.
+/// A dead service does not pass, even if its last check did.
 fn passes(resource: &ResourceReport, check: &CheckReport) -> bool {
     use ResourceState::{Failed, LeftAlone, Stopped};
     check.ok && !matches!(resource.state.known(), Some(Failed | LeftAlone | Stopped))
@@ -78,8 +78,8 @@ fn last_seconds(times_us: &[Option<u32>]) -> Option<f64> {
     times_us.last().copied().flatten().map(|us| f64::from(us) / 1e6)
 }
 
-/// A program without its arguments, an address without its login and query: figures are often open
-/// to more people than the configuration is.
+/// Strips a program's arguments and a URL's credentials and query: metrics are often more widely
+/// readable than the configuration.
 fn without_secrets(question: &str) -> String {
     if question.starts_with('/') {
         return question.split(' ').next().unwrap_or_default().to_owned();
@@ -92,7 +92,7 @@ fn without_secrets(question: &str) -> String {
 
 pub(super) async fn watches(figures: &mut MetricsWriter, desk: &WebState) {
     let name = "latido_watches_up";
-    figures.family(name, MetricKind::Gauge, "Whether the watcher of this node answers.");
+    figures.family(name, MetricKind::Gauge, "Whether the monitor companion responds.");
     if !desk.known.watches {
         return watched_services(figures, &[]);
     }
@@ -105,21 +105,25 @@ pub(super) async fn watches(figures: &mut MetricsWriter, desk: &WebState) {
 fn watched_services(figures: &mut MetricsWriter, watches: &[WatchReport]) {
     let all = || watches.iter().flat_map(|watch| watch.services.iter().map(move |it| (watch, it)));
     let name = "latido_watch_state";
-    figures.family(name, MetricKind::Gauge, "How a watched service is.");
+    figures.family(name, MetricKind::Gauge, "The state of a watched service.");
     for (watch, one) in all() {
         figures.states(name, &[("watch", &watch.name), ("service", &one.name)], &one.state);
     }
     type Value = fn(&WatchReport, &WatchedService) -> Option<f64>;
     let families: [(&str, &str, Value); 3] = [
-        ("latido_watch_silenced", "Whether it is acknowledged or disabled.", |watch, one| {
-            Some(truth([&watch.disabled, &one.disabled, &one.acknowledged] != [&None; 3]))
-        }),
-        ("latido_watch_response_seconds", "How long the last answer took.", |_, one| {
+        (
+            "latido_watch_silenced",
+            "Whether a service is acknowledged or disabled.",
+            |watch, one| {
+                Some(truth([&watch.disabled, &one.disabled, &one.acknowledged] != [&None; 3]))
+            },
+        ),
+        ("latido_watch_response_seconds", "Response time of the last check.", |_, one| {
             last_seconds(&one.times_us)
         }),
         (
             "latido_watch_certificate_expiry_timestamp_seconds",
-            "When the first certificate of its hosts expires.",
+            "Earliest certificate expiry among a service's hosts.",
             |_, one| one.certificate_expires.map(|at| at as f64),
         ),
     ];

@@ -18,25 +18,25 @@ use std::time::{Duration, Instant, SystemTime};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::task::JoinHandle;
 
-/// Shortest and longest time between two looks, in seconds, if nothing happens.
+/// Minimum and maximum polling interval without events, in seconds.
 const LOOK: (f64, f64) = (0.2, 2.0);
-/// Another desk hears within this time that this one is about to tell people.
+/// Time for the peers to learn that this node is about to send a notification.
 const ANNOUNCE: Duration = Duration::from_millis(1500);
-/// What happened so many seconds before this desk first heard of a node is news all the same.
+/// Events up to this many seconds before the first contact with a node still count as new.
 const FIRST: f64 = 120.0;
-/// So long somebody waits for the outcome of a test, in seconds.
+/// How long a test command waits for its result, in seconds.
 const TEST: f64 = 40.0;
-/// By then a desk has told another one its whole history, in seconds.
+/// Time for a peer to send its whole history, in seconds.
 const MEETING: f64 = 60.0;
-/// Records that are taken in at once.
+/// Records processed at once.
 const BATCH: usize = 500;
-/// By then the whole history of this node has been read, in seconds.
+/// Time to read this node's whole history, in seconds.
 const READ: f64 = 15.0;
 
-/// Between the tries for recipients that a mail server has put off, in seconds: two hours in all.
+/// Retry delays for recipients that a mail server has deferred, in seconds: two hours in all.
 const RECIPIENT_PAUSES: [u64; 7] = [10, 60, 300, 600, 900, 1800, 3600];
 
-/// Works until the engine ends.
+/// Runs until the engine exits.
 pub(in super::super) async fn run(desk: Arc<WebState>) {
     let notices = &desk.notices;
     notices.ways.iter().for_each(|way| start(&desk, way));
@@ -53,7 +53,7 @@ pub(in super::super) async fn run(desk: Arc<WebState>) {
         if std::mem::take(&mut lock(&notices.state).test) {
             test_all(&desk);
         }
-        // What the others have told meanwhile, a desk that has just started does not know yet.
+        // Just after the start, the notifications already sent by peers are still unknown.
         let early = started.elapsed() < SILENT && desk.others().values().any(|one| !one.is_there());
         for way in notices.ways.iter().filter(|way| way.is_told() && !early) {
             if let Some(announces) = notices.begin(way) {
@@ -65,14 +65,14 @@ pub(in super::super) async fn run(desk: Arc<WebState>) {
     }
 }
 
-/// Tells people by one way what they do not know yet.
+/// Sends the pending notifications of one channel.
 async fn tell(desk: Arc<WebState>, way: NotifyChannel, announces: bool) {
     let notices = &desk.notices;
     if announces {
         tokio::time::sleep(ANNOUNCE).await;
     }
     let way = notices.with_present_secrets(&desk, &way).await;
-    // What it says must be true now.
+    // The notification must reflect the current state.
     desk.refresh().await;
     notices.read(&desk);
     let Some((parts, message)) = notices.compose(&way) else { return desk.changed() };
@@ -90,7 +90,7 @@ async fn tell(desk: Arc<WebState>, way: NotifyChannel, announces: bool) {
     retry_recipients(&desk, way, deferred, &message).await;
 }
 
-/// The recipients of a mail that the server has put off, while the others have got it.
+/// The recipients that the mail server deferred while it accepted the others.
 fn deferred(outcome: &Result<(), HttpError>) -> Vec<String> {
     match outcome {
         Err(HttpError::Partly(_, again)) => again.clone(),
@@ -98,7 +98,7 @@ fn deferred(outcome: &Result<(), HttpError>) -> Vec<String> {
     }
 }
 
-/// Sends a mail again to those alone who lack it: greylisting, or a full mailbox.
+/// Resends a mail to the deferred recipients only (greylisting, or a full mailbox).
 async fn retry_recipients(
     desk: &WebState,
     mut way: NotifyChannel,
@@ -124,7 +124,7 @@ async fn retry_recipients(
     }
 }
 
-/// Somebody has called `latido notify test`.
+/// Whether the record is a call of `latido notify test`.
 fn is_test(record: &Record) -> bool {
     record.event == "command" && record.cause.as_deref() == Some("notify test")
 }
@@ -146,11 +146,11 @@ fn test_all(desk: &Arc<WebState>) {
     }
 }
 
-/// Keeps on disk what has changed. Nobody waits for that: a disk may hang.
+/// Saves changed state in the background, because a disk may hang.
 #[derive(Default)]
 struct StateSaver {
     under_way: Option<JoinHandle<io::Result<()>>>,
-    /// It does not work, which was said.
+    /// Saving fails, and this was logged.
     trouble: bool,
 }
 
@@ -166,8 +166,8 @@ impl StateSaver {
             if let Some(error) = error.as_ref().filter(|_| !self.trouble) {
                 let place = notices.place.display();
                 println!(
-                    "{place}: {error}: after a restart people may be told twice; make it writable \
-                     for this user, or use --state-dir"
+                    "{place}: {error}: notifications may be repeated after a restart; make it \
+                     writable for this user, or use --state-dir"
                 );
             }
             self.trouble = error.is_some();
@@ -183,7 +183,7 @@ impl StateSaver {
 }
 
 impl Notifier {
-    /// How long there is nothing to do, unless something happens.
+    /// How long to sleep unless an event arrives.
     fn pause(&self) -> Duration {
         let state = lock(&self.state);
         let due = self.ways.iter().filter(|way| way.is_told()).filter_map(|way| {
@@ -195,7 +195,7 @@ impl Notifier {
         Duration::from_secs_f64((due - self.now()).clamp(LOOK.0, LOOK.1))
     }
 
-    /// Takes in what has happened. Whether it has changed what people could know.
+    /// Processes new events. Returns whether the notification state has changed.
     fn read(&self, desk: &WebState) -> bool {
         self.listen(desk);
         let mut state = lock(&self.state);
@@ -210,7 +210,7 @@ impl Notifier {
             };
             if started > READ && last > 0 && state.book.seen.get(node).is_some_and(|it| *it > last)
             {
-                // Its history was removed and begins anew, and so do its numbers.
+                // Its history was removed, so its numbering has restarted.
                 state.book.seen.remove(node);
             }
             let since = state.book.seen.get(node).copied().unwrap_or(0);
@@ -243,11 +243,11 @@ impl Notifier {
         for record in records {
             let at = match age(record, &self.node, &boot) {
                 Some(age) => now - age,
-                // Nobody had set that node's clock. What it has noted since the two met is new.
+                // That node's clock was not set. Its records since the first contact are new.
                 None if record.node != self.node && now > begun + MEETING => now,
                 None => f64::MIN,
             };
-            // Maybe before this desk had begun: who reloads the configuration tries it at once.
+            // The test may predate this process, if it was run right after a reload.
             state.test |= is_test(record) && record.node == self.node && now - at < TEST;
             if at > begun - FIRST {
                 changed |= state.book.take(record, (at, now), &self.node, &ways);
@@ -257,7 +257,7 @@ impl Notifier {
         changed
     }
 
-    /// Takes in how everything is, and what the other desks have said last.
+    /// Reads the current status and the peers' latest updates.
     fn listen(&self, desk: &WebState) {
         let status = desk.status().map(|(report, _)| report);
         let mut state = lock(&self.state);
@@ -266,7 +266,7 @@ impl Notifier {
         if let Some(report) = &status {
             state.scene.look(report);
         }
-        // A desk whose engine is dead cannot be relied on.
+        // A peer whose engine is dead cannot be relied on.
         let alive = |name: &str| {
             let nodes = status.iter().flat_map(|report| &report.nodes);
             nodes.into_iter().any(|node| node.name == name && node.is_heard())
@@ -300,8 +300,7 @@ fn newer(other: &mut PeerState, since: u64) -> Vec<Record> {
     new.take(BATCH).cloned().collect()
 }
 
-/// So many seconds ago a record was noted; `None`: nobody had set a clock. `boot`: which start of
-/// this machine it is.
+/// The age of a record in seconds; `None`: its clock was not set. `boot`: this machine's boot id.
 fn age(record: &Record, me: &str, boot: &str) -> Option<f64> {
     if record.node == me && !record.boot.is_empty() && boot.starts_with(&record.boot) {
         return Some(clock::now().micros().saturating_sub(record.up_us) as f64 / 1e6);
