@@ -1,10 +1,10 @@
-// node emulator.mjs IMAGE.uf2 STORE DEVICE0 DEVICE1: the Pico's image, as it is flashed, in the
-// emulator rp2040js (npm, MIT), paced to wall time. UART0 and UART1 are two terminals; the last two
-// sectors of the flash are kept in the file STORE, so they outlive the emulator as they outlive a
-// loss of power. The hardware watchdog resets the chip.
+// node emulator.mjs IMAGE.uf2 STORE DEVICE0 DEVICE1: runs the Pico's flash image in the rp2040js
+// emulator (npm, MIT), in real time. UART0 and UART1 are connected to two terminals. The last two
+// flash sectors are saved in the file STORE, so they survive a restart as they would a power cut.
+// The hardware watchdog resets the chip.
 //
-// rp2040js comes without the chip's boot ROM. What the firmware calls of it stands here: the table
-// of functions, and behind each name a breakpoint that JavaScript answers.
+// rp2040js does not include the boot ROM. The parts that the firmware calls are emulated here: the
+// function table, with a breakpoint for each function that is handled in JavaScript.
 import { createReadStream, existsSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ const FLASH = 0x10000000, STORE_LEN = 8192, STORE = 2 * 1024 * 1024 - STORE_LEN,
 const pages = [];
 const uf2 = readFileSync(image);
 for (let at = 0; at + 512 <= uf2.length; at += 512) {
-  if (uf2.readUInt32LE(at) !== 0x0a324655) throw new Error(`${image} is no UF2`);
+  if (uf2.readUInt32LE(at) !== 0x0a324655) throw new Error(`${image} is not a UF2 file`);
   pages.push([uf2.readUInt32LE(at + 12) - FLASH, uf2.subarray(at + 32, at + 32 + uf2.readUInt32LE(at + 16))]);
 }
 let kept = existsSync(store) ? new Uint8Array(readFileSync(store)) : new Uint8Array(STORE_LEN).fill(255);
@@ -34,7 +34,7 @@ const rom = {
 };
 const names = Object.keys(rom);
 mcu.bootrom.fill(0);
-// At 0x14 the table, which is never read; at 0x18 the function that looks one up.
+// 0x14 points to the table, which is never read; 0x18 to the lookup function.
 mcu.bootrom[5] = 0x100;
 mcu.bootrom[6] = 0x81;
 mcu.bootrom[0x80 / 4] = 0x4770beff; // bkpt 255; bx lr
@@ -43,11 +43,11 @@ mcu.onBreak = (number) => {
   const r = mcu.core.registers;
   if (number !== 255) { r[0] = rom[names[number]](r[0], r[1], r[2]) ?? 0; return; }
   const name = String.fromCharCode(r[1] & 255, (r[1] >> 8) & 255), place = names.indexOf(name);
-  if (place < 0) throw new Error(`the boot ROM's function ${name} is not there`);
+  if (place < 0) throw new Error(`boot ROM function ${name} is not emulated`);
   r[0] = 0x101 + 4 * place;
 };
 
-// Behind the second stage of the boot, which only sets up the flash chip.
+// Skips the second-stage boot loader, which only sets up the flash chip.
 function boot() {
   const scratch = mcu.readUint32(0x4005800c);
   mcu.reset();
@@ -63,7 +63,7 @@ function boot() {
   mcu.core.PC = mcu.flashView.getUint32(0x104, true) & ~1;
 }
 mcu.logger = { debug() {}, info() {}, warn() {}, error: (where, what) => console.log(where, what) };
-// Pulled up: no sense input and no bridge is wired, and nobody holds the button.
+// Pulled up: no sense input or jumper is connected, and the button is not pressed.
 for (const pin of [16, 17, 21, 22]) mcu.gpio[pin].setInputValue(true);
 boot();
 const watchdog = mcu.watchdog ?? mcu.peripherals[0x40058];
