@@ -11,8 +11,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 /// Lines shown of each log when a test has failed.
 const SHOWN: usize = 80;
 
-/// A directory of its own that is removed when this is dropped, and also when the process is
-/// killed in any way: the sweeper notices that its standard input ends.
+/// A temporary directory, removed on drop or when the process is killed: the sweeper detects EOF on
+/// its standard input.
 #[derive(Debug)]
 pub(super) struct ScratchDir {
     path: PathBuf,
@@ -26,7 +26,7 @@ impl ScratchDir {
         let count = COUNT.fetch_add(1, Ordering::Relaxed);
         let name = format!("latido-lab-{}-{count}", std::process::id());
         let path = std::env::temp_dir().join(name);
-        // Not one that is there already: it might be somebody's trap.
+        // Never reuse an existing directory: an attacker may have created it.
         let mut builder = fs::DirBuilder::new();
         builder.mode(0o755).create(&path).doing(format!("creating {}", path.display()))?;
         let started = Command::new(program)
@@ -52,7 +52,7 @@ impl ScratchDir {
         &self.path
     }
 
-    /// Writes the ends of all logs to stderr, for the one who reads a failed test.
+    /// Writes the tail of each log to stderr, to help debug a failed test.
     pub(super) fn show_logs(&self) {
         let mut stderr = stderr().lock();
         for node in fs::read_dir(&self.path).into_iter().flatten().flatten() {
@@ -79,7 +79,7 @@ impl Drop for ScratchDir {
 /// Removes the directory named by the argument as soon as standard input ends.
 pub(super) fn main(mut args: impl Iterator<Item = String>) -> ExitCode {
     let Some(path) = args.next() else {
-        let _ = writeln!(stderr(), "latido lab-sweep: is started by the laboratory only");
+        let _ = writeln!(stderr(), "latido lab-sweep: for internal use by the laboratory");
         return ExitCode::from(2);
     };
     let _ = stdin().read_to_end(&mut Vec::new());

@@ -1,8 +1,7 @@
-//! A laboratory built after a user's Heartbeat files, which runs a pair with a copy of them.
+//! A laboratory that runs a pair from a copy of a user's Heartbeat files.
 //!
-//! The laboratory's interfaces have the names of the files, and its machines the addresses. The
-//! copy differs only in what would reach out of the laboratory: serial devices, log files, and
-//! scripts, whose calls are recorded instead of carried out.
+//! Interface names and addresses come from the files. The copy differs only where it would affect
+//! the host: serial devices, log files, and scripts, whose calls are recorded instead of run.
 use super::client::Probe;
 use super::error::{ErrorContext, LabError, LabResult};
 use super::node::ETC;
@@ -24,7 +23,7 @@ const FILES: [&str; 3] = ["ha.cf", "haresources", "authkeys"];
 const FILE_MAX: u64 = 1 << 20;
 /// Where the scripts of a node are recorded, below its directory.
 const RECORD: &str = "record";
-/// The fast times: silence after which a node is dead.
+/// The dead time in fast mode.
 const FAST_DEAD: Duration = Duration::from_secs(1);
 
 /// What the laboratory needs of a pair's Heartbeat files.
@@ -75,11 +74,11 @@ impl HeartbeatFiles {
         let address = (address, prefix);
         let (own, client) = own_addresses(&configs, address);
         let mut notes = vec![format!(
-            "{} is the LAN, with {} and {}; the address {}/{} moves.",
+            "{} is the LAN, with {} and {}; floating address: {}/{}.",
             interfaces[0], own[0], own[1], address.0, address.1
         )];
         if interfaces.len() > 1 {
-            notes.push(format!("Cables of the nodes' own: {}.", interfaces[1..].join(", ")));
+            notes.push(format!("Direct cables: {}.", interfaces[1..].join(", ")));
         }
         let scripts = scripts(config);
         if !scripts.is_empty() {
@@ -113,7 +112,7 @@ impl HeartbeatFiles {
         self
     }
 
-    /// What the laboratory made of the files, in sentences.
+    /// Notes on how the files were interpreted.
     pub fn notes(&self) -> &[String] {
         &self.notes
     }
@@ -123,7 +122,7 @@ impl HeartbeatFiles {
         self.nodes.clone()
     }
 
-    /// Each way between the nodes, the LAN first: its name, and whether heartbeats use it.
+    /// Each link between the nodes, the LAN first: its name, and whether heartbeats use it.
     pub fn paths(&self) -> Vec<(PairLink, String, bool)> {
         let networks = self.interfaces.iter().enumerate().map(|(index, interface)| {
             let (link, kind) =
@@ -139,15 +138,15 @@ impl HeartbeatFiles {
         self.dead
     }
 
-    /// Whether the group returns to its node by itself.
+    /// Whether failback is automatic.
     pub fn failback(&self) -> bool {
         self.failback
     }
 
-    /// Builds a laboratory after the files and starts the pair in it, as [`Pair::start`] does.
+    /// Builds a laboratory from the files and starts the pair in it, as [`Pair::start`] does.
     ///
     /// # Errors
-    /// When the laboratory cannot be had or a daemon does not start.
+    /// The laboratory cannot be created, or a daemon does not start.
     pub fn start(&self, program: &Path, switch: Switch, probe: Option<Probe>) -> LabResult<Pair> {
         let mut pair = self.build(program, switch)?;
         for node in pair.lab.nodes() {
@@ -180,7 +179,7 @@ impl HeartbeatFiles {
             program: program.to_owned(),
             files: ConfigFormat::Heartbeat(dir),
             address: IpAddr::V4(self.address.0),
-            // A group of haresources is called after its address.
+            // A haresources group is named after its address.
             group: self.address.0.to_string(),
             dead: self.dead,
             port: 80,
@@ -250,7 +249,7 @@ impl HeartbeatFiles {
 }
 
 impl Pair {
-    /// What scripts were called for at a node, in order: `NAME ARGUMENTS… ACTION`.
+    /// The script calls on a node, in order: `NAME ARGUMENTS… ACTION`.
     pub fn recorded(&self, node: &str) -> Vec<String> {
         let text = fs::read_to_string(self.lab.node(node).dir().join(RECORD)).unwrap_or_default();
         text.lines().map(str::to_owned).collect()
@@ -281,7 +280,7 @@ fn read(dirs: &[PathBuf]) -> LabResult<[[String; 3]; 2]> {
             let path = dir.join(name);
             let size = fs::metadata(&path).doing(format!("reading {}", path.display()))?.len();
             if size > FILE_MAX {
-                return Err(LabError::new(format!("{} is too long", path.display())));
+                return Err(LabError::new(format!("{} is too large", path.display())));
             }
             let bytes = fs::read(&path).doing(format!("reading {}", path.display()))?;
             *text = String::from_utf8_lossy(&bytes).into_owned();
@@ -294,8 +293,7 @@ fn read(dirs: &[PathBuf]) -> LabResult<[[String; 3]; 2]> {
     }
 }
 
-/// What the daemon's own reader makes of a directory. Who may read its keys does not matter: those
-/// of the copy are private.
+/// Parses a directory as the daemon does. Key file permissions are ignored: the copy is private.
 fn understand(dir: &Path) -> LabResult<NodeConfig> {
     let loaded = latido_config::load_without_keys(&ConfigSource::Heartbeat(dir.to_owned()));
     loaded.config.ok_or_else(|| {
@@ -304,7 +302,7 @@ fn understand(dir: &Path) -> LabResult<NodeConfig> {
     })
 }
 
-/// The two nodes, that of the first group first.
+/// The two nodes, starting with the first group's preferred node.
 fn preferred_first(config: &NodeConfig) -> Option<[String; 2]> {
     let [one, two] = config.nodes.as_slice() else { return None };
     let second = config.groups.first().and_then(|group| group.prefer.first()) == Some(&1);
@@ -325,7 +323,7 @@ pub fn directories(dir: &Path) -> LabResult<Vec<PathBuf>> {
     inner.retain(|path| path.join("ha.cf").exists());
     inner.shared_sort();
     if inner.len() != 2 {
-        let message = format!("{} has no ha.cf, nor two directories with one each", dir.display());
+        let message = format!("{} needs an ha.cf, or two directories with one each", dir.display());
         return Err(LabError::new(message));
     }
     Ok(inner)
@@ -345,8 +343,8 @@ fn heartbeat_interfaces(config: &NodeConfig) -> Vec<String> {
 /// The interface of the clients' network first, then those of heartbeats alone.
 fn interfaces(config: &NodeConfig, named: Option<&str>) -> Vec<String> {
     let mut links = heartbeat_interfaces(config);
-    // Unnamed, it is one that heartbeats share with others (unicast, multicast) or the first of
-    // the machine; a second interface with broadcast alone is a cable of the nodes' own.
+    // If not named, it is a shared interface (unicast, multicast) or the machine's first; a second
+    // interface with only broadcast is a direct cable.
     let on = |wanted: fn(&Medium) -> bool| {
         let link = config.links.iter().find(|link| wanted(&link.medium));
         link.and_then(|link| link.medium.interface())
@@ -391,8 +389,8 @@ fn own_addresses(
     (own, free())
 }
 
-/// The names of all scripts in haresources, without those that are named by their paths. They stand
-/// in for what takes the place of scripts, too: it would need real disks.
+/// The names of all scripts in haresources, except those given by path. Built-in replacements for
+/// scripts are stubbed too, because they would need real disks.
 fn scripts(config: &NodeConfig) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
@@ -436,8 +434,7 @@ fn mapped(text: &str, serial: &Path, logs: &Path, fast: bool) -> String {
     result
 }
 
-/// A script that writes down what it is called for, and remembers until the power goes whether it
-/// was started.
+/// A stub script that records its calls and keeps its state until the next power cut.
 fn recording(name: &str, record: &Path, run: &Path) -> String {
     format!(
         "#!/bin/sh\n\
@@ -463,7 +460,7 @@ mod tests {
 
     const NODES: &str = "node one\nnode two\n";
 
-    /// What comes of files with these texts: one directory for each.
+    /// Parses these texts, each pair in its own directory.
     fn copy_of(texts: &[(&str, &str)]) -> HeartbeatFiles {
         let dir = TempDir::new();
         for (index, (hacf, haresources)) in texts.iter().enumerate() {
@@ -472,7 +469,7 @@ mod tests {
             fs::create_dir_all(&dir).expect("a directory");
             fs::write(dir.join("ha.cf"), format!("{NODES}{hacf}")).expect("written");
             fs::write(dir.join("haresources"), haresources).expect("written");
-            // Readable for everybody, as in a checkout.
+            // World-readable, as in a checkout.
             fs::write(dir.join("authkeys"), "auth 1\n1 sha1 0123456789abcdef\n").expect("written");
         }
         let copy = HeartbeatFiles::of(&dir, false);
@@ -554,7 +551,7 @@ mod tests {
     const SAMPLES: [(&str, &str); 5] = [
         (
             "pi-and-laptop",
-            "eth0 is the LAN, with 192.168.0.1 and 192.168.0.21; the address 192.168.0.20/24 moves.
+            "eth0 is the LAN, with 192.168.0.1 and 192.168.0.21; floating address: 192.168.0.20/24.
 Recorded instead of run: vsftpd.
 LAN (eth0)
 pi first, dead after 30s, returns: true
@@ -565,8 +562,8 @@ client: eth0 192.168.0.2/24
         ),
         (
             "web-mail-dns",
-            "eth0 is the LAN, with 10.0.0.1 and 10.0.0.2; the address 10.0.0.100/24 moves.
-Cables of the nodes' own: eth1.
+            "eth0 is the LAN, with 10.0.0.1 and 10.0.0.2; floating address: 10.0.0.100/24.
+Direct cables: eth1.
 Recorded instead of run: named, httpd, sendmail.
 LAN (eth0), cable (eth1), null-modem
 clusternodo1 first, dead after 10s, returns: true
@@ -591,8 +588,8 @@ client: eth0 172.23.19.1/24
         ),
     ];
     const ROUTERS: &str =
-        "eth0 is the LAN, with 192.168.2.1 and 192.168.2.2; the address 192.168.2.10/24 moves.
-Cables of the nodes' own: eth2.
+        "eth0 is the LAN, with 192.168.2.1 and 192.168.2.2; floating address: 192.168.2.10/24.
+Direct cables: eth2.
 Recorded instead of run: apache2, pingcheck, drbddisk, Filesystem.
 LAN (eth0), cable (eth2)
 corman first, dead after 10s, returns: true

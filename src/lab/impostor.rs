@@ -1,6 +1,6 @@
-//! A machine that answers ARP for everybody, as routers with proxy ARP and some access points do.
+//! A machine that answers ARP for every address, like proxy ARP routers and some access points.
 //!
-//! Linux answers no probe (RFC 5227, sender 0.0.0.0) in another machine's place; others do.
+//! Linux never answers a probe (RFC 5227, sender 0.0.0.0) by proxy; other systems do.
 use super::error::{ErrorContext, LabResult};
 use super::namespace::Namespace;
 use latido_platform::neighbour::ETHERTYPE_ARP;
@@ -38,7 +38,7 @@ impl Impostor {
             let link =
                 netlink::NetlinkSocket::open()?.link(&name).map_err(std::io::Error::other)?;
             let link = link.ok_or_else(|| std::io::Error::other("no such interface"))?;
-            let mac = link.mac.ok_or_else(|| std::io::Error::other("it is no Ethernet"))?;
+            let mac = link.mac.ok_or_else(|| std::io::Error::other("not an Ethernet interface"))?;
             let own = local_addresses::addresses()?;
             Ok::<_, std::io::Error>((
                 PacketSocket::receiver(link.index, ETHERTYPE_ARP)?,
@@ -56,7 +56,7 @@ impl Impostor {
                 wait_readable(&[Some(socket.as_fd())], Some(Duration::from_millis(50)));
                 while let Ok(Some(frame)) = socket.receive(&mut buffer) {
                     if let Some(reply) = reply(frame, mac, &own) {
-                        // What cannot be sent is not answered.
+                        // A send error counts as a lost reply.
                         let _ = socket.send(index, &reply);
                     }
                 }
@@ -77,12 +77,12 @@ impl Drop for Impostor {
     }
 }
 
-/// "That is at my address", for a request of somebody else.
+/// Builds a reply that claims the address in another host's request.
 fn reply(frame: &[u8], mac: [u8; 6], own: &[IpAddr]) -> Option<[u8; LENGTH]> {
     let frame: &[u8; LENGTH] = frame.first_chunk()?;
     let request = frame[12..14] == ETHERTYPE_ARP.to_be_bytes() && frame[20..22] == [0, 1];
     let wanted: [u8; 4] = *frame[38..42].first_chunk()?;
-    // Whoever asks for its own address announces it.
+    // A request for the sender's own address is a gratuitous ARP.
     let announced = frame[28..32] == wanted;
     if !request || announced || own.contains(&IpAddr::from(wanted)) || frame[6..12] == mac {
         return None;

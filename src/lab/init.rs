@@ -1,7 +1,7 @@
-//! Process 1 of a node: starts what the laboratory asks for and reaps what is left behind.
+//! Process 1 of a node: starts processes for the laboratory and reaps orphans.
 //!
-//! It talks to the laboratory over the packet socket that is its standard input, in JSON. When the
-//! laboratory goes away, by whatever way, it ends, and the kernel ends every process of the node.
+//! It exchanges JSON with the laboratory over the packet socket on its standard input. It exits
+//! when the laboratory does, for any reason, and the kernel then kills all of the node's processes.
 use super::error::{ErrorContext, LabError, LabResult};
 use latido_platform::namespace;
 use rustix::mount::{MountFlags, MountPropagationFlags};
@@ -19,18 +19,18 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// Bytes of the longest message in either direction.
 pub(super) const MESSAGE_MAX: usize = 64 * 1024;
 
-/// What a node is to look like to its processes.
+/// The environment that a node's processes see.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct NodeSetup {
     /// Its host name.
     pub(super) name: String,
-    /// A file that is to be seen as `/proc/sys/kernel/random/boot_id`.
+    /// The file to mount on `/proc/sys/kernel/random/boot_id`.
     pub(super) boot_id: PathBuf,
-    /// Directories that are to be seen at another place: where they are, and that place.
+    /// Bind mounts: source and target.
     pub(super) binds: Vec<(PathBuf, PathBuf)>,
 }
 
-/// What a process is started from.
+/// Parameters for starting a process.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct LabLaunch {
     pub(super) id: u64,
@@ -49,13 +49,13 @@ pub(super) enum InitOrder {
 /// To the laboratory.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum InitReport {
-    /// The node is set up; what could not be had.
+    /// The node is set up, with a warning for each unavailable feature.
     Ready { warnings: Vec<String> },
     /// It cannot be set up.
     Unfit { why: String },
-    /// An order was carried out.
+    /// The process was started.
     Started { id: u64, pid: i32 },
-    /// An order was not carried out.
+    /// The process could not be started.
     Failed { id: u64, why: String },
     /// A process has ended: exit code, or the signal that killed it.
     Ended { pid: i32, code: Option<i32>, signal: Option<i32> },
@@ -75,8 +75,8 @@ pub fn main(args: impl Iterator<Item = String>) -> ExitCode {
 
 fn run(mut args: impl Iterator<Item = String>) -> LabResult<()> {
     rustix::process::set_parent_process_death_signal(Some(Signal::KILL))
-        .doing("asking to be killed with the laboratory")?;
-    let machine = args.next().ok_or_else(|| LabError::new("is started by the laboratory only"))?;
+        .doing("setting the parent-death signal")?;
+    let machine = args.next().ok_or_else(|| LabError::new("for internal use by the laboratory"))?;
     let machine: NodeSetup =
         serde_json::from_slice(machine.as_bytes()).doing("reading the arguments")?;
     if std::process::id() != 1 {
@@ -99,20 +99,21 @@ fn run(mut args: impl Iterator<Item = String>) -> LabResult<()> {
     serve(&starting, &started)
 }
 
-/// Carries out orders until the laboratory is gone.
+/// Handles requests until the laboratory exits.
 fn serve(starting: &Mutex<()>, started: &Sender<()>) -> LabResult<()> {
     let mut buffer = vec![0; MESSAGE_MAX];
     loop {
         let (length, _) = match rustix::net::recv(stdin(), &mut buffer[..], RecvFlags::empty()) {
             Err(rustix::io::Errno::INTR) => continue,
-            other => other.doing("waiting for orders")?,
+            other => other.doing("waiting for requests")?,
         };
         let Some(message) = buffer.get(..length).filter(|message| !message.is_empty()) else {
             return Ok(());
         };
-        let InitOrder::Start(launch) = serde_json::from_slice(message).doing("reading an order")?;
+        let InitOrder::Start(launch) =
+            serde_json::from_slice(message).doing("reading a request")?;
         let id = launch.id;
-        // The lock keeps the reaper from taking a child of which the laboratory was not yet told.
+        // The lock prevents reaping a child before its start has been reported.
         let guard = locked(starting);
         match start(&launch) {
             Ok(pid) => report(&InitReport::Started { id, pid })?,
@@ -129,7 +130,7 @@ fn locked(mutex: &Mutex<()>) -> MutexGuard<'_, ()> {
 
 fn start(launch: &LabLaunch) -> LabResult<i32> {
     let (program, args) =
-        launch.command.split_first().ok_or_else(|| LabError::new("an empty command"))?;
+        launch.command.split_first().ok_or_else(|| LabError::new("empty command"))?;
     let log = fs::File::options()
         .create(true)
         .append(true)
@@ -138,7 +139,7 @@ fn start(launch: &LabLaunch) -> LabResult<i32> {
     let errors = log.try_clone().doing("sharing the log")?;
     let child = Command::new(program)
         .args(args)
-        // What commands print is read by programs, whatever the developer's language is.
+        // Command output is parsed, so it must not depend on the locale.
         .env("LC_ALL", "C")
         .envs(launch.environment.iter().cloned())
         .stdin(Stdio::null())
@@ -147,7 +148,7 @@ fn start(launch: &LabLaunch) -> LabResult<i32> {
         .process_group(0)
         .spawn()
         .doing(format!("starting {program}"))?;
-    i32::try_from(child.id()).doing("its number")
+    i32::try_from(child.id()).doing("process ID")
 }
 
 /// Reaps children, adopted ones included, until none is left.
@@ -180,16 +181,16 @@ fn report(message: &InitReport) -> LabResult<()> {
     Ok(())
 }
 
-/// Makes this process look like a machine of its own. Returns what it has to do without.
+/// Isolates this process like a separate machine. Returns warnings about incomplete isolation.
 fn set_up(machine: &NodeSetup) -> LabResult<Vec<String>> {
-    namespace::new_machine().doing("leaving the host's mounts and host name")?;
+    namespace::new_machine().doing("creating mount and UTS namespaces")?;
     rustix::system::sethostname(machine.name.as_bytes()).doing("setting the host name")?;
     let private = MountPropagationFlags::PRIVATE | MountPropagationFlags::REC;
-    rustix::mount::mount_change("/", private).doing("separating the mounts")?;
+    rustix::mount::mount_change("/", private).doing("making mounts private")?;
     let mut warnings = Vec::new();
     let proc_flags = MountFlags::NOSUID | MountFlags::NODEV | MountFlags::NOEXEC;
     if let Err(why) = rustix::mount::mount("proc", "/proc", "proc", proc_flags, None) {
-        warnings.push(format!("/proc shows the host's process numbers ({why})"));
+        warnings.push(format!("/proc shows the host's process IDs ({why})"));
     }
     let boot_id = Path::new(latido_platform::clock::BOOT_ID);
     if let Err(why) = rustix::mount::mount_bind(&machine.boot_id, boot_id) {
@@ -201,7 +202,7 @@ fn set_up(machine: &NodeSetup) -> LabResult<Vec<String>> {
     }
     for (from, to) in &machine.binds {
         rustix::mount::mount_bind(from, to).doing(format!(
-            "showing {} as {}",
+            "mounting {} on {}",
             from.display(),
             to.display()
         ))?;
@@ -210,13 +211,13 @@ fn set_up(machine: &NodeSetup) -> LabResult<Vec<String>> {
     Ok(warnings)
 }
 
-/// A node must neither command the host's services nor arm its watchdog.
+/// A node must not control the host's services or arm its watchdog.
 fn hide_host(warnings: &mut Vec<String>) {
     for dir in ["/run/systemd", "/run/dbus", "/run/latido", "/etc/latido", "/etc/ha.d"] {
         if Path::new(dir).is_dir() {
             let flags = MountFlags::NOSUID | MountFlags::NODEV;
             if let Err(why) = rustix::mount::mount("tmpfs", dir, "tmpfs", flags, None) {
-                warnings.push(format!("{dir} is the host's ({why})"));
+                warnings.push(format!("cannot hide the host's {dir} ({why})"));
             }
         }
     }
@@ -225,7 +226,7 @@ fn hide_host(warnings: &mut Vec<String>) {
         if device.file_name().to_string_lossy().starts_with("watchdog")
             && let Err(why) = rustix::mount::mount_bind("/dev/null", device.path())
         {
-            warnings.push(format!("{} is the host's ({why})", device.path().display()));
+            warnings.push(format!("cannot hide the host's {} ({why})", device.path().display()));
         }
     }
 }

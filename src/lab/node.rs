@@ -22,8 +22,8 @@ use std::time::{Duration, Instant};
 /// How long a node may take to start itself or a process. Busy machines are slow.
 const START_MAX: Duration = Duration::from_secs(20);
 
-/// Its serial devices, below its directory; the node itself sees them in one of this name below
-/// the laboratory's directory, so that all nodes can have the same configuration.
+/// A node's subdirectory for serial devices. The node sees it directly under the laboratory's
+/// directory, so that all nodes can use the same configuration.
 pub(super) const DEV: &str = "dev";
 /// The same for configurations.
 pub(super) const ETC: &str = "etc";
@@ -41,7 +41,7 @@ pub struct Node {
     boot: Mutex<Option<Boot>>,
 }
 
-/// What exists only while the power is on.
+/// State that exists only while the power is on.
 #[derive(Debug)]
 struct Boot {
     namespace: Namespace,
@@ -71,7 +71,7 @@ pub enum Exit {
     Signal(i32),
 }
 
-/// What a node is made of.
+/// The components of a node.
 pub(super) struct NodeParts {
     pub(super) name: String,
     pub(super) number: usize,
@@ -97,8 +97,8 @@ impl Node {
         &self.name
     }
 
-    /// Its directory, kept while the power is off. What is in `etc` below it, the node itself sees
-    /// in `etc` below the laboratory's directory: a place for what differs between nodes.
+    /// Its directory, kept while the power is off. The node sees the `etc` subdirectory as `etc` in
+    /// the laboratory's directory; use it for files that differ between nodes.
     pub fn dir(&self) -> &Path {
         &self.dir
     }
@@ -108,7 +108,7 @@ impl Node {
         self.dir.join("run")
     }
 
-    /// Where a process started under this name writes to.
+    /// The log file of a process started under this name.
     pub fn log(&self, name: &str) -> PathBuf {
         self.dir.join("log").join(name)
     }
@@ -122,17 +122,17 @@ impl Node {
     /// plugged in. Returns what the kernel did not permit, one line for each.
     ///
     /// # Errors
-    /// When it is on already, or a part of it cannot be had.
+    /// The node is already on, or its setup fails.
     pub fn power_on(&self) -> LabResult<Vec<String>> {
         let mut slot = self.lock();
         if slot.is_some() {
-            return Err(LabError::new(format!("{} is on already", self.name)));
+            return Err(LabError::new(format!("{} is already on", self.name)));
         }
         let run = self.runtime_dir();
         let _ = fs::remove_dir_all(&run);
         fs::create_dir_all(&run).doing(format!("creating {}", run.display()))?;
         let boot_id = self.dir.join("boot_id");
-        let uuid = fs::read("/proc/sys/kernel/random/uuid").doing("drawing a boot id")?;
+        let uuid = fs::read("/proc/sys/kernel/random/uuid").doing("generating a boot id")?;
         fs::write(&boot_id, uuid).doing(format!("writing {}", boot_id.display()))?;
         let namespace = Namespace::new(&self.name)?;
         set_up_loopback(&namespace)?;
@@ -149,14 +149,14 @@ impl Node {
         let machine = init::NodeSetup { name: self.name.clone(), boot_id, binds };
         let boot = Boot::start(&self.program, &self.name, namespace, watch, &machine)?;
         let warnings = boot.ready();
-        // Even a half-started node has processes: it must be kept to be ended properly.
+        // Keep even a half-started node, so that its processes are cleaned up.
         *slot = Some(boot);
         warnings.map_err(|why| LabError::new(format!("{} cannot start: {why}", self.name)))
     }
 
-    /// Cuts the power and returns when. Its cables go dark first, then all its processes are
-    /// killed: nothing is sent any more, no farewell. Its peer keeps its carriers, as with a
-    /// switch between them, except on a [direct](super::Lab::set_direct) cable.
+    /// Cuts the power and returns the time. Links go down before the processes are killed, so no
+    /// goodbye is sent. The peer keeps its carrier, as with a switch, except on a
+    /// [direct](super::Lab::set_direct) cable.
     ///
     /// # Errors
     /// When it is off already.
@@ -164,15 +164,15 @@ impl Node {
         let engine = self.engine().and_then(|engine| Pid::from_raw(engine.pid));
         let mut slot = self.lock();
         let Some(mut boot) = slot.take() else {
-            return Err(LabError::new(format!("{} is off already", self.name)));
+            return Err(LabError::new(format!("{} is already off", self.name)));
         };
         let at = Instant::now();
-        // The cables go dark one by one. An engine that answered in between would make its peer
-        // believe in a broken cable, and wait for `dead`. One that has ended answers nobody.
+        // Links go down one by one, so stop the engine first. If it replied in between, its peer
+        // would assume a broken cable and wait for `dead`.
         if let Some(engine) = engine {
             let _ = rustix::process::kill_process(engine, Signal::STOP);
         }
-        // The LAN last: a node that saw only its LAN go dark would hand over by another path.
+        // The LAN last: a node that lost only its LAN would switch over using another link.
         for (cable, end) in &self.cables {
             cable.set(*end, false);
         }
@@ -186,9 +186,8 @@ impl Node {
         Ok(at)
     }
 
-    /// Starts a process and returns its number as the laboratory sees it (0 when it has ended
-    /// meanwhile). Its output is appended
-    /// to [`Node::log`] of `log`.
+    /// Starts a process and returns its PID as the laboratory sees it (0 if it has already exited).
+    /// Its output is appended to [`Node::log`] of `log`.
     ///
     /// # Errors
     /// When the node is off or the program cannot be started.
@@ -199,11 +198,11 @@ impl Node {
     ) -> LabResult<i32> {
         let inner = self.start(log, command.into_iter().map(Into::into).collect())?;
         let found = self.processes().into_iter().find(|one| one.inner_pid == inner);
-        // One that has ended at once has no number here any more.
+        // A process that exited immediately has no PID.
         Ok(found.map_or(0, |process| process.pid))
     }
 
-    /// Runs a command to its end and returns how it ended and what it wrote.
+    /// Runs a command and returns its exit status and output.
     ///
     /// # Errors
     /// As [`Node::spawn`], or when it has not ended after `limit`.
@@ -220,7 +219,7 @@ impl Node {
         };
         let what = command.join(" ");
         let inner = self.start(&name, command)?;
-        let exit = super::wait::until(limit, format!("the end of {what}"), || {
+        let exit = super::wait::until(limit, format!("{what} to exit"), || {
             let slot = self.lock();
             let table = slot.as_ref().map(|boot| boot.table())?;
             table.ended.get(&inner).copied()
@@ -230,7 +229,7 @@ impl Node {
         Ok((exit, output))
     }
 
-    /// Its number as the node sees it.
+    /// Returns the PID in the node's namespace.
     fn start(&self, log: &str, command: Vec<String>) -> LabResult<i32> {
         let what = command.join(" ");
         let mut slot = self.lock();
@@ -283,13 +282,13 @@ impl Node {
     pub fn signal_family(&self, pid: i32, signal: Signal) {
         let family = process::descendants(pid);
         for pid in std::iter::once(pid).chain(family.iter().map(|one| one.pid)) {
-            // One that has ended meanwhile needs no signal.
+            // The process may have exited already.
             let _ = self.signal(pid, signal);
         }
     }
 
-    /// Stops every process of the node (SIGSTOP), as a machine that hangs. Its kernel still
-    /// answers. Returns when the last one stood.
+    /// Stops every process of the node (SIGSTOP) to simulate a hang. Its kernel still responds.
+    /// Returns the time at which the last process stopped.
     pub fn freeze(&self) -> Instant {
         loop {
             let moving: Vec<i32> = self
@@ -307,7 +306,7 @@ impl Node {
         }
     }
 
-    /// Lets all of them go on (SIGCONT).
+    /// Resumes all processes (SIGCONT).
     pub fn thaw(&self) {
         for process in self.processes() {
             let _ = self.signal(process.pid, Signal::CONT);
@@ -327,8 +326,8 @@ impl Node {
         network.set_cable(&self.name, plugged)
     }
 
-    /// Takes the node's interface of a network away, as if the card was pulled out, and puts in a
-    /// new one of the same name, with a cable and the addresses of the plan.
+    /// Replaces the node's interface on a network, as if the card were swapped. The new one has the
+    /// same name, a cable and the planned addresses.
     ///
     /// # Errors
     /// When the node is off or has no port in that network.
@@ -414,12 +413,12 @@ impl Boot {
     }
 
     fn order(&self, order: &InitOrder) -> LabResult<()> {
-        let text = serde_json::to_vec(order).doing("writing an order")?;
+        let text = serde_json::to_vec(order).doing("encoding a request")?;
         if text.len() > MESSAGE_MAX {
             return Err(LabError::new("the command line is too long"));
         }
         rustix::net::send(&*self.control, &text, SendFlags::NOSIGNAL)
-            .doing("giving process 1 an order")?;
+            .doing("sending a request to process 1")?;
         Ok(())
     }
 
@@ -440,7 +439,7 @@ impl Boot {
             }
             let left = deadline.saturating_duration_since(Instant::now());
             if table.closed || left.is_zero() {
-                return Err(LabError::new("its process 1 does not answer"));
+                return Err(LabError::new("process 1 is not responding"));
             }
             let (back, _) =
                 self.table.1.wait_timeout(table, left).unwrap_or_else(PoisonError::into_inner);
@@ -455,7 +454,7 @@ impl Boot {
 
 impl Drop for Boot {
     fn drop(&mut self) {
-        // Killed, not asked: the kernel then kills all others before anything of them runs again.
+        // With SIGKILL, the kernel kills all other processes before they can run again.
         if let Some(pid) = Pid::from_raw(self.init) {
             let _ = rustix::process::kill_process(pid, Signal::KILL);
         }

@@ -16,12 +16,12 @@ use std::time::{Duration, Instant};
 
 /// The group of a configuration made here.
 pub const GROUP: &str = "web";
-/// How long a busy machine may take for what should take no time.
+/// Allowance for delays on a busy machine.
 const SLACK: Duration = Duration::from_secs(20);
-/// A step's window begins so much before the deed, and ends so much after its effect.
+/// Margin of a step's window before the action and after its effect.
 const PRELUDE: Duration = Duration::from_millis(100);
 const FINALE: Duration = Duration::from_millis(500);
-/// After the client was answered again: what was asked before has its outcome then.
+/// Time after recovery by which all earlier requests have a result.
 const SETTLE: Duration = Duration::from_millis(300);
 
 /// What the pair's configuration says.
@@ -42,9 +42,9 @@ pub struct PairSettings {
     pub links: Vec<PairLink>,
     /// What joins the networks' cables.
     pub switch: Switch,
-    /// How the client asks; `None`: there is none.
+    /// The client's probe; `None`: no client.
     pub probe: Option<Probe>,
-    /// The virtual address, in 10.77.0.0/24.
+    /// The floating address, in 10.77.0.0/24.
     pub address: IpAddr,
     /// Further resources of the group after the address, as TOML tables.
     pub resources: Vec<String>,
@@ -152,10 +152,10 @@ pub(super) enum ConfigFormat {
     Heartbeat(PathBuf),
 }
 
-/// A pair at work.
+/// A running pair.
 #[derive(Debug)]
 pub struct Pair {
-    // Before the laboratory: it asks from a namespace of its.
+    // Dropped before the laboratory, whose namespace it uses.
     pub(super) client: Option<LabClient>,
     /// Its laboratory.
     pub lab: Lab,
@@ -176,15 +176,15 @@ pub struct StepResult {
     pub name: String,
     /// Owner before and after.
     pub owners: [Option<String>; 2],
-    /// From the deed until the address was at its new owner, and nowhere else.
+    /// Time from the action until only the new owner had the address.
     pub moved_after: Option<Duration>,
     /// What the client missed.
     pub missed: Missed,
-    /// How the address was held from the deed on.
+    /// Ownership of the address since the action.
     pub held: HoldingStats,
 }
 
-/// What must come of a step.
+/// The expected result of a step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Expect {
     /// This node serves.
@@ -198,7 +198,7 @@ impl Pair {
     /// have then been started, but own nothing yet: see [`Pair::ready`].
     ///
     /// # Errors
-    /// When the laboratory cannot be had or a daemon does not start.
+    /// The laboratory cannot be created, or a daemon does not start.
     pub fn start(program: &Path, settings: &PairSettings) -> LabResult<Pair> {
         let names = [settings.nodes[0].as_str(), settings.nodes[1].as_str()];
         let lab = Lab::new(&LabPlan::pair(program, names).with_switch(settings.switch))?;
@@ -232,7 +232,7 @@ impl Pair {
         Ok(pair)
     }
 
-    /// Lets the client ask the virtual address from now on.
+    /// Starts the client's requests to the floating address.
     pub fn ask(&mut self, probe: Probe) -> LabResult<()> {
         let target = SocketAddr::new(self.address, self.port);
         let question = ClientPlan::every_millisecond(probe, target);
@@ -257,7 +257,7 @@ impl Pair {
             }
             ConfigFormat::Heartbeat(dir) => {
                 command.extend(["--ha-dir".into(), dir.display().to_string()]);
-                // Scripts of the laboratory stand in for what needs real disks.
+                // Stub scripts replace resources that need real disks.
                 command.push("--prefer-scripts".into());
             }
         }
@@ -277,7 +277,7 @@ impl Pair {
         let at = Instant::now();
         self.await_owner(&owner, at, limit)?;
         for name in &self.names {
-            wait::until(limit, format!("{name} to know that {owner} owns"), || {
+            wait::until(limit, format!("{name} to see {owner} as the owner"), || {
                 (self.lab.node(name).owner(&self.group).as_ref() == Some(&owner)).then_some(())
             })
             .map_err(|why| self.with_logs(&why))?;
@@ -303,12 +303,12 @@ impl Pair {
     /// # Errors
     /// After `limit`, with what the daemons last wrote.
     pub fn await_owner(&self, name: &str, since: Instant, limit: Duration) -> LabResult<Instant> {
-        let what = format!("{} to be at {name} and nowhere else", self.address);
+        let what = format!("{} to be only on {name}", self.address);
         let arrived =
             wait::until(limit, what, || (self.owner().as_deref() == Some(name)).then(Instant::now))
                 .map_err(|why| self.with_logs(&why))?;
         if let Some(client) = &self.client {
-            wait::until(limit, format!("an answer of {name}"), || {
+            wait::until(limit, format!("a reply from {name}"), || {
                 client.last_answer().filter(|(server, at)| server == name && *at > since)
             })
             .map_err(|why| self.with_logs(&why))?;
@@ -316,7 +316,7 @@ impl Pair {
         Ok(arrived)
     }
 
-    /// Does something and watches what comes of it.
+    /// Performs an action and measures its effect.
     ///
     /// # Errors
     /// When it cannot be done, or when what is expected does not come in time; the message then
@@ -358,7 +358,7 @@ impl Pair {
         Ok(StepResult { name: name.to_owned(), owners, moved_after, missed, held })
     }
 
-    /// What the client missed; waits until the outcome of everything asked before `to` is known.
+    /// What the client missed; waits for the results of all requests sent before `to`.
     pub fn missed(&self, from: Instant, to: Instant) -> Missed {
         let Some(client) = &self.client else { return Missed::default() };
         std::thread::sleep(SETTLE.saturating_sub(to.elapsed()));
@@ -387,7 +387,7 @@ impl Pair {
         Ok(())
     }
 
-    /// The virtual address.
+    /// The floating address.
     pub fn address(&self) -> IpAddr {
         self.address
     }
@@ -430,7 +430,7 @@ impl Pair {
 pub fn write_keys(path: &Path) -> LabResult<()> {
     let mut key = [0; 32];
     rustix::rand::getrandom(&mut key, rustix::rand::GetRandomFlags::empty())
-        .doing("drawing a key")?;
+        .doing("generating a key")?;
     let hex = key.iter().fold(String::new(), |mut text, byte| {
         let _ = write!(text, "{byte:02x}");
         text

@@ -6,11 +6,11 @@ use std::time::Duration;
 /// A process of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeProcess {
-    /// Its number as the laboratory sees it.
+    /// Its PID as the laboratory sees it.
     pub pid: i32,
-    /// Its number as the node sees it.
+    /// Its PID as the node sees it.
     pub inner_pid: i32,
-    /// Its parent's number as the laboratory sees it.
+    /// Its parent's PID as the laboratory sees it.
     pub parent: i32,
     /// Its command line; empty for a zombie.
     pub command: Vec<String>,
@@ -59,7 +59,7 @@ fn read(pid: i32) -> Option<NodeProcess> {
     })
 }
 
-/// What a process has used.
+/// A process's resource usage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Usage {
     /// CPU time since it started, user and system.
@@ -87,7 +87,7 @@ pub fn usage(pid: i32) -> LabResult<Usage> {
     }
     if cpu.is_zero() {
         cpu = cpu_of_stat(&read("stat")?)
-            .ok_or_else(|| LabError::new(format!("/proc/{pid}/stat cannot be understood")))?;
+            .ok_or_else(|| LabError::new(format!("cannot parse /proc/{pid}/stat")))?;
     }
     let pss_kib = read("smaps_rollup")?
         .lines()

@@ -3,17 +3,17 @@ use super::error::{LabError, LabResult};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-/// Between two looks.
+/// Polling interval.
 const PAUSE: Duration = Duration::from_millis(1);
 
-/// The same after a second: a long wait leaves the processor to what is waited for.
+/// Polling interval after one second, so that a long wait uses little CPU.
 const LONGEST_PAUSE: Duration = Duration::from_millis(20);
 
-/// Whether everything that waits is to give up.
+/// Whether all waits must abort.
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
-/// Makes everything that waits, in all threads, give up with an error from now on, so that the
-/// laboratory is taken down by its owner in the usual way.
+/// Makes all current and future waits fail, in all threads, so that the laboratory is cleaned up
+/// normally.
 pub fn interrupt() {
     INTERRUPTED.store(true, Ordering::SeqCst);
 }
@@ -27,7 +27,7 @@ fn go_on() -> LabResult<()> {
     if is_interrupted() { Err(LabError::new("interrupted")) } else { Ok(()) }
 }
 
-/// Lets time pass.
+/// Sleeps for `period`.
 ///
 /// # Errors
 /// When interrupted.
@@ -35,10 +35,10 @@ pub fn pass(period: Duration) -> LabResult<()> {
     never(period, "", || None::<()>)
 }
 
-/// Asks `look` every 1 to 20 ms until it returns something; that is returned.
+/// Calls `look` every 1 to 20 ms until it returns a value.
 ///
 /// # Errors
-/// After `limit`, with `what` was waited for; when interrupted.
+/// Timed out after `limit` (the error names `what`), or interrupted.
 pub fn until<T>(
     limit: Duration,
     what: impl std::fmt::Display,
@@ -50,7 +50,7 @@ pub fn until<T>(
             return Ok(found);
         }
         if start.elapsed() >= limit {
-            return Err(LabError::new(format!("waited {limit:?} in vain for {what}")));
+            return Err(LabError::new(format!("timed out after {limit:?} waiting for {what}")));
         }
         go_on()?;
         std::thread::sleep((start.elapsed() / 50).clamp(PAUSE, LONGEST_PAUSE));

@@ -1,4 +1,4 @@
-//! The launcher (`latido programs`): a process that starts other people's programs for a companion.
+//! The launcher (`latido programs`): a process that starts external programs for a companion.
 //!
 //! A companion has secrets and gains no privileges. The programs that it needs must not run as its
 //! user, and some must gain privileges: `sendmail` is set-group-ID, `ping` has a capability. So the
@@ -28,7 +28,7 @@ use std::time::Duration;
 /// A command line of the configuration; one to which arguments may be added.
 const EXACT: u8 = b'=';
 const PREFIX: u8 = b'+';
-/// Ends that list. Other programs run without new privileges; are refused.
+/// Ends that list. Other programs run without new privileges (`OPEN`) or are refused (`CLOSED`).
 const OPEN: u8 = b'o';
 const CLOSED: u8 = b'c';
 /// Variables, an empty word, and a command line. With the socket for the replies, and the input.
@@ -50,7 +50,7 @@ static LAUNCHER: OnceLock<OwnedFd> = OnceLock::new();
 /// The programs that a companion runs.
 #[derive(Debug, Default)]
 pub struct ProgramList {
-    /// Whom they run as, and then nothing but the listed ones runs. `None`: [`User::unprivileged`].
+    /// The user to run as; if set, only listed programs run. `None`: [`User::unprivileged`].
     pub user: Option<String>,
     /// Whole command lines.
     pub commands: Vec<Vec<String>>,
@@ -104,7 +104,7 @@ pub(super) fn launch(
     let (call, theirs) = socket_pair()?;
     let sent = send(launcher, RUN, &encode(words), &[theirs.as_fd(), input.as_fd()]);
     if matches!(sent, Err(Errno::PIPE | Errno::CONNRESET | Errno::NOTCONN)) {
-        let _ = writeln!(io::stderr(), "its process `latido programs` has ended");
+        let _ = writeln!(io::stderr(), "the `latido programs` process exited");
         std::process::exit(1);
     }
     sent?;
@@ -118,7 +118,7 @@ pub(super) fn launch(
     }
 }
 
-/// How the program of a call has ended, if it has.
+/// The exit status of a call's program, if it has exited.
 pub(super) fn ended(call: BorrowedFd<'_>) -> Option<ChildExit> {
     match receive(call, RecvFlags::DONTWAIT).map(|reply| (reply.tag, reply.number())) {
         Ok((EXITED, Some(code))) => Some(ChildExit::Exited(code)),
@@ -129,7 +129,7 @@ pub(super) fn ended(call: BorrowedFd<'_>) -> Option<ChildExit> {
     }
 }
 
-/// Has the program of a call killed, with its session.
+/// Kills a call's program and its session.
 pub(super) fn kill(call: BorrowedFd<'_>) {
     let _ = rustix::net::shutdown(call, rustix::net::Shutdown::Write);
 }

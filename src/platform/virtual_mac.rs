@@ -1,20 +1,19 @@
-//! An Ethernet address that moves with an IP address: a macvlan interface of its own.
+//! A MAC address that moves with an IP address, on its own macvlan interface.
 //!
-//! The machine's other interfaces must not answer ARP for this IP address, and the macvlan must not
-//! answer for any other. The settings for that are made here, on the macvlan and on the interface
-//! below it, and are set back when the last macvlan there goes. The former values are noted in the
-//! kernel, with the macvlan itself, so that they survive this process.
+//! Other interfaces must not answer ARP for this IP address, and the macvlan must not answer for
+//! any other. This module configures the macvlan and its parent accordingly, and restores the
+//! parent when its last macvlan is removed. The old values are stored in the macvlan's alias, so
+//! that they survive this process.
 use super::netlink::{Interface, Ipv4Setting, LinkKind, NetlinkSocket};
 use latido_messages::{Message, msg};
 use std::io;
 use std::net::IpAddr;
 
-/// How the notes of our interfaces begin.
+/// The alias prefix of our interfaces.
 const NOTE: &str = "latido";
-/// What is set on the interface below: it answers for its own addresses only, and asks with them.
+/// Settings for the parent: it uses only its own addresses in ARP replies and requests.
 const BELOW: [(Ipv4Setting, u32); 2] = [(Ipv4Setting::ArpIgnore, 1), (Ipv4Setting::ArpAnnounce, 2)];
-/// The same on the macvlan; and packets come in there whose way back leads through the interface
-/// below, which a strict filter would drop.
+/// The same for the macvlan, plus a loose reverse path filter: replies leave through the parent.
 const OURS: [(Ipv4Setting, u32); 3] =
     [(Ipv4Setting::ArpIgnore, 1), (Ipv4Setting::ArpAnnounce, 2), (Ipv4Setting::RpFilter, 2)];
 
@@ -24,18 +23,18 @@ pub fn name(mac: [u8; 6]) -> String {
     format!("latido{a:02x}{b:02x}{c:02x}{d:02x}")
 }
 
-/// Whether it was made here.
+/// Whether Latido created it.
 pub fn is_ours(link: &Interface) -> bool {
     link.kind.as_deref() == Some("macvlan")
         && link.alias.as_deref().is_some_and(|alias| alias.starts_with(NOTE))
 }
 
-/// The macvlan with this Ethernet address on `parent`, switched on; made if it is not there yet
-/// (then true). It is for `address`, and does not have it yet. `former`: the one that was there
-/// before somebody removed it; what was noted with it must not be forgotten.
+/// Ensures that a macvlan with this MAC address is up on `parent`; true if it was created.
+/// `address` is not added yet. `former`: an externally removed predecessor, whose saved settings
+/// are inherited.
 ///
 /// # Errors
-/// For people: the kernel's, or what stands in the way.
+/// A message with the kernel's error or the conflict.
 pub fn ensure(
     socket: &mut NetlinkSocket,
     parent: &Interface,
@@ -89,7 +88,7 @@ fn set_up(
                 note.push_str(&format!(" {}={before}", setting as u16));
             }
         }
-        // Noted first: whoever comes after a crash in between sets back what was never changed.
+        // Save first: after a crash in between, restoring unchanged values is harmless.
         socket.set_alias(index, &note).map_err(text)?;
         if !changes.is_empty() {
             socket.set_ipv4(parent.index, &changes).map_err(text)?;
@@ -97,12 +96,12 @@ fn set_up(
     } else {
         socket.set_alias(index, &note).map_err(text)?;
     }
-    // One for an IPv6 address, too, would answer for every IPv4 address of this machine.
+    // Also for IPv6, or it would answer for every IPv4 address of this machine.
     socket.set_ipv4(index, &OURS).map_err(text)?;
     if let Err(error) = quieten_ipv6(name, address) {
         log::warn!(
-            "{name}: it may get IPv6 addresses of its own, which do no harm but are not meant: \
-             /proc/sys/net/ipv6 cannot be written: {error}"
+            "{name}: may get unintended but harmless IPv6 addresses: cannot write \
+             /proc/sys/net/ipv6: {error}"
         );
     }
     socket.set_up(index, true).map_err(text)?;
@@ -112,7 +111,7 @@ fn set_up(
     }
 }
 
-/// No addresses that nobody asked for: none at all, or (for an IPv6 address) none made up.
+/// Disables IPv6, or for an IPv6 address only autoconfiguration.
 fn quieten_ipv6(name: &str, address: IpAddr) -> io::Result<()> {
     let dir = std::path::Path::new("/proc/sys/net/ipv6/conf").join(name);
     if !dir.exists() {
@@ -125,11 +124,10 @@ fn quieten_ipv6(name: &str, address: IpAddr) -> io::Result<()> {
     settings.iter().try_for_each(|(file, value)| std::fs::write(dir.join(file), value))
 }
 
-/// Removes the macvlan with this Ethernet address, if it is there and ours; sets back what was
-/// changed for it.
+/// Removes our macvlan with this MAC address, if any, and restores the parent's settings.
 ///
 /// # Errors
-/// For people: the kernel's.
+/// A message with the kernel's error.
 pub fn remove(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, Message> {
     match socket.link(&name(mac)).map_err(text)? {
         Some(link) if is_ours(&link) => remove_link(socket, &link).map(|()| true),
@@ -140,34 +138,34 @@ pub fn remove(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, Message>
 /// The same of an interface that [`is_ours`].
 ///
 /// # Errors
-/// For people: the kernel's.
+/// A message with the kernel's error.
 pub fn remove_link(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), Message> {
     socket.delete_link(link.index).map_err(text)?;
     set_back(socket, link)
 }
 
-/// What was changed for an interface that [`is_ours`], and that is not there any more.
+/// The saved settings of a removed interface that [`is_ours`].
 fn changed(link: &Interface) -> &str {
     link.alias.as_deref().and_then(|alias| alias.strip_prefix(NOTE)).unwrap_or_default()
 }
 
-/// What a setting was before, by such a note.
+/// A setting's saved value.
 fn before(changed: &str, setting: Ipv4Setting) -> Option<u32> {
     let number = format!("{}=", setting as u16);
     changed.split(' ').find_map(|word| word.strip_prefix(&number)?.parse().ok())
 }
 
-/// Sets back what was changed for an interface that was ours and has gone, or leaves that to
-/// another one of ours on the same interface.
+/// Restores the settings changed for a removed macvlan, or passes them to another of ours on the
+/// same parent.
 ///
 /// # Errors
-/// For people: the kernel's.
+/// A message with the kernel's error.
 pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), Message> {
     let changed = changed(link);
     let Some(parent) = link.parent.filter(|_| !changed.is_empty()) else { return Ok(()) };
     let links = socket.links().map_err(text)?;
     if !links.iter().any(|link| link.index == parent) {
-        return Ok(()); // it has gone with what it stood on
+        return Ok(()); // removed with its parent
     }
     let heir = links.iter().find(|other| other.parent == Some(parent) && is_ours(other));
     if let Some(heir) = heir {
@@ -176,7 +174,7 @@ pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), Mess
     }
     for (setting, wanted) in BELOW {
         let Some(before) = before(changed, setting) else { continue };
-        // Somebody may have set it to something else meanwhile.
+        // It may have been changed externally.
         if socket.ipv4_setting(parent, setting).map_err(text)? == Some(wanted) {
             socket.set_ipv4(parent, &[(setting, before)]).map_err(text)?;
         }
@@ -232,7 +230,7 @@ mod as_root {
             assert_eq!(below(&mut socket, &parent), [Some(0), Some(1)], "as before");
             assert_eq!(remove(&mut socket, second), Ok(false));
         }
-        // What somebody has set meanwhile is not ours to change.
+        // External changes are preserved.
         ensure(&mut socket, &parent, ONE, address, None).expect("made");
         socket.set_ipv4(parent.index, &[(Ipv4Setting::ArpIgnore, 2)]).expect("set");
         remove(&mut socket, ONE).expect("removed");
@@ -252,7 +250,7 @@ mod as_root {
         socket.delete_link(link.index).expect("deleted");
         set_back(&mut socket, &link).expect("set back");
         assert_eq!(below(&mut socket, &parent), [Some(0), Some(0)]);
-        // What it stood on has gone, too.
+        // The parent is removed too.
         let (link, _) = ensure(&mut socket, &parent, ONE, address, None).expect("made");
         socket.delete_link(parent.index).expect("deleted");
         assert_eq!(set_back(&mut socket, &link), Ok(()));

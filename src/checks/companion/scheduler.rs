@@ -8,43 +8,43 @@ use latido_platform::{clock, thread};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
-/// Between two looks at the list of checks.
+/// Interval between refreshes of the check list.
 const LOOK: Duration = Duration::from_secs(1);
 /// Response times are reported after this time, if nothing else has changed.
 const REMIND: Duration = Duration::from_secs(10);
-/// While a good answer is awaited, a check is repeated after a tenth of the time that it has been
-/// bad, but no sooner than this and no later than usual: its first good answer ends an outage.
+/// While waiting for success, a check is repeated after a tenth of the time it has been failing,
+/// but no sooner than this and no later than usual: its first success ends an outage.
 const QUICKEST: Duration = Duration::from_millis(250);
-/// The first questions of all checks are spread over so much time, at most.
+/// The first runs of all checks are spread over at most this time.
 const SPREAD: Duration = Duration::from_millis(250);
-/// Questions under way at once: each takes a thread.
+/// Maximum number of concurrent checks; each uses a thread.
 const THREADS_MAX: usize = 128;
 /// Bytes of such a thread's stack; only what is used takes memory.
 const STACK: usize = 128 << 10;
 
-/// A check that is asked now.
+/// A scheduled check.
 struct ActiveCheck {
     placed: PlacedCheck,
-    /// When it is asked next.
+    /// When it runs next.
     next: Instant,
-    /// A question is under way.
+    /// It is running.
     waits: bool,
     verdict: RiseFall,
-    /// When the first of the present bad answers was asked for.
+    /// Start of the first of the consecutive failed runs.
     bad_since: Option<Instant>,
-    /// The response times that the engine has not heard of.
+    /// Response times not yet reported to the engine.
     times_us: Vec<Option<u32>>,
-    /// What the engine has heard of it, and when.
+    /// The last report to the engine, and its time.
     told: Option<(CheckFinding, Instant)>,
 }
 
-/// An answer, and to which run of which check.
+/// A result, with its check and run.
 type FinishedCheck = (CheckId, u64, CheckOutcome);
 
 /// All the checks of this process.
 pub(super) struct CheckLoop {
     client: Client,
-    /// Whose programs are asked here; `None`: everything but those of named users.
+    /// The user whose checks run here; `None`: all checks without a named user.
     user: Option<String>,
     checks: Vec<ActiveCheck>,
     under_way: usize,
@@ -58,7 +58,7 @@ impl CheckLoop {
         CheckLoop { client, user, checks: Vec::new(), under_way: 0, sender, answers }
     }
 
-    /// Looks at the list, then asks and tells until it is time for the next look.
+    /// Refreshes the list, then runs checks and reports results until the next refresh.
     pub(super) fn turn(&mut self) -> Result<(), ClientError> {
         self.look()?;
         let end = Instant::now() + LOOK;
@@ -77,8 +77,7 @@ impl CheckLoop {
         }
     }
 
-    /// What is asked from now on. A resource that was restarted since the last look is another
-    /// one: what was counted before says nothing about it.
+    /// Refreshes the list. Counters are reset for resources restarted since the last refresh.
     fn look(&mut self) -> Result<(), ClientError> {
         let listed = self.client.checks()?.checks;
         latido_api::companion::keep_alive();
@@ -114,7 +113,7 @@ impl CheckLoop {
         user == self.user.as_deref()
     }
 
-    /// Asks what is due. False: no more can be asked at once.
+    /// Starts the checks that are due. Returns false at the concurrency limit.
     fn begin(&mut self, now: Instant) -> bool {
         for one in self.checks.iter_mut().filter(|one| !one.waits && one.next <= now) {
             if self.under_way >= THREADS_MAX {
@@ -129,7 +128,7 @@ impl CheckLoop {
                     one.waits = true;
                     self.under_way += 1;
                 }
-                Err(error) => say(&one.placed, &format!("not asked: no thread: {error}")),
+                Err(error) => say(&one.placed, &format!("cannot start a thread: {error}")),
             }
         }
         true
@@ -142,7 +141,7 @@ impl CheckLoop {
             return Ok(());
         };
         match self.client.send(&request) {
-            // The list has changed meanwhile: the next look shows it.
+            // The list has changed; the next refresh picks that up.
             Ok(_) | Err(ClientError::Refused(_)) => Ok(()),
             Err(lost) => Err(lost),
         }
@@ -150,7 +149,7 @@ impl CheckLoop {
 }
 
 impl ActiveCheck {
-    /// Counts an answer. Returns what the engine is to hear of it.
+    /// Counts a result. Returns the report for the engine, if any.
     fn take(&mut self, outcome: CheckOutcome) -> Option<ControlRequest> {
         let CheckOutcome { verdict, mut message, took, certificate_expires } = outcome;
         let (now, well, check) =
@@ -177,7 +176,7 @@ impl ActiveCheck {
         let text = request.messages.add(&message);
         let said = CheckFinding { place, run, text, well, failed, ..CheckFinding::default() };
         let known = |(told, at): &(CheckFinding, Instant)| *told == said && now - *at < REMIND;
-        // A failure each time: a maintenance may have ended, in which nothing was done about it.
+        // Report every failure: earlier ones may have been ignored during maintenance.
         if !failed && self.told.as_ref().is_some_and(known) {
             return None;
         }
@@ -193,21 +192,21 @@ impl ActiveCheck {
     }
 }
 
-/// For the log.
+/// Logs a line about a check.
 fn say(check: &PlacedCheck, text: &str) {
     let PlacedCheck { group, resource, check, .. } = check;
     println!("{group}/{resource}: {}: {text}", check.question.text());
 }
 
-/// When a check is asked first: not all of them at once.
+/// Delay before a check's first run, to stagger the checks.
 fn offset(check: &PlacedCheck) -> Duration {
     let CheckId(group, resource, number) = check.place;
     let place = (group * 7 + resource * 5 + number * 3) % 16;
     check.check.every.min(SPREAD) * u32::try_from(place).unwrap_or(0) / 16
 }
 
-/// The resource was started a moment ago: a database that reads its journal first answers nobody
-/// meanwhile, and would never come to an end if it was started again for that.
+/// Whether the resource has just started. A database does not respond while it replays its journal,
+/// and would never finish if that caused a restart.
 fn is_young(check: &PlacedCheck) -> bool {
     let since = clock::now().micros().saturating_sub(check.run);
     Duration::from_micros(since) < check.patience

@@ -1,8 +1,8 @@
 //! Frame transport: one socket or serial port for each configured link.
 //!
-//! An [`Opener`] opens links in threads of its own and hands over [`Port`]s; the engine owns these,
-//! waits for them with epoll, and gives a lost one back. Nothing of a [`Port`] blocks or allocates
-//! once it is open, and nothing here knows what is in a frame.
+//! An [`Opener`] opens links in its own threads and returns [`Port`]s. The engine owns them, polls
+//! them with epoll, and returns lost ones. An open [`Port`] never blocks or allocates, and this
+//! module does not interpret frames.
 mod bus;
 mod ethernet;
 mod modem_lines;
@@ -50,26 +50,26 @@ enum PortKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Received {
-    /// A frame of that many bytes stands at the beginning of the buffer.
+    /// A frame of this length is at the start of the buffer.
     Frame(usize),
     /// Nothing more at the moment; the descriptor becomes readable when there is.
     Nothing,
     /// The peer's modem lines have dropped (false), or are all up again. There may be frames too.
     Lines(bool),
-    /// The link is gone: hand the port to [`Opener::reopen`].
+    /// The link is lost: pass the port to [`Opener::reopen`].
     Lost(LossCause),
 }
 
-/// What became of a frame.
+/// The result of sending a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Sent {
     /// The kernel has it, for at least one peer.
     Done,
-    /// It did not go out now. A serial line keeps it for the moment when there is room, unless a
-    /// newer one replaces it; elsewhere it is dropped, for the next one will be fresher.
+    /// Not sent. A serial line queues it until there is room or a newer frame replaces it; other
+    /// links drop it, because the next frame supersedes it.
     Busy,
-    /// The link is gone: hand the port to [`Opener::reopen`].
+    /// The link is lost: pass the port to [`Opener::reopen`].
     Lost(LossCause),
 }
 
@@ -88,14 +88,14 @@ pub enum LossCause {
 impl fmt::Display for LossCause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            LossCause::Interface => f.write_str("its interface is gone"),
-            LossCause::HangUp => f.write_str("its device is gone (unplugged?)"),
+            LossCause::Interface => f.write_str("interface disappeared"),
+            LossCause::HangUp => f.write_str("device disappeared (unplugged?)"),
             LossCause::Failed(error) => write!(f, "{error}"),
         }
     }
 }
 
-/// What a port was used for since it was opened.
+/// A port's counters since it was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PortCounters {
     /// Frames received.
@@ -104,18 +104,19 @@ pub struct PortCounters {
     pub sent: u64,
     /// Frames that met a full line or buffer, or that the kernel refused to send.
     pub busy: u64,
-    /// What the kernel said when it last refused one: no route, a firewall.
+    /// The last send error, such as no route or a firewall.
     pub refusal: Option<Errno>,
-    /// Serial: runs of bytes that were no frame. Elsewhere: what the filter should have dropped.
+    /// Serial: byte sequences that were not frames. Other links: packets that the filter should
+    /// have dropped.
     pub damaged: u64,
 }
 
-/// Why a link cannot be opened. For people.
+/// A user-facing explanation of why a link cannot be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpenError {
     /// Which link.
     pub link: String,
-    /// What stands in the way.
+    /// The cause.
     pub why: String,
     /// What to do about it.
     pub cure: String,
@@ -209,8 +210,8 @@ impl Port {
         }
     }
 
-    /// Takes one frame, if one has come. Call until it returns something other than a frame, or as
-    /// often as the round allows. A serial line also sends from here what had to wait.
+    /// Receives one frame, if available. Call until it returns something else, or as often as the
+    /// round allows. A serial line also flushes its queued frame here.
     pub fn receive(&mut self, buffer: &mut [u8; FRAME_MAX]) -> Received {
         let received = match &mut self.kind {
             PortKind::Udp(udp) => udp.receive(buffer, &mut self.tally),
@@ -231,8 +232,7 @@ impl Port {
         }
     }
 
-    /// The Ethernet address that sent the last frame, on raw Ethernet. To be asked before the next
-    /// frame is sent.
+    /// The source MAC address of the last raw Ethernet frame. Call before sending the next frame.
     pub fn source_mac(&self) -> Option<[u8; 6]> {
         match &self.kind {
             PortKind::Ethernet(ethernet) => ethernet.source(),
@@ -249,8 +249,8 @@ impl Port {
         }
     }
 
-    /// Whether a frame waits for the line (serial only). For people: the descriptor of
-    /// [`Port::fd`] becomes readable by itself when the line has room again.
+    /// Whether a frame is queued (serial only). Informational: [`Port::fd`] becomes readable when
+    /// the line has room again.
     pub fn wants_write(&self) -> bool {
         match &self.kind {
             PortKind::Udp(_) | PortKind::Ethernet(_) => false,
@@ -258,7 +258,7 @@ impl Port {
         }
     }
 
-    /// Sends what waits, as far as there is room. [`Port::receive`] does so too.
+    /// Sends as much queued data as fits. [`Port::receive`] also does this.
     pub fn flush(&mut self) -> Sent {
         match &mut self.kind {
             PortKind::Udp(_) | PortKind::Ethernet(_) => Sent::Done,
@@ -279,7 +279,7 @@ impl Port {
         }
     }
 
-    /// What is known of the peer's modem lines; `None`: it has none, or they are not asked.
+    /// The state of the peer's modem lines; `None` if absent or not monitored.
     pub fn lines(&self) -> Option<LinesSeen> {
         match &self.kind {
             PortKind::Udp(_) | PortKind::Ethernet(_) => None,
@@ -297,7 +297,7 @@ impl Port {
         }
     }
 
-    /// What it was used for since it was opened.
+    /// The counters since it was opened.
     pub fn tally(&self) -> PortCounters {
         self.tally
     }

@@ -1,4 +1,4 @@
-//! The cable to a witness board that is being prepared: questions and answers in the clear.
+//! The serial connection for provisioning a witness board: unencrypted requests and replies.
 use super::OpenFailure;
 use super::serial::{check_device, explain, open_tty};
 use latido_config::Flow;
@@ -10,9 +10,9 @@ use std::io::{ErrorKind, Read, Write};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// Between two questions that nobody answers.
+/// Retry interval for unanswered requests.
 const AGAIN: Duration = Duration::from_millis(300);
-/// How long a board may take to start and answer. A board with an old vote waits for nothing here.
+/// Timeout for a board to boot and reply. An old vote does not delay this.
 const PATIENCE: Duration = Duration::from_secs(10);
 const PIECE: usize = 256;
 
@@ -27,7 +27,7 @@ impl BoardCable {
     /// Opens the device.
     ///
     /// # Errors
-    /// Why not, and the cure.
+    /// The cause and its fix.
     pub fn open(device: &Path, baud: u32) -> Result<BoardCable, String> {
         check_device(device).map_err(|why| said(&why))?;
         let path = device.to_str().ok_or("the device's path is not UTF-8")?;
@@ -37,10 +37,10 @@ impl BoardCable {
         Ok(BoardCable { port, deframer: Box::new(Deframer::new()), question: std::process::id() })
     }
 
-    /// Who is there, as soon as `known` says that it is what was waited for.
+    /// Polls the board's identity until `known` accepts it.
     ///
     /// # Errors
-    /// Nobody has answered.
+    /// No acceptable reply arrived.
     pub fn identity(
         &mut self,
         known: impl Fn(&BoardIdentity) -> bool,
@@ -59,18 +59,20 @@ impl BoardCable {
                     std::thread::sleep(Duration::from_millis(50));
                 }
                 Some(BoardAnswer::What) => {
-                    return Err("the board speaks another version: flash a firmware of this \
-                                version of latido"
-                        .into());
+                    return Err(
+                        "the board uses another protocol version: flash the firmware for this \
+                         version of latido"
+                            .into(),
+                    );
                 }
                 _ => {}
             }
         }
         Err(match other {
-            Some(_) => "the board answers, but not what was to be: erase it and try again",
+            Some(_) => "unexpected reply from the board: erase it and try again",
             None => {
-                "no board answers: is it the right device and speed, is the board powered, is \
-                     the firmware on it, are TX and RX crossed?"
+                "no reply from the board: check the device, baud rate, power and firmware, and \
+                 that TX and RX are crossed"
             }
         }
         .into())
@@ -88,8 +90,8 @@ impl BoardCable {
         let (mut frame, mut line) = ([0; FRAME_MAX], [0; ENCODED_MAX]);
         let len = provision::encode(request, &mut frame)
             .and_then(|len| encode(frame.get(..len)?, &mut line));
-        let bytes = len.and_then(|len| line.get(..len)).ok_or("this does not fit into a frame")?;
-        let lost = |error: std::io::Error| format!("the line is lost: {error}");
+        let bytes = len.and_then(|len| line.get(..len)).ok_or("request too large for a frame")?;
+        let lost = |error: std::io::Error| format!("serial line lost: {error}");
         self.port.write_all(bytes).map_err(lost)?;
         let end = Instant::now() + wait;
         let mut piece = [0; PIECE];
@@ -104,7 +106,7 @@ impl BoardCable {
                 },
             };
             while let Some(frame) = self.deframer.push(&mut bytes) {
-                // Sealed frames go by: the board may be voting already.
+                // Skip encrypted frames: the board may already be voting.
                 if let Some(Ok(answer)) = provision::decode(frame) {
                     return Ok(Some(answer));
                 }

@@ -1,9 +1,8 @@
-//! `[hooks]`: a program is called when something happens.
+//! `[hooks]`: a program that is run for each event.
 //!
-//! Not by this process. A small one of its own gets the events through a pipe, in which they wait
-//! in order, and calls the program for one after the other. It goes on when the engine is started
-//! again or has died, until every event was told. A program that hangs or fails holds up the events
-//! behind it, and nothing else.
+//! A small separate process, the runner, reads events from a pipe and runs the program for each in
+//! order. It survives an engine restart or crash until all events are delivered. A program that
+//! hangs or fails delays only the events after it.
 use super::Notice;
 use super::record::EventNames;
 use super::text::LogMessage;
@@ -23,25 +22,25 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-/// What does not heed SIGTERM is killed after so long.
+/// Time between SIGTERM and SIGKILL.
 const GRACE: Duration = Duration::from_secs(1);
-/// Most of what the caller says that is read at once.
+/// Maximum bytes of runner output per read.
 const READ_MAX: usize = 4096;
 
-const KILLED: &str = "hooks: the process that calls was killed; events that waited are lost";
+const KILLED: &str = "hooks: the runner process was killed; queued events are lost";
 
-/// What is called, and how.
+/// The hook program and its settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HookSettings {
     /// Its path and its arguments.
     pub program: Vec<String>,
-    /// It is killed after so long.
+    /// It is killed after this time.
     pub timeout: Duration,
     /// For which events; empty: for all.
     pub events: Vec<String>,
-    /// What it finds in its environment, besides the event.
+    /// Environment variables in addition to the event's.
     pub environment: Vec<(String, String)>,
-    /// Whoever has locked this file calls; the next one waits, so that the order is kept.
+    /// Locked by the active runner; the next runner waits, which keeps events in order.
     pub lock: PathBuf,
     /// This node's name.
     pub node: String,
@@ -70,7 +69,7 @@ struct HookEvent {
     text: String,
 }
 
-/// How `events` calls it; `None`: nobody is called for it.
+/// The name used in `events`; `None` if the event has no hook.
 fn name(event: Event) -> Option<&'static str> {
     Some(match event {
         Event::Running(..) => "group-running",
@@ -118,7 +117,7 @@ impl HookEvent {
         line
     }
 
-    /// The variables, Heartbeat's among them: its `rc.d` scripts knew a message by its fields.
+    /// The variables, including those by which Heartbeat's `rc.d` scripts identify a message.
     fn variables(&self) -> Vec<(&'static str, String)> {
         let mut all = vec![("LATIDO_EVENT", self.event.clone())];
         all.extend(self.group.iter().map(|group| ("LATIDO_GROUP", group.clone())));
@@ -147,15 +146,15 @@ impl HookEvent {
 pub(super) struct HookSender {
     calls: HookSettings,
     caller: Option<HookProcess>,
-    /// Events that found the pipe full since the last that did not.
+    /// Consecutive events dropped because the pipe was full.
     lost: u32,
 }
 
-/// The process that calls.
+/// The runner process.
 struct HookProcess {
-    /// `None`: no more come.
+    /// `None` after the last event.
     events: Option<OwnedFd>,
-    /// What it has to say; the end of that: it has ended.
+    /// Its output; EOF means that it has exited.
     words: Arc<OwnedFd>,
     process: Child,
 }
@@ -165,7 +164,7 @@ impl HookSender {
         HookSender { calls, caller: None, lost: 0 }
     }
 
-    /// Starts the process that calls, if none runs. What is in its way, for the log.
+    /// Starts the runner if needed. Returns any error, for the log.
     pub(super) fn begin(&mut self) -> Option<String> {
         self.caller().err()
     }
@@ -174,12 +173,12 @@ impl HookSender {
         let caller = match self.caller.take() {
             Some(caller) => caller,
             None => HookProcess::start(&self.calls)
-                .map_err(|error| format!("hooks: no process is to be had that calls: {error}"))?,
+                .map_err(|error| format!("hooks: cannot start the runner process: {error}"))?,
         };
         Ok(self.caller.insert(caller))
     }
 
-    /// Has the program called for an event, if it is wanted.
+    /// Queues an event, if the configuration selects it.
     ///
     /// # Errors
     /// What went wrong, for the log.
@@ -200,7 +199,7 @@ impl HookSender {
             Ok(()) => {
                 let lost = std::mem::take(&mut self.lost);
                 if lost > 1 {
-                    return Err(format!("hooks: {lost} events were not told: too many waited"));
+                    return Err(format!("hooks: {lost} events dropped: the queue was full"));
                 }
                 Ok(())
             }
@@ -211,23 +210,23 @@ impl HookSender {
                     return Ok(());
                 }
                 let (program, event) = (&self.calls.program[0], told.event);
-                Err(format!("hooks: {program} takes too long: {event} cannot wait for it any more"))
+                Err(format!("hooks: {program} is too slow: queue full, {event} dropped"))
             }
             Err(_) => {
                 self.caller = None;
-                // As if it had been told to the new one at once.
+                // Resend the event to a new runner.
                 let _ = self.caller()?.send(&line);
                 Err(KILLED.into())
             }
         }
     }
 
-    /// Readable when the caller has something to say.
+    /// Readable when the runner has output.
     pub(super) fn words(&self) -> Option<Arc<OwnedFd>> {
         self.caller.as_ref().map(|caller| caller.words.clone())
     }
 
-    /// What the caller has to say: each a line for the log.
+    /// Reads the runner's output as log lines.
     pub(super) fn hear(&mut self) -> Vec<String> {
         let Some(caller) = &mut self.caller else { return Vec::new() };
         let mut text = [0; READ_MAX];
@@ -243,8 +242,7 @@ impl HookSender {
         }
     }
 
-    /// No more events come. Waits until all were told, but no longer than `limit`; what the caller
-    /// says meanwhile goes to `say`.
+    /// Closes the queue and waits up to `limit` for it to drain. Runner output goes to `say`.
     pub(super) fn finish(mut self, limit: Duration, say: impl Fn(&str)) {
         if let Some(caller) = &mut self.caller {
             caller.events = None;
@@ -253,9 +251,7 @@ impl HookSender {
         while let Some(words) = self.words() {
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {
-                say(
-                    "hooks: the last ones take too long: this daemon ends without waiting for them",
-                );
+                say("hooks: timed out waiting for the last hooks; exiting anyway");
                 return;
             }
             wait_readable(&[Some(words.as_fd())], Some(left));
@@ -285,29 +281,29 @@ impl HookProcess {
         Ok(HookProcess { events: Some(events), words: Arc::new(words), process })
     }
 
-    /// A line is shorter than what a pipe takes as a whole or not at all (pipe(7)).
+    /// A line is short enough to be written atomically (pipe(7)).
     fn send(&self, line: &[u8]) -> Result<(), Errno> {
         let events = self.events.as_ref().ok_or(Errno::PIPE)?;
         rustix::io::write(events, line).map(drop)
     }
 }
 
-/// The process that calls: reads [`HookSettings`], then events, from its standard input, until
-/// nobody can write there any more. What fails it says on its standard output, a line for each.
+/// The runner: reads [`HookSettings`], then events, from standard input until EOF. Prints one line
+/// per failure on standard output.
 pub fn call() {
     let _ = rustix::thread::set_name(c"latido-hooks");
     let mut lines = std::io::stdin().lock().lines().map_while(Result::ok);
     let calls =
         lines.next().and_then(|line| serde_json::from_slice::<HookSettings>(line.as_bytes()).ok());
     let Some(calls) = calls.filter(|calls| !calls.program.is_empty()) else { return };
-    // The one before has to come to its end first. Without the file they call at the same time.
+    // Wait for the previous runner to exit. Without the lock file they run concurrently.
     let lock = std::fs::File::create(&calls.lock);
     let _ = lock.as_ref().map(|file| flock(file, FlockOperation::LockExclusive));
     for line in lines {
         let told: HookEvent = serde_json::from_slice(line.as_bytes()).unwrap_or_default();
         if let Err(why) = call_once(&calls, &told) {
             let program = &calls.program[0];
-            // Nobody listens when the engine has ended.
+            // The write fails if the engine has exited.
             let _ = writeln!(std::io::stdout(), "hooks: {program} for {}: {why}", told.event);
         }
     }
@@ -320,11 +316,11 @@ fn call_once(calls: &HookSettings, told: &HookEvent) -> Result<(), String> {
     command.args(&calls.program[1..]).envs(calls.environment.iter().cloned());
     command.envs(told.variables());
     let (mut child, pipe) =
-        spawn_told(command, &told.line()).map_err(|error| format!("it cannot be run: {error}"))?;
+        spawn_told(command, &told.line()).map_err(|error| format!("cannot start: {error}"))?;
     let mut output = ScriptOutput::new(pipe, "hooks", program.clone(), log::Level::Debug);
     let Some(ended) = child.run_until(Instant::now() + calls.timeout, GRACE, &mut output) else {
         let limit = latido_config::format_duration(calls.timeout);
-        return Err(format!("it was ended: it took longer than {limit}"));
+        return Err(format!("timed out after {limit} and was killed"));
     };
     output.finish();
     let how = match ended {
@@ -406,7 +402,7 @@ mod tests {
         assert_eq!(why, "exit code 3: group-stopped heard");
         let slow = calls(&["/bin/sleep", "60"], Duration::from_millis(10));
         let why = call_once(&slow, &told).expect_err("it hangs");
-        assert!(why.contains("longer than 10ms"), "{why}");
+        assert!(why.contains("timed out after 10ms"), "{why}");
         std::fs::set_permissions(&script, std::os::unix::fs::PermissionsExt::from_mode(0o777))
             .expect("a mode");
         let why = call_once(&calls(&[&path], long), &told).expect_err("refused");

@@ -14,7 +14,7 @@ use std::os::unix::net::UnixDatagram;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-/// Between two tries to open a log file.
+/// Retry interval for opening a log file.
 const OPEN_APART: Duration = Duration::from_millis(60_000);
 
 /// Where the log goes, and how much of it.
@@ -33,8 +33,8 @@ impl LogSettings {
     }
 }
 
-/// Whether what is written to stderr arrives in the journal. The variable alone says nothing: it is
-/// inherited by whoever has turned stderr to a file since (systemd.exec(5)).
+/// Whether stderr goes to the journal. The variable alone is not enough: it is inherited even if
+/// stderr has been redirected (systemd.exec(5)).
 fn stderr_is_journal() -> bool {
     let Ok(told) = std::env::var("JOURNAL_STREAM") else { return false };
     rustix::fs::fstat(std::io::stderr())
@@ -58,7 +58,7 @@ struct LogFile {
     path: Option<PathBuf>,
     file: Option<File>,
     tried: Option<Instant>,
-    /// Why the last line is not in it.
+    /// Why the last write failed.
     trouble: Option<Message>,
 }
 
@@ -76,8 +76,8 @@ impl LogFile {
         }
     }
 
-    /// Opens the file anew if somebody has moved or removed it, as log rotation does every night: a
-    /// signal for that would be one that also reads a half edited configuration.
+    /// Reopens the file if it was moved or removed, as by log rotation. Using a signal would also
+    /// reload a possibly half-edited configuration.
     fn follow(&mut self) {
         if let (Some(file), Some(path)) = (&self.file, &self.path)
             && !is_at(file, path)
@@ -122,14 +122,13 @@ impl Sinks {
         (sinks, complaints)
     }
 
-    /// Opens those files anew that have been moved or removed, also while there is nothing to
-    /// write.
+    /// Reopens moved or removed files, even if there is nothing to write.
     pub(super) fn follow(&mut self) {
         self.file.follow();
         self.debug_file.follow();
     }
 
-    /// Opens everything anew. Returns what else is wrong.
+    /// Reopens everything. Returns problems other than file errors.
     pub(super) fn reopen(&mut self) -> Vec<String> {
         let mut complaints = Vec::new();
         for journal in [&mut self.file, &mut self.debug_file] {
@@ -137,7 +136,7 @@ impl Sinks {
         }
         if let Some(name) = self.settings.log.syslog.as_deref() {
             if facility(name).is_none() {
-                complaints.push(format!("syslog facility {name} is unknown: daemon is used"));
+                complaints.push(format!("unknown syslog facility {name}: using daemon"));
             }
             self.syslog = UnixDatagram::unbound().ok();
             if let Some(socket) = &self.syslog {
@@ -158,20 +157,19 @@ impl Sinks {
         log.heartbeat && (log.file.is_some() || log.debug_file.is_some())
     }
 
-    /// Writes what Heartbeat would have said, to the files alone.
+    /// Writes a Heartbeat-style line, to the files only.
     pub(super) fn repeat(&mut self, phrase: &HeartbeatLine, wall: SystemTime) {
         let text = phrase.line(wall);
         self.file.write(text.as_bytes());
         self.debug_file.write(text.as_bytes());
     }
 
-    /// Why a log file is not written, if it is not.
+    /// The current log file error, if any.
     pub(super) fn trouble(&self) -> Option<Message> {
         self.file.trouble.clone().or_else(|| self.debug_file.trouble.clone())
     }
 
-    /// Writes a line everywhere it belongs. What a file does not take is not kept for later; see
-    /// [`Sinks::trouble`].
+    /// Writes a line to all matching sinks. Failed writes are not retried; see [`Sinks::trouble`].
     pub(super) fn write(&mut self, line: LogLine<'_>) {
         if self.settings.journal {
             let text = journal(line);
@@ -209,7 +207,7 @@ pub fn stderr(level: Level, text: &str) {
     let _ = error.lock().write_all(text.as_bytes());
 }
 
-/// Whether this open file is still the one at `path`. What cannot be asked is left as it is.
+/// Whether this open file is still the one at `path`. Assumes so if that cannot be determined.
 fn is_at(file: &File, path: &Path) -> bool {
     let place = |known: Metadata| (known.dev(), known.ino());
     match (file.metadata(), std::fs::metadata(path)) {
@@ -239,7 +237,7 @@ fn human(line: LogLine<'_>) -> String {
     format!("{} latido: {level}{}\n", stamp(line.wall, line.uptime), line.text)
 }
 
-/// The local time, or the uptime while nobody has set the clock.
+/// The local time, or the uptime if the clock is not set.
 pub(super) fn stamp(wall: SystemTime, uptime: Duration) -> String {
     match Calendar::local(wall) {
         Some(at) => format!(
@@ -257,7 +255,7 @@ pub fn stamp_at(at: Instant, now: Instant) -> String {
     stamp(wall, at.since(Instant::default()))
 }
 
-/// What the text begins with where others put the time before it: they take it from the same clock.
+/// An uptime prefix for sinks that add their own timestamp, while the clock is not set.
 fn unset(line: LogLine<'_>) -> String {
     match Calendar::local(line.wall) {
         Some(_) => String::new(),
@@ -300,7 +298,7 @@ fn facility(name: &str) -> Option<u8> {
     NAMES.iter().position(|known| *known == name).map(|index| index as u8)
 }
 
-/// The date and time so long ago, for people; `None`: nobody has set the clock.
+/// Formats the date and time `age` ago; `None` if the clock is not set.
 pub fn ago(age: std::time::Duration) -> Option<String> {
     let at = Calendar::local(SystemTime::now().checked_sub(age)?)?;
     let Calendar { year, month, day, hour, minute, second, .. } = at;
@@ -359,7 +357,7 @@ mod tests {
             assert!(read(name).ends_with("error: second\n") && !read(name).contains("first"));
         }
         assert!(!read("log.1").contains("second"), "nothing more comes to the old one");
-        // Nothing to write: the old file is let go all the same.
+        // The old file is closed even if there is nothing to write.
         std::fs::rename(dir.join("log"), dir.join("log.1")).expect("rotate");
         sinks.follow();
         assert_eq!(read("log"), "");

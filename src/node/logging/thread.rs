@@ -21,38 +21,38 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::SystemTime;
 
-/// Notices that may wait.
+/// Capacity of the notice queue.
 const NOTICES: usize = 256;
-/// Log records that may wait.
+/// Capacity of the log record queue.
 const RECORDS: usize = 256;
 /// Events kept for `latido status`.
 const KEPT: usize = 64;
-/// Between two complaints of a log file that cannot be written.
+/// Interval between warnings about an unwritable log file.
 const TELL_APART: std::time::Duration = std::time::Duration::from_secs(3600);
-/// At an orderly end hooks are waited for so long: nothing depends on this daemon any more.
+/// How long a clean shutdown waits for hooks; nothing depends on this daemon by then.
 const LAST_CALLS: std::time::Duration = std::time::Duration::from_secs(5);
 /// Longest text of one record, in characters: a script may print anything.
 const TEXT_MAX: usize = 512;
 
-/// An event of the past, or a resource's last words.
+/// A past event, or a resource's last output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PastEvent {
     /// When, on the wall clock (not to be trusted, hence only shown).
     pub wall: SystemTime,
     /// When, since the machine's start.
     pub at: Instant,
-    /// How much it matters.
+    /// The severity.
     pub level: Level,
-    /// What.
+    /// The text.
     pub text: String,
-    /// Of the news why a node is silent: the cause in one word.
+    /// For the diagnosis of a silent node: the cause in one word.
     pub cause: Option<&'static str>,
     /// The id and the arguments of the text.
     pub message: Option<MessageSource>,
 }
 
 impl PastEvent {
-    /// The local time, or the uptime while nobody had set the clock.
+    /// The local time, or the uptime if the clock was not set.
     pub fn stamp(&self) -> String {
         super::sink::stamp(self.wall, self.at.since(Instant::default()))
     }
@@ -82,14 +82,14 @@ impl History {
     }
 }
 
-/// The engine's end: hands notices over without waiting and without allocating.
+/// The engine's handle: queues notices without blocking or allocating.
 pub struct NoticeSender {
     queue: Producer<'static, (Instant, Notice)>,
     shared: Arc<LoggerShared>,
 }
 
 impl NoticeSender {
-    /// Tells what happened at `now`. What does not fit is counted.
+    /// Logs what happened at `now`. Dropped notices are counted.
     pub fn tell(&mut self, now: Instant, notice: Notice) {
         if self.queue.enqueue((now, notice)).is_err() {
             self.shared.lost.fetch_add(1, Ordering::Relaxed);
@@ -98,7 +98,7 @@ impl NoticeSender {
     }
 }
 
-/// Everybody else's end: the settings, the end, and the [`log`] facade's receiver.
+/// The handle for all other code: settings, shutdown, and the [`log`] facade's receiver.
 #[derive(Clone)]
 pub struct Logger {
     records: SyncSender<LogRecord>,
@@ -106,7 +106,7 @@ pub struct Logger {
 }
 
 impl Logger {
-    /// Writes a line. What does not fit is counted.
+    /// Writes a line. Dropped lines are counted.
     pub fn say(&self, level: Level, text: impl Into<String>) {
         self.send(LogRecord::new(level, text.into().into()));
     }
@@ -133,18 +133,18 @@ impl Logger {
         self.send(LogRecord { keep: true, subject, ..LogRecord::new(level, message) });
     }
 
-    /// Opens the log files anew at once, also those that could not be opened before.
+    /// Reopens the log files immediately, including those that failed to open.
     pub fn reopen(&self) {
         self.shared.reopen.store(true, Ordering::Release);
         self.shared.ring();
     }
 
-    /// Other names from now on (after a reload).
+    /// Updates the names after a reload.
     pub fn rename(&self, names: Names) {
         *self.shared.names.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(names);
     }
 
-    /// Why a log file is not written, if it is not.
+    /// The current log file error, if any.
     pub fn trouble(&self) -> Option<String> {
         self.file_problem().map(String::from)
     }
@@ -154,7 +154,7 @@ impl Logger {
         self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Has a program called for events from now on.
+    /// Enables hooks.
     pub fn call(&self, calls: HookSettings) {
         *self.shared.hooks() = Some(HookSender::new(calls));
         self.shared.ring();
@@ -170,8 +170,8 @@ impl Logger {
         self.shared.journal.get()
     }
 
-    /// The daemon ends in order, and no other engine follows: [`finish`](Self::finish) then also
-    /// waits until all hooks were called.
+    /// Marks a clean shutdown with no successor: [`finish`](Self::finish) then also waits for all
+    /// hooks.
     pub fn part(&self) {
         self.shared.orderly.store(true, Ordering::Release);
     }
@@ -193,8 +193,7 @@ impl Logger {
         }
     }
 
-    /// Writes what waits, and ends the thread; returns when that is done, or after a
-    /// second.
+    /// Flushes the queues and stops the thread, waiting at most a second.
     pub fn finish(&self) {
         self.finish_within(std::time::Duration::from_secs(1));
         if let Some(journal) = self.journal() {
@@ -207,7 +206,7 @@ impl Logger {
         }
     }
 
-    /// The same, for those who have less time.
+    /// The same with a shorter timeout.
     pub fn finish_within(&self, limit: std::time::Duration) {
         self.shared.end.store(true, Ordering::Release);
         self.shared.ring();
@@ -274,7 +273,7 @@ struct LoggerShared {
     orderly: AtomicBool,
     names: Mutex<Arc<Names>>,
     history: History,
-    /// Why a log file is not written, if it is not.
+    /// The current log file error, if any.
     trouble: Mutex<Option<Message>>,
     hooks: Mutex<Option<HookSender>>,
     journal: OnceLock<Journal>,
@@ -282,7 +281,7 @@ struct LoggerShared {
 
 impl LoggerShared {
     fn ring(&self) {
-        // Non-blocking: a full counter means that the thread has been rung long ago.
+        // Non-blocking: a full counter means that the thread has already been woken.
         let _ = rustix::io::write(&self.bell, &1u64.to_ne_bytes());
     }
 
@@ -297,7 +296,7 @@ const STACK: usize = 192 << 10;
 /// Starts the thread.
 ///
 /// # Errors
-/// No thread or no eventfd is to be had.
+/// The thread or its eventfd cannot be created.
 pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, NoticeSender)> {
     let bell = eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?;
     // Leaked on purpose, once for each process: both ends live as long as it does.
@@ -347,7 +346,7 @@ struct LogWriter {
     records: Receiver<LogRecord>,
     sinks: Sinks,
     limit: RateLimiter,
-    /// When a log file was last complained of.
+    /// When a log file error was last reported.
     told: Option<std::time::Instant>,
     /// If the files are written as Heartbeat wrote them.
     chronicle: Option<HeartbeatLog>,
@@ -367,7 +366,7 @@ impl LogWriter {
                 self.shared.ended.store(true, Ordering::Release);
                 return;
             }
-            // Suppressed lines are confessed even if nothing else happens; else nobody wakes us.
+            // Wake up to report suppressed lines even if nothing else happens.
             let waits = self.chronicle.as_ref().is_some_and(HeartbeatLog::waits);
             let patience = Timespec { tv_sec: if waits { 1 } else { 5 }, tv_nsec: 0 };
             let words = self.shared.hooks().as_ref().and_then(HookSender::words);
@@ -411,7 +410,7 @@ impl LogWriter {
         while let Ok(record) = self.records.try_recv() {
             let LogRecord { level, source, message: text, keep, cause, subject } = record;
             let written = level <= self.sinks.wanted() && self.put(level, source, &text, uptime());
-            // What was too much for the log would drive the events out of their places.
+            // Suppressed lines would push real events out of the list.
             if keep && written {
                 let names =
                     self.shared.names.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -431,13 +430,13 @@ impl LogWriter {
         }
     }
 
-    /// Writes to the files what Heartbeat would have said.
+    /// Writes Heartbeat-style lines to the files.
     fn repeat(&mut self, say: impl FnOnce(&mut HeartbeatLog) -> Vec<HeartbeatLine>) {
         let phrases = self.chronicle.as_mut().map(say).unwrap_or_default();
         phrases.iter().for_each(|phrase| self.sinks.repeat(phrase, SystemTime::now()));
     }
 
-    /// Has the hooks do something, and writes what they complain of.
+    /// Runs a hook operation and logs its errors.
     fn call_hooks<I: IntoIterator<Item = String>>(
         &mut self,
         work: impl FnOnce(&mut HookSender) -> I,
@@ -461,7 +460,7 @@ impl LogWriter {
         self.shared.history.push(PastEvent { wall, at, level, text, cause, message });
     }
 
-    /// A log file that cannot be written is told on the other ways, once an hour.
+    /// Reports an unwritable log file to the other sinks, once an hour.
     fn look_at_files(&mut self) {
         self.sinks.follow();
         let trouble = self.sinks.trouble();
@@ -495,13 +494,13 @@ impl LogWriter {
     }
 
     fn confess(&mut self, count: u32, uptime: Duration) {
-        let text = format!("{count} repetitions were not written: the log is kept below 1 kB/s");
+        let text = format!("{count} repeated lines suppressed: the log is limited to 1 kB/s");
         let wall = SystemTime::now();
         self.sinks.write(LogLine { level: Level::Notice, wall, uptime, text: &text });
     }
 }
 
-/// Lines that begin alike are of one source: figures and what follows them do not count.
+/// Lines with the same prefix count as one source; digits and what follows are ignored.
 fn kin(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     let head = text.chars().take(40).filter(|c| !c.is_ascii_digit());
@@ -573,7 +572,7 @@ mod tests {
         let teller = scene.teller.clone();
         let text = scene.end();
         assert!(text.len() < 8_000, "{} bytes", text.len());
-        assert!(text.contains("were lost") || text.contains("not written"), "{text}");
+        assert!(text.contains("were lost") || text.contains("lines suppressed"), "{text}");
         assert!(teller.history().last(1000).len() <= KEPT);
     }
 

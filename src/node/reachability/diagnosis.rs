@@ -1,8 +1,8 @@
 //! Diagnosis, within a second, of why a dead peer is silent, so that the cause can be reported.
 //!
-//! It begins when the peer counts as dead. It decides nothing and holds up nobody: a thread of its
-//! own asks the peer's machine (ICMP echo and ARP, at the addresses that its frames came from) and
-//! this node's references, and joins the answers with what the engine knows of its links.
+//! It starts when the peer is declared dead, and neither affects nor delays any decision. A
+//! separate thread probes the peer (ICMP echo and ARP, at its frames' source addresses) and the
+//! reference hosts, and combines the replies with the engine's link state.
 use super::peer_identity::PeerAddresses;
 use super::status::ReferenceStatus;
 use super::symptoms::{Symptoms, judge};
@@ -24,15 +24,15 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// How long answers are waited for, in microseconds.
+/// Reply timeout, in microseconds.
 const PATIENCE: u64 = 600_000;
-/// Between two questions, in microseconds.
+/// Probe interval, in microseconds.
 const AGAIN: u64 = 150_000;
-/// A peer whose machine answers is looked at again after this time.
+/// A peer whose machine responds is probed again after this time.
 const LATER: Duration = Duration::from_secs(10);
-/// Cases that may wait: more than there are peers.
+/// Queue capacity: more than there are peers.
 const CASES: usize = 2 * VOTERS_MAX;
-/// Addresses that are asked for by ARP.
+/// Maximum number of addresses probed by ARP.
 const RESOLVERS_MAX: usize = 16;
 const PACKET_MAX: usize = 60 + MESSAGE_MAX;
 const FRAME_MAX: usize = 128;
@@ -43,39 +43,39 @@ const FRAME_MAX: usize = 128;
 pub struct SilentPeer {
     /// The peer.
     pub node: NodeId,
-    /// From where its frames came, on each link.
+    /// The source address of its frames on each link.
     pub sources: [Option<SocketAddr>; LINKS_MAX],
     /// Links whose interface has no carrier here.
     pub no_carrier: LinkSet,
     /// Serial links whose modem lines say that the other end is gone.
     pub lines_down: LinkSet,
-    /// Where frames in its name come that our key does not open.
+    /// A link on which frames in its name fail authentication.
     pub unsealed: Option<LinkId>,
-    /// Serial links on which bytes come that are no frames.
+    /// Serial links that receive bytes but no valid frames.
     pub noise: LinkSet,
-    /// It was asked before: only another answer is news.
+    /// A repeated diagnosis: report only a changed result.
     pub again: bool,
 }
 
-/// What was found out.
+/// The result of a diagnosis.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerDiagnosis {
     /// The peer.
     pub node: NodeId,
     /// The cause.
     pub cause: SilenceCause,
-    /// In words, for people.
+    /// A readable description.
     pub text: String,
     /// The same as a message.
     pub message: Message,
 }
 
-/// What was found out last about each peer. The engine never takes its lock.
+/// The latest diagnosis of each peer. The engine never takes its lock.
 #[derive(Clone, Debug, Default)]
 pub struct Diagnoses(Arc<Mutex<[Option<PeerDiagnosis>; VOTERS_MAX]>>);
 
 impl Diagnoses {
-    /// What was found out about a peer when it last died.
+    /// The diagnosis of a peer's last failure.
     pub fn of(&self, node: NodeId) -> Option<PeerDiagnosis> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)[node.index()].clone()
     }
@@ -85,7 +85,7 @@ impl Diagnoses {
     }
 }
 
-/// Hands cases to the thread; the engine has it.
+/// The engine's handle to the diagnosis thread.
 pub struct Diagnoser {
     cases: SyncSender<SilentPeer>,
     board: Diagnoses,
@@ -97,7 +97,7 @@ impl Diagnoser {
     /// by it with each result. It ends when the engine's end is dropped.
     ///
     /// # Errors
-    /// No thread is to be had.
+    /// The thread cannot be started.
     pub fn start(
         config: &NodeConfig,
         references: ReferenceStatus,
@@ -119,18 +119,18 @@ impl Diagnoser {
         Ok(Diagnoser { cases, board, back })
     }
 
-    /// Asks why a peer is silent. Never blocks; a case too many is dropped.
+    /// Requests a diagnosis. Never blocks; the request is dropped if the queue is full.
     pub fn open(&self, case: SilentPeer) {
         self.back.fetch_and(!(1 << case.node.index()), Ordering::AcqRel);
         let _ = self.cases.try_send(case);
     }
 
-    /// The peer is heard again: an answer that comes now would be about the past.
+    /// Discards a pending result, because the peer is back.
     pub fn close(&self, node: NodeId) {
         self.back.fetch_or(1 << node.index(), Ordering::AcqRel);
     }
 
-    /// What was found out, for people.
+    /// The results, for display.
     pub fn board(&self) -> Diagnoses {
         self.board.clone()
     }
@@ -143,14 +143,14 @@ struct DiagnosisWorker {
     board: Diagnoses,
     names: Names,
     links: Vec<Link>,
-    /// Addresses that move with a group, and their interfaces: whoever runs it answers for them.
+    /// Floating addresses and their interfaces: the group's owner answers for them.
     moving: Vec<(IpAddr, Option<String>)>,
     references: ReferenceStatus,
 }
 
 impl DiagnosisWorker {
     fn run(self, tell: impl Fn(&PeerDiagnosis)) {
-        // Peers whose machines answered: that may end, and is not to be said for ever.
+        // Peers whose machines responded. They are probed again, because that can change.
         let mut hung: Vec<SilentPeer> = Vec::new();
         loop {
             let next = match hung.is_empty() {
@@ -214,17 +214,17 @@ impl DiagnosisWorker {
         let answers = match questions {
             Ok(mut questions) => questions.ask(),
             Err(error) => {
-                log::warn!(target: "reference", "cannot ask why a node is silent: {error}");
+                log::warn!(target: "reference", "cannot diagnose a silent node: {error}");
                 evidence.references = 0;
                 evidence.asked = Vec::new();
                 ProbeReplies::default()
             }
         };
-        // Looked at last: a network card notices some time after the heartbeats have ended.
+        // Checked last: a network card reports carrier loss some time after heartbeats stop.
         let dark = case.no_carrier.0 | self.dark_now().0;
         evidence.no_carrier = self.names_of(LinkSet(dark));
-        // A single cable may be pulled at either end, and one from machine to machine is dark when
-        // the other one has no power.
+        // A single cable may be unplugged at either end, and a direct cable has no carrier when the
+        // peer has no power.
         let all = networks.iter().all(|link| LinkSet(dark).contains(*link));
         let switched = networks.iter().any(|link| !self.links[link.index()].direct);
         evidence.all_carriers = all && networks.len() > 1 && switched;
@@ -237,7 +237,7 @@ impl DiagnosisWorker {
     /// Links whose interface has no carrier at this moment.
     fn dark_now(&self) -> LinkSet {
         let known = netlink::NetlinkSocket::open().and_then(|mut socket| Ok(socket.links()?));
-        // What cannot be asked was not seen.
+        // If the query fails, report no carrier loss.
         let Ok(known) = known else { return LinkSet::EMPTY };
         let lit = |name: &str| known.iter().any(|link| link.name == name && link.carrier);
         let links = self.links.iter().zip(LinkId::all());
@@ -245,7 +245,7 @@ impl DiagnosisWorker {
         dark.map(|(_, link)| link).fold(LinkSet::EMPTY, LinkSet::with)
     }
 
-    /// Where the peer can be asked, each with the interface that leads to it.
+    /// The peer addresses to probe, each with its interface.
     fn addresses(&self, case: &SilentPeer) -> Vec<(SocketAddr, String)> {
         let own = local_addresses::addresses().unwrap_or_default();
         let mut found: Vec<(SocketAddr, String)> = Vec::new();
@@ -295,7 +295,7 @@ fn plain(address: SocketAddr) -> SocketAddr {
     }
 }
 
-/// An IPv4 address of the peer, and the socket that hears who has it.
+/// An IPv4 address of the peer, and the socket for its ARP replies.
 struct ArpProbe {
     address: IpAddr,
     index: u32,
@@ -316,7 +316,7 @@ struct PeerProbes<'a> {
 
 #[derive(Default)]
 struct ProbeReplies {
-    /// Places among the peer's addresses.
+    /// Indices into the peer's addresses.
     echoed: Vec<usize>,
     resolved: Vec<IpAddr>,
     reached: Vec<bool>,
@@ -385,7 +385,7 @@ impl<'a> PeerProbes<'a> {
             let now = clock::now().micros();
             self.receive();
             let answered = !self.answers.echoed.is_empty() || !self.answers.resolved.is_empty();
-            // Only silence needs the whole time.
+            // Wait for the full timeout only if there is no reply.
             if answered || now >= end {
                 return std::mem::take(&mut self.answers);
             }
@@ -409,7 +409,7 @@ impl<'a> PeerProbes<'a> {
             let mut buffer = [0; MESSAGE_MAX];
             let message = echo::request(&mut buffer, address.ip(), self.mark, request);
             if let Some(socket) = &self.sockets[usize::from(address.is_ipv6())] {
-                // What cannot be sent is not answered.
+                // A send error counts as no reply.
                 let _ = socket.send_to(address, message);
             }
         }
@@ -441,7 +441,7 @@ impl<'a> PeerProbes<'a> {
                 let Some(holder) = neighbour::holder(frame) else { continue };
                 let ours = self.macs.contains(&holder.mac) || self.macs.contains(&holder.sender);
                 let news = !self.answers.resolved.contains(&one.address);
-                // A router that answers for everybody says nothing of that machine.
+                // A proxy ARP reply is no evidence about the peer.
                 let theirs = self.whereabouts.speaks_for_the_peer(one.index, &holder);
                 if holder.address == one.address && !ours && theirs && news {
                     self.answers.resolved.push(one.address);

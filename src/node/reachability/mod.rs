@@ -1,13 +1,13 @@
 //! Reachability evidence about a silent peer: references that are pinged by ICMP echo, and the
 //! peer's addresses, which are probed on the LAN.
 //!
-//! Under `assume-dead` a group is taken over because its owner is silent. Two things are looked at
-//! before. If the references do not answer either, this node has lost its own connection. If the
-//! owner's kernel still answers for the group's addresses, only the heartbeats are lost.
+//! Under `assume-dead` a group is taken over when its owner is silent. Two things are checked
+//! first. If the reference hosts are also unreachable, this node has lost its own connection. If
+//! the owner's kernel still answers for the group's addresses, only the heartbeats are lost.
 //!
-//! Two threads do this; their sockets are open from the start. One asks the references all the
-//! time, the other waits until the core wants a group's addresses probed. What they find goes to
-//! the engine through a mailbox.
+//! Two threads do this, with sockets opened at startup. One pings the reference hosts continuously;
+//! the other probes a group's addresses when the core requests it. Results reach the engine through
+//! a mailbox.
 mod address_conflicts;
 mod diagnosis;
 mod peer_identity;
@@ -48,20 +48,19 @@ use std::thread::JoinHandle;
 /// Bytes of a thread's stack. Small, because all of it is locked into memory.
 const STACK: usize = 128 * 1024;
 
-/// The shortest time between two questions, in microseconds.
+/// Minimum probe interval, in microseconds.
 const EVERY_MIN: u64 = 1_000;
 
 const _: () = assert!(GROUPS_MAX <= u32::BITS as usize, "one bit for each group");
 
-/// What was found out.
+/// A probe result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GuardFinding {
-    /// The number of references that are within reach now.
+    /// The number of reachable references.
     Reached(u8),
-    /// Only the references that are not one of the two nodes: how many of them are within reach
-    /// now, and how many there are.
+    /// Reachable and total references, excluding the two nodes.
     Apart(u8, u8),
-    /// How many of those have answered a request that was sent since this asking began.
+    /// How many of those answered a request sent in this probe round.
     Confirmed(ProbeId, u8),
     /// Another machine on the LAN says that it has an address of this group.
     Answered(GroupId),
@@ -70,32 +69,30 @@ pub enum GuardFinding {
     Contested(GroupId),
 }
 
-/// The number of one asking, which lasts from [`Guards::ask`] to its end.
+/// The ID of a probe round, which starts with [`Guards::ask`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ProbeId(u16);
 
-/// Owns the threads that ask. Dropping it ends them.
+/// Owns the probe threads, and stops them when dropped.
 pub struct Guards {
     shared: Arc<GuardsShared>,
     board: ReferenceStatus,
     threads: Vec<JoinHandle<()>>,
     asking: ProbeId,
     on: bool,
-    /// The time after which silence decides, under `assume-dead` alone: only there it matters where
-    /// the other node was heard.
+    /// The dead time. Set only under `assume-dead`, the only rule that needs the peer's addresses.
     dead: Option<u64>,
     /// When it was heard last, in microseconds.
     heard_at: u64,
-    /// From where frames of the other node came, and others in its name, as far as that was noted.
+    /// Recorded sources of the peer's frames, and of other frames in its name.
     origins: [[Origin; LINKS_MAX]; 2],
 }
 
-/// What the engine tells the threads. Written without locks, so that no thread can ever hold up
-/// the engine.
+/// Requests from the engine to the threads. Lock-free, so that no thread can block the engine.
 struct GuardsShared {
-    /// What is asked, as [`ProbeRequest::word`].
+    /// The current request, as [`ProbeRequest::word`].
     asked: AtomicU64,
-    /// Between two questions, in microseconds.
+    /// Probe interval, in microseconds.
     every: AtomicU64,
     /// Groups that are not taken over because another machine answers for their addresses, one bit
     /// each. The log is to say which machine.
@@ -105,12 +102,12 @@ struct GuardsShared {
     prober: Wake,
 }
 
-/// What is to be asked now.
+/// What to probe.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct ProbeRequest {
     asking: ProbeId,
     on: bool,
-    /// The groups whose addresses are asked for, one bit each.
+    /// The groups whose addresses are probed, one bit each.
     groups: u32,
 }
 
@@ -129,7 +126,7 @@ impl ProbeRequest {
 }
 
 impl Guards {
-    /// Without threads: nothing is asked.
+    /// An instance without threads, which probes nothing.
     fn idle(references: &References, whereabouts: PeerAddresses) -> io::Result<Guards> {
         let shared = Arc::new(GuardsShared {
             asked: AtomicU64::new(0),
@@ -157,7 +154,7 @@ impl Guards {
     /// thread. `tell` is called by the threads, never by the caller of [`Guards::ask`].
     ///
     /// # Errors
-    /// No sockets (they need CAP_NET_RAW), descriptors or threads to be had.
+    /// Sockets (which need CAP_NET_RAW), descriptors or threads cannot be created.
     pub fn start(
         config: &NodeConfig,
         tell: impl Fn(GuardFinding) + Send + Clone + 'static,
@@ -165,7 +162,7 @@ impl Guards {
         Guards::start_noting(config, None, tell)
     }
 
-    /// The same; the other node's addresses are noted in a file, for the next boot.
+    /// The same, and saves the peer's addresses in a file for the next boot.
     ///
     /// # Errors
     /// As [`Guards::start`].
@@ -202,15 +199,15 @@ impl Guards {
     ) -> io::Result<()> {
         self.threads.push(latido_platform::thread::start(name, STACK, move || {
             if let Some(Err(error)) = priority.map(sched::realtime) {
-                log::warn!(target: "reference", "for the references' threads: {error}");
+                log::warn!(target: "reference", "reference host threads: {error}");
             }
             run();
         })?);
         Ok(())
     }
 
-    /// Asks the LAN for the addresses of these groups, and the references for an answer, at once
-    /// and again `every` so long; or (not `on`) no longer. Never blocks, never allocates.
+    /// Starts or stops (`on`) probing these groups' addresses and the references, immediately and
+    /// then at the interval `every`. Never blocks or allocates.
     pub fn ask(&mut self, on: bool, groups: GroupSet, every: Duration) {
         if on && !self.on {
             self.asking.0 = self.asking.0.wrapping_add(1);
@@ -224,8 +221,8 @@ impl Guards {
         self.shared.pinger.set();
     }
 
-    /// A frame of the other node came on a link, from there; or (not `opened`) one in its name that
-    /// was worth nothing. Never blocks, never allocates.
+    /// Records the source of a peer's frame, or (not `opened`) of an invalid frame in its name.
+    /// Never blocks or allocates.
     pub fn heard(&mut self, now: Instant, link: LinkId, origin: Origin, opened: bool) {
         let Some(dead) = self.dead else { return };
         let whereabouts = &self.board.whereabouts;
@@ -257,18 +254,18 @@ impl Guards {
         self.board.rivals.note_reunion(now);
     }
 
-    /// Whether a finding belongs to the present asking.
+    /// Whether a finding belongs to the current probe round.
     pub fn is_present(&self, asking: ProbeId) -> bool {
         self.on && self.asking == asking
     }
 
-    /// The group is not taken over because somebody answers: the log is to say who. Never blocks,
-    /// never allocates.
+    /// Requests a log line naming the host whose reply blocks the takeover. Never blocks or
+    /// allocates.
     pub fn held_back(&self, group: GroupId) {
         self.shared.held_back.fetch_or(1 << group.index(), Ordering::AcqRel);
     }
 
-    /// What is known of each reference, for people.
+    /// The status of each reference, for display.
     pub fn board(&self) -> ReferenceStatus {
         self.board.clone()
     }
@@ -280,7 +277,7 @@ impl Drop for Guards {
         self.shared.prober.set();
         self.shared.pinger.set();
         for thread in self.threads.drain(..) {
-            // A panic of it was printed by itself; there is nothing more to do about it here.
+            // A panic in the thread has already been printed.
             let _ = thread.join();
         }
     }
@@ -291,7 +288,7 @@ impl GuardsShared {
         ProbeRequest::of(self.asked.load(Ordering::Acquire))
     }
 
-    /// Between two questions, in microseconds: what the core wishes, or a little slower.
+    /// Probe interval, in microseconds: the core's value, or slightly longer.
     fn every(&self) -> u64 {
         self.every.load(Ordering::Relaxed).max(EVERY_MIN)
     }

@@ -1,9 +1,9 @@
 //! Continuous pinging of the references, more frequent while a peer is late.
 //!
-//! A host that was within reach is lost when it has not answered for `dead`. While a peer is late
-//! that is too long: whether this node is cut off must be known before the peer counts as dead.
-//! All hosts are then asked at once and every few milliseconds, and it is told how many references
-//! have answered any of that.
+//! A host becomes unreachable after `dead` without a reply. That is too slow while a peer is late:
+//! this node must know whether it is isolated before it declares the peer dead. All hosts are then
+//! pinged immediately and every few milliseconds, and the number of references that replied is
+//! reported.
 use super::resolver::NameResolver;
 use super::saved_addresses::ReferenceNotes;
 use super::status::ReferenceStatus;
@@ -23,9 +23,9 @@ use std::time::Duration;
 
 /// Replies taken before the timers get their turn.
 const REPLIES_PER_TURN: usize = 256;
-/// A change of the same reference is not logged sooner, in microseconds.
+/// Minimum time between log lines for one reference, in microseconds.
 const QUIET: u64 = 10_000_000;
-/// Quick questions to a reference that does not answer; after them it is asked as usual.
+/// Number of fast pings to a silent reference before the normal interval resumes.
 const QUESTIONS: u64 = 50;
 /// Bytes of a reply that matter: IP header with all options, and the message.
 const PACKET_MAX: usize = 60 + MESSAGE_MAX;
@@ -42,11 +42,11 @@ pub(super) struct Pinger<T> {
     mark: EchoId,
     sequence: u16,
     began: u64,
-    /// What was known of the other node when the hosts were told apart.
+    /// The version of the peer's addresses when the hosts were last classified.
     version: Option<u64>,
     /// How many references are not one of the two nodes.
     apart: u8,
-    /// Which asking is under way, since when, and how many of them it has confirmed.
+    /// The current probe round, its start time, and how many references it has confirmed.
     asked: Option<(ProbeId, u64, u8)>,
     next: u64,
     told: Option<u8>,
@@ -56,15 +56,15 @@ pub(super) struct Pinger<T> {
     tell: T,
 }
 
-/// One machine that is asked.
+/// A pinged host.
 struct Host {
     reference: usize,
     name: String,
     /// Its number among the names, if it is not an address.
     lookup: Option<usize>,
     address: Option<IpAddr>,
-    /// It is one of the two nodes, or moves between them: when the other one is silent, it says
-    /// nothing of our connection.
+    /// It is a node or a floating address, so it is no evidence of our connectivity when the peer
+    /// is silent.
     node: bool,
     answered: Option<u64>,
     /// When the latest request was sent that it has answered.
@@ -80,13 +80,13 @@ struct Reference {
     reached: Option<bool>,
     /// It is not one of the two nodes, so it counts also while the other node is silent.
     apart: bool,
-    /// Until when no change is logged.
+    /// Changes are not logged before this time.
     quiet: u64,
 }
 
 impl<T: Fn(GuardFinding)> Pinger<T> {
     /// # Errors
-    /// No raw socket is to be had, or no random numbers.
+    /// A raw socket or random numbers are unavailable.
     pub(super) fn new(
         references: &References,
         shared: Arc<GuardsShared>,
@@ -98,7 +98,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         let [a, b, cookie @ ..] = random;
         let mark = EchoId { identifier: u16::from_be_bytes([a, b]), cookie };
         let v4 = IcmpSocket::open(false, mark.identifier)?;
-        // A kernel without IPv6 is no reason not to ask the others.
+        // IPv4 hosts are pinged even if the kernel has no IPv6.
         let v6 = IcmpSocket::open(true, mark.identifier);
         let (hosts, names) = hosts(references);
         warn_of_own(&hosts);
@@ -161,7 +161,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         }
     }
 
-    /// Takes what was found of names.
+    /// Applies the results of name resolution.
     fn look_up(&mut self) {
         let Some(names) = &self.names else { return };
         for host in &mut self.hosts {
@@ -181,7 +181,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         }
     }
 
-    /// Finds out which hosts are one of the two nodes, after something new was learned of that.
+    /// Determines which hosts are nodes, after the peer's known addresses have changed.
     fn tell_apart(&mut self) {
         let version = self.board.whereabouts.version();
         if self.version.replace(version) == Some(version) {
@@ -202,16 +202,16 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             if let (Some(router), true) = (through, news) {
                 warn!(
                     target: "reference",
-                    "reference {} is reached through {router}, which is the other node or moves \
-                     with a group: when that node is silent, it does not count; name another",
+                    "reference {} is routed through {router}, which is the peer or a floating \
+                     address: it is ignored while the peer is silent; choose another host",
                     host.name
                 );
             }
             if peer && news {
                 warn!(
                     target: "reference",
-                    "reference {} is the other node itself, or moves with a group: when that node \
-                     is silent, it does not count; name another, such as the router",
+                    "reference {} is the peer or a floating address: it is ignored while the \
+                     peer is silent; choose another host, such as the router",
                     host.name
                 );
             }
@@ -268,7 +268,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
                         }
                     }
                     Ok(None) => break,
-                    // An earlier request's; the socket goes on.
+                    // An error from an earlier request; the socket still works.
                     Err(_) => {}
                 }
             }
@@ -290,7 +290,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         }
     }
 
-    /// When something is to be done next.
+    /// The next deadline.
     fn due(&self, now: u64) -> u64 {
         let losses = self.hosts.iter().filter(|host| !host.lost).map(|host| match host.answered {
             Some(at) => at + self.dead,
@@ -300,7 +300,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         all.filter(|at| *at > now).min().unwrap_or(now)
     }
 
-    /// Decides which references are within reach, and tells what changed.
+    /// Determines which references are reachable, and reports changes.
     fn judge(&mut self, now: u64) {
         for host in &mut self.hosts {
             host.lost |= now >= host.answered.unwrap_or(self.began) + self.dead;
@@ -358,7 +358,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         }
     }
 
-    /// Tells how many references have answered since they are asked.
+    /// Reports how many references have replied in this probe round.
     fn confirm(&mut self) {
         let Some((asking, since, told)) = &mut self.asked else { return };
         let confirmed = |index: &usize| {
@@ -390,16 +390,16 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         reference.quiet = now + QUIET;
         let name = &reference.name;
         if reached {
-            info!(target: "reference", "reference {name} answers");
+            info!(target: "reference", "reference {name} is reachable");
         } else if !reference.apart {
-            info!(target: "reference", "reference {name}, which is a node, does not answer");
+            info!(target: "reference", "reference {name} (a node) is unreachable");
         } else {
             let why = why.map_or_else(String::new, |why| format!(" ({why})"));
             let dead = format_duration(Duration::from_micros(self.dead));
             warn!(
                 target: "reference",
-                "reference {name} does not answer for {dead}{why}: look at this node's cable and \
-                 switch, and at that machine"
+                "reference {name} has been unreachable for {dead}{why}: check this node's cable \
+                 and switch, and that host"
             );
         }
     }
@@ -443,7 +443,7 @@ fn warn_of_own(hosts: &[Host]) {
             let name = &host.name;
             warn!(
                 target: "reference",
-                "reference {name} is this machine itself: it tells nothing here; name another"
+                "reference {name} is this machine, so it always replies; choose another host"
             );
         }
     }

@@ -1,4 +1,4 @@
-//! The sockets and the frames of the prober: which addresses are asked for on which interface.
+//! The prober's sockets and frames: which addresses are probed on which interface.
 use super::ReferenceStatus;
 use super::peer_identity::{AddressRole, MacBytes, SeenClaim};
 use latido_config::{AddressConfig, Link as Way, NodeConfig, Resource, Rule, micros};
@@ -15,9 +15,9 @@ use std::net::{IpAddr, Ipv4Addr};
 /// Frames taken before the next probes are due.
 const FRAMES_PER_TURN: usize = 256;
 const FRAME_MAX: usize = 128;
-/// Answers that are kept of one round.
+/// Maximum number of replies kept per round.
 const CLAIMS_MAX: usize = 512;
-/// Addresses that nobody should have, asked for on each interface.
+/// Number of presumably unused addresses probed on each interface.
 const FREE: usize = 3;
 
 /// One interface and family, and the socket that probes there.
@@ -41,7 +41,7 @@ pub(super) struct AddressProbe {
 }
 
 impl ProbeSocket {
-    /// Asks what is `wanted`; false: it cannot be asked, as when the interface has changed.
+    /// Sends the `wanted` probes. Returns false on failure, as when the interface has changed.
     pub(super) fn send(&self, wanted: impl Fn(&AddressProbe) -> bool) -> bool {
         let mut good = true;
         for question in self.questions.iter().filter(|question| wanted(question)) {
@@ -53,8 +53,8 @@ impl ProbeSocket {
         good
     }
 
-    /// Takes the answers that have come; those about groups are returned. `own`: Ethernet addresses
-    /// of this machine, whose answers are its own kernel's.
+    /// Reads pending replies and returns those about groups. `own`: this machine's MAC addresses,
+    /// which identify replies from its own kernel.
     pub(super) fn hear(&mut self, own: &[MacBytes]) -> Vec<(AddressHolder, Option<GroupId>)> {
         let mut buffer = [0; FRAME_MAX];
         let mut heard = Vec::new();
@@ -79,13 +79,13 @@ impl ProbeSocket {
 
 /// What the configuration says of the addresses that are probed.
 pub(super) struct ProbeSettings {
-    /// Addresses that move, each with its group.
+    /// Floating addresses, each with its group.
     pub(super) addresses: Vec<(GroupId, AddressConfig)>,
     pub(super) links: Vec<Way>,
-    /// After so long a silence the other node is late, in microseconds.
+    /// Silence after which the peer is late, in microseconds.
     pub(super) warn: u64,
-    /// Whether the prober learns which machine is the other node. That matters only where its
-    /// silence decides; elsewhere only the groups' addresses are asked for.
+    /// Whether the prober learns which machine is the peer. This is needed only if silence triggers
+    /// a takeover; otherwise only the groups' addresses are probed.
     pub(super) learns: bool,
 }
 
@@ -114,7 +114,7 @@ pub(super) struct Planner {
     learns: bool,
     /// Addresses of our own interfaces: an answer from there is our own kernel's.
     pub(super) macs: Vec<MacBytes>,
-    /// The log has said which addresses cannot be probed.
+    /// The addresses that cannot be probed have been logged.
     said: bool,
 }
 
@@ -124,11 +124,11 @@ struct ProbedAddress {
     address: AddressConfig,
     /// The interface that was found for it, if it names none.
     found: Option<u32>,
-    /// There is a socket that asks for it.
+    /// A socket probes it.
     placed: bool,
 }
 
-/// Questions for one interface and family.
+/// Probes for one interface and family.
 struct ProbePlan {
     link: Interface,
     mac: MacBytes,
@@ -138,7 +138,7 @@ struct ProbePlan {
 
 impl Planner {
     /// # Errors
-    /// No netlink socket is to be had.
+    /// A netlink socket cannot be opened.
     pub(super) fn new(settings: ProbeSettings, references: ReferenceStatus) -> io::Result<Planner> {
         let wanted =
             |(group, address)| ProbedAddress { group, address, found: None, placed: false };
@@ -153,7 +153,7 @@ impl Planner {
         })
     }
 
-    /// Whether an address had no place when it was looked for: it may have one now.
+    /// Whether an address had no interface at the last lookup; it may have one now.
     pub(super) fn lacks(&self) -> bool {
         self.addresses.iter().any(|wanted| !wanted.placed)
     }
@@ -170,7 +170,7 @@ impl Planner {
         let links = match self.netlink.links() {
             Ok(links) => links,
             Err(error) => {
-                warn!(target: "reference", "addresses cannot be probed: {error}");
+                warn!(target: "reference", "cannot probe addresses: {error}");
                 return Vec::new();
             }
         };
@@ -193,19 +193,19 @@ impl Planner {
                 Err(error) => missing.push(format!("those on {} ({error})", plan.link.name)),
             }
         }
-        // A missing interface is told of elsewhere, and one that has just come is no news.
+        // A missing interface is reported elsewhere, and a new one needs no report.
         if !missing.is_empty() && !std::mem::replace(&mut self.said, true) {
             let missing = missing.join(", ");
             warn!(
                 target: "reference",
-                "addresses that cannot be probed before a takeover (no Ethernet interface that is \
-                 up leads to them): {missing}"
+                "cannot probe these addresses before a takeover (no active Ethernet interface \
+                 reaches them): {missing}"
             );
         }
         places
     }
 
-    /// Questions for the groups' addresses; returns those that cannot be asked for.
+    /// Plans probes for the groups' addresses; returns those that cannot be probed.
     fn groups(&mut self, links: &[Interface], plans: &mut Vec<ProbePlan>) -> Vec<String> {
         let mut missing = Vec::new();
         for wanted in &mut self.addresses {
@@ -215,7 +215,7 @@ impl Planner {
                 Some(name) => links.iter().find(|link| link.name == *name),
                 None => {
                     match self.netlink.route_to(address, None) {
-                        // While it is ours, the way to it ends here: what was found before counts.
+                        // While we own it the route is local, so keep the earlier result.
                         Ok(Some(route)) if route.local => ours = true,
                         Ok(route) => wanted.found = route.map(|route| route.index),
                         Err(_) => {}
@@ -226,7 +226,7 @@ impl Planner {
             let question =
                 |mac| AddressProbe::new(AddressRole::Group, Some(wanted.group), address, mac);
             wanted.placed = found.is_some_and(|link| put(plans, link, address, question));
-            // Nobody probes for what this node has: it is looked for again before it is probed.
+            // Addresses on this node are not probed; the lookup is repeated before probing.
             if !wanted.placed && !ours {
                 missing.push(address.to_string());
             }
@@ -234,7 +234,7 @@ impl Planner {
         missing
     }
 
-    /// Questions by which the machines there are told apart.
+    /// Plans the probes that identify the machines on the link.
     fn others(&mut self, links: &[Interface], plans: &mut Vec<ProbePlan>) {
         for host in self.references.look().into_iter().flat_map(|seen| seen.addresses) {
             let Ok(Some(route)) = self.netlink.route_to(host, None) else { continue };
@@ -268,8 +268,7 @@ impl Planner {
                 .for_each(|one| ask(AddressRole::Free, one));
             let theirs = peers.iter().filter(|one| !own.iter().any(|own| own.address == **one));
             theirs.for_each(|one| ask(AddressRole::Peer, *one));
-            // Asked in this order, a machine that answers for everybody has shown itself before it
-            // answers for a group's address.
+            // In this order, a proxy ARP host is detected before it answers for a group's address.
             first.append(&mut plan.questions);
             plan.questions = first;
         }
@@ -287,7 +286,7 @@ impl AddressProbe {
     }
 }
 
-/// Puts a question to its interface; false: nothing can be asked there.
+/// Adds a probe to its interface's plan. Returns false if the interface is unusable.
 fn put(
     plans: &mut Vec<ProbePlan>,
     link: &Interface,
@@ -305,13 +304,13 @@ fn put(
     true
 }
 
-/// Addresses of the networks there that probably nobody has.
+/// Probably unused addresses in the interface's networks.
 fn free(
     own: &[&netlink::IfAddress],
     questions: &[AddressProbe],
     taken: impl Fn(&IpAddr) -> bool,
 ) -> Vec<IpAddr> {
-    // Without an address of our own there: the network of a group's, as large as usual.
+    // Without a local address, use a group's network with the usual prefix length.
     let mut networks: Vec<(IpAddr, u8)> = own.iter().map(|one| (one.address, one.prefix)).collect();
     if networks.is_empty() {
         let usual = |address: IpAddr| if address.is_ipv4() { 24 } else { 64 };
@@ -353,7 +352,7 @@ fn member(address: IpAddr, prefix: u8, step: u32) -> Option<IpAddr> {
     }
 }
 
-/// A socket that hears of these addresses, and of nothing else.
+/// Opens a socket that receives only replies about these addresses.
 fn open(index: u32, questions: &[AddressProbe]) -> io::Result<packet::PacketSocket> {
     let last = |address: IpAddr| match address {
         IpAddr::V4(v4) => u32::from(v4),

@@ -1,12 +1,12 @@
-//! The other node's addresses, noted on disk.
+//! The peer's addresses, saved on disk.
 //!
-//! After a power failure one node may boot alone. If a reference is the other node, it must know so
-//! without having heard it: else it waits for ever for an answer from the dead.
+//! After a power failure one node may boot alone. It must know whether a reference is the peer
+//! without hearing from it, or it would wait forever for a reply.
 use latido_config::{Durability, StateFile};
 use std::net::IpAddr;
 use std::path::PathBuf;
 
-/// The note, and what stands in it.
+/// The file and its contents.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReferenceNotes {
     file: Option<StateFile<Vec<IpAddr>>>,
@@ -14,9 +14,9 @@ pub(super) struct ReferenceNotes {
 }
 
 impl ReferenceNotes {
-    /// Reads what was noted; a note that cannot be read says nothing.
+    /// Reads the saved addresses; an unreadable file counts as empty.
     pub(super) fn read(path: Option<PathBuf>) -> ReferenceNotes {
-        // The thread that asks the references must not wait for the disk.
+        // The pinger thread must not wait for the disk.
         let file = path.map(|path| StateFile::lines(path, 0o644, Durability::Process));
         ReferenceNotes { noted: file.as_ref().and_then(StateFile::load).unwrap_or_default(), file }
     }
@@ -25,7 +25,7 @@ impl ReferenceNotes {
         &self.noted
     }
 
-    /// Notes these instead, if there are any.
+    /// Replaces the saved addresses, unless the new list is empty.
     pub(super) fn note(&mut self, addresses: Vec<IpAddr>) {
         let Some(file) = &self.file else { return };
         if addresses.is_empty() || addresses == self.noted {
@@ -33,7 +33,7 @@ impl ReferenceNotes {
         }
         if let Err(error) = file.write(&addresses) {
             let path = file.path().display();
-            log::debug!(target: "reference", "cannot note the peer's addresses in {path}: {error}");
+            log::debug!(target: "reference", "cannot save the peer's addresses in {path}: {error}");
         }
         self.noted = addresses;
     }

@@ -13,11 +13,10 @@ use std::io;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// How often a failing stop is tried, and how long after each other (Heartbeat: 11 times).
+/// Attempts for a failing stop, and the pause between them (Heartbeat: 11 attempts).
 const STOP_ATTEMPTS: u32 = 5;
 const STOP_PAUSE: Duration = Duration::from_secs(1);
-/// The most of a stop's time that is kept for killing a script that hangs and asking for its
-/// status.
+/// Maximum part of the stop timeout reserved for killing a hung script and querying its status.
 const STOP_RESERVE: Duration = Duration::from_secs(3);
 /// The longest time that a status may take.
 const STATUS_LIMIT: Duration = Duration::from_secs(20);
@@ -28,11 +27,11 @@ const GRACE: Duration = Duration::from_millis(500);
 pub(super) enum ActionError {
     /// It could not be started.
     NotStarted(Message),
-    /// It was killed when its time was over; what it printed last.
+    /// It timed out and was killed; holds its last output.
     TimedOut(String),
-    /// It was killed because a stop is wanted, or the daemon ends.
+    /// It was killed because a stop was requested or the daemon is exiting.
     Aborted,
-    /// It was killed with everything of its group, because the lease is over.
+    /// It was killed with its whole group, because the lease expired.
     LeaseOver,
 }
 
@@ -49,7 +48,7 @@ impl ActionError {
     }
 }
 
-/// What a script's action came to.
+/// The result of a script's action.
 pub(super) struct ActionOutput {
     pub(super) end: ChildExit,
     pub(super) head: Vec<u8>,
@@ -80,19 +79,19 @@ impl Worker {
         let program = self.program(resource)?;
         let was_started = std::mem::replace(&mut self.started[index], true);
         let end = Instant::now() + resource.start_timeout;
-        // How its status ended, if that could not tell.
+        // The exit status of `status`, if inconclusive.
         let mut unable = None;
         if self.is_mute(resource) {
             if self.has_run(resource) {
                 return Ok(());
             }
         } else if !matches!(program, ScriptKind::Unit(_)) {
-            // Heartbeat's order: what runs already is not started again.
+            // As in Heartbeat, a running resource is not started again.
             let limit = Instant::now() + (resource.start_timeout / 2).min(STATUS_LIMIT);
             let ran = self.act(label, None, &program, "status", limit, ScriptAbort::OnStop);
             match ran.map(|ran| (program.state(ran.end, &ran.head), ran.end)) {
                 Ok((ScriptStatus::Running, _)) => {
-                    info!(target: "resource", "{label}: runs already");
+                    info!(target: "resource", "{label}: already running");
                     self.watched[index].has_spoken();
                     return Ok(());
                 }
@@ -118,8 +117,8 @@ impl Worker {
             }
             Ok(ran) => {
                 if unable == Some(ran.end) {
-                    // It refuses every action alike, as where its tools are not installed: it has
-                    // started nothing, and this node must be able to let the group go.
+                    // All actions fail alike, as when its tools are missing. It has started
+                    // nothing, and this node must be able to release the group.
                     self.started[index] = was_started;
                 }
                 Err(ran.message())
@@ -216,8 +215,8 @@ impl Worker {
         Err(why)
     }
 
-    /// Whether it is a script for Heartbeat that does not know `status`. Such a one may ignore its
-    /// argument, and do its work whenever it is called.
+    /// Whether it is a Heartbeat script without `status`. Such a script may ignore its argument and
+    /// act on every call.
     pub(super) fn is_mute(&self, resource: &Resource) -> bool {
         match ScriptKind::locate(&resource.kind) {
             Ok(ScriptKind::Script { path, heartbeat, .. })
@@ -282,8 +281,8 @@ impl Worker {
         Ok(program.state(ran.end, &ran.head))
     }
 
-    /// Runs one action of a script until it ends, its time is over or it is broken off. `index`: of
-    /// the resource whose processes it starts.
+    /// Runs one action until it exits, times out or is aborted. `index`: the resource that owns its
+    /// processes.
     pub(super) fn act(
         &mut self,
         label: &str,
@@ -298,7 +297,7 @@ impl Worker {
             .launch(index, program, action, limit)
             .map_err(|error| ActionError::NotStarted(Message::from(&error)))?;
         self.shared.scripts[self.id.index()].set(&child);
-        // From the beginning: we may die while the script is at work.
+        // Start the reader first: we may crash while the script runs.
         let mut reader = if action == "start" { self.reader(label, &pipe) } else { None };
         let level = if matches!(action, "status" | "notify") { Level::Debug } else { Level::Info };
         let mut output = program.output(pipe, label, level);
@@ -356,7 +355,7 @@ impl Worker {
         family.iter().for_each(|family| family.enter());
         let launch = Launch { family, ..Launch::default() };
         let command = self.prepare(program.command(action), action, limit);
-        // Of a resource that runs: a status is asked again and again.
+        // The status of a running resource is polled repeatedly.
         let watched = index.filter(|_| action == "status");
         spawn_as(self.tell_agent(command, program, watched, limit), &launch)
     }

@@ -1,9 +1,9 @@
-//! Killing of what does not end by itself: at the end of the lease everything at once, else what a
-//! stop has left of one resource.
+//! Forced termination: of a whole group when its lease expires, or of the processes left after a
+//! resource's stop.
 //!
-//! Under `majority` another node starts the group when its lease is over here. So an orderly stop
-//! that is still under way then is broken off, and all processes of the group are killed together:
-//! the lease has time for that, not for the longest stop.
+//! Under `majority` another node starts the group when the lease expires here. An unfinished stop
+//! is therefore aborted and all the group's processes are killed: the lease allows time for that,
+//! but not for the longest stop.
 use super::events::log_warning;
 use super::script::{ScriptKind, ScriptStatus, unit_of};
 use super::watch::WatchedResource;
@@ -17,21 +17,20 @@ use log::info;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// How long the kernel may take for processes that were killed.
+/// Time allowed for killed processes to exit.
 const GONE: Duration = Duration::from_secs(1);
-/// Between two looks.
+/// Polling interval.
 const LOOK: Duration = Duration::from_millis(2);
-/// What a script has asked to end has so long for it, ...
+/// Time allowed for processes to exit after a script's stop.
 const ENDING: Duration = Duration::from_secs(10);
-/// ... and is asked by us, too, after this time.
+/// They are signalled again after this time.
 const ASK: Duration = Duration::from_secs(1);
-/// A script says within this time whether its resource runs. There is not much left of the lease.
+/// Timeout for a script's status; short, because the lease is about to expire.
 const SAID: Duration = Duration::from_millis(300);
 
 impl Worker {
-    /// When everything that is left of the group must be killed, if its lease is not renewed until
-    /// then: so long before its end that the kernel has time for it. `None`: there is no lease, or
-    /// nothing to kill.
+    /// When the group must be killed unless its lease is renewed: early enough for the kernel to
+    /// finish before expiry. `None`: there is no lease, or nothing to kill.
     pub(super) fn kill_due(&self) -> Option<Instant> {
         let until = self.shared.lease_until(self.id.index())?;
         let (killed, undone) = self.group.kill_times();
@@ -41,22 +40,22 @@ impl Worker {
         let (now, clock) = (Instant::now(), clock::now().micros());
         let ahead = u64::try_from((killed / 2 + undone).as_micros()).unwrap_or(u64::MAX);
         let due = until.saturating_sub(ahead);
-        // It must not seem to be due just now for ever.
+        // An overdue deadline must stay in the past.
         let past = Duration::from_micros(clock.saturating_sub(due));
         Some(
             now.checked_sub(past).unwrap_or(now) + Duration::from_micros(due.saturating_sub(clock)),
         )
     }
 
-    /// The engine should have stopped the group, and has not: it hangs, or is late. Whether the
-    /// group is down for that reason.
+    /// Kills the group if a hung or late engine failed to stop it. Returns whether the group is
+    /// down for that reason.
     pub(super) fn ends_with_lease(&mut self) -> bool {
         let over = self.kill_due().is_some_and(|at| Instant::now() >= at);
         if over && !self.killed {
             self.kill_all();
         }
         if !over && std::mem::take(&mut self.killed) {
-            // The voters have renewed it all the same.
+            // The voters renewed the lease after all.
             let first = self.group.resources.iter().position(|one| !one.is_address());
             if let Some(first) = first {
                 let why = msg!(kill_lease_seemed_over);
@@ -77,7 +76,7 @@ impl Worker {
         if units.iter().all(Option::is_none) {
             return;
         }
-        // Else the service manager starts again what was killed.
+        // Otherwise the service manager restarts the killed services.
         let mut command = Command::new("systemctl");
         command.args(["stop", "--no-block", "--"]).args(units.iter().flatten());
         if printed_by(command, GONE).is_none() {
@@ -91,8 +90,7 @@ impl Worker {
         }
     }
 
-    /// How long a stop may take that goes on although everything was killed, such as that of a
-    /// disk: until the end of the lease.
+    /// Time left on the lease, which limits stops that continue after the kill, such as a disk's.
     pub(super) fn lease_left(&self) -> Option<Duration> {
         let until = self.shared.lease_until(self.id.index()).filter(|_| self.killed)?;
         Some(Duration::from_micros(until.saturating_sub(clock::now().micros())))
@@ -148,7 +146,7 @@ impl Worker {
         self.is_gone(index)
     }
 
-    /// Kills what ignores the request to end. Whether nothing is left of it.
+    /// Kills processes that ignore SIGTERM. Returns whether all have exited.
     pub(super) fn kill_family(&self, label: &str, family: &Family) -> bool {
         let left = family.processes().len();
         if left > 0 {
@@ -162,7 +160,7 @@ impl Worker {
         family.is_empty()
     }
 
-    /// Waits for processes that were asked to end, and asks once more.
+    /// Waits for processes to exit, and signals them once more.
     fn ends_soon(&self, family: &Family, end: Instant) -> bool {
         let begun = Instant::now();
         let end = end.min(begun + ENDING);
@@ -180,8 +178,8 @@ impl Worker {
         true
     }
 
-    /// A script has ended its resource in order: what it has started may still be there, or be
-    /// about to end. All of it has time until `end`.
+    /// Handles processes that remain after a script's successful stop. They have until `end` to
+    /// exit.
     pub(super) fn end_rest(
         &mut self,
         label: &str,
@@ -196,13 +194,13 @@ impl Worker {
             return Ok(());
         }
         if self.shared.rule == Rule::AssumeDead && !self.up {
-            // It may be a helper that is meant to stay, or that is just ending. But what is started
-            // again would find its port taken.
+            // It may be a helper that should stay, or is about to exit. But a restarted service
+            // would find its port in use.
             let count = left.len();
-            info!(target: "resource", "{label}: {count} processes that it has started go on");
+            info!(target: "resource", "{label}: {count} of its processes are still running");
             return Ok(());
         }
-        // Here nothing of it may be about when another node starts it.
+        // No process may remain here when another node starts the resource.
         let family = watched.family.clone();
         if self.ends_soon(&family, end) {
             family.leave();

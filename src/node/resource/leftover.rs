@@ -1,10 +1,9 @@
-//! Stopping of resources that run here although no configuration in force names them: a reload was
-//! broken off after it had started something new, or the whole daemon has died and was started with
-//! another file.
+//! Stopping of running resources that are not in the active configuration: a reload was aborted
+//! after starting them, or the daemon crashed and was restarted with another file.
 //!
-//! A file lists it before it is started, so that it is not forgotten when the daemon dies; the next
-//! engine stops it. The group's own worker does that, so that the group counts as stopped here only
-//! afterwards. What does not stop is tried again with each stop of the group, and by each engine.
+//! Each resource is recorded in a file before it starts, so that the next engine can stop it after
+//! a crash. The group's worker does that, so the group counts as stopped only afterwards. A failed
+//! stop is retried at each stop of the group, and by each engine.
 use super::events::{log_error, log_warning};
 use super::lock;
 use super::worker::{ScriptAbort, Worker};
@@ -15,10 +14,10 @@ use std::sync::Mutex;
 
 type SaveFn = dyn Fn(&[GroupConfig]) -> io::Result<()> + Send + Sync;
 
-/// What is to be stopped besides the groups' own resources.
+/// Resources to stop in addition to the groups' own.
 pub struct Leftovers {
     lists: Mutex<LeftoverLists>,
-    /// Writes it down.
+    /// Saves the list.
     keep: Box<SaveFn>,
 }
 
@@ -26,12 +25,12 @@ pub struct Leftovers {
 struct LeftoverLists {
     /// To be stopped.
     left: Vec<GroupConfig>,
-    /// What a reload is starting: it is left behind if the engine dies before that is in force.
+    /// Resources that a reload is starting; left over if the engine crashes before it completes.
     begun: Vec<GroupConfig>,
 }
 
 impl Leftovers {
-    /// `left` is to be stopped; `keep` notes what the next engine must know.
+    /// `left` lists the resources to stop; `keep` saves the list for the next engine.
     pub fn new(
         left: Vec<GroupConfig>,
         keep: impl Fn(&[GroupConfig]) -> io::Result<()> + Send + Sync + 'static,
@@ -40,10 +39,10 @@ impl Leftovers {
         Leftovers { lists: lists.into(), keep: Box::new(keep) }
     }
 
-    /// Notes what is about to be started although no configuration in force has it yet.
+    /// Records resources that are about to start but are not yet in the active configuration.
     ///
     /// # Errors
-    /// It cannot be written down: then it must not be started.
+    /// The list cannot be saved; the resources must then not be started.
     pub fn begin(&self, groups: Vec<GroupConfig>) -> io::Result<()> {
         let mut lists = lock(&self.lists);
         if groups.is_empty() && lists.begun.is_empty() {
@@ -59,14 +58,14 @@ impl Leftovers {
         lists.left.iter().flat_map(|left| &left.resources).any(|left| is_same(left, resource))
     }
 
-    /// What was begun is in force now, or was taken back.
+    /// Records that the reload was completed or rolled back.
     pub fn settle(&self) {
         if let Err(error) = self.begin(Vec::new()) {
-            log::warn!("what runs here cannot be noted anew: {error}");
+            log::warn!("cannot update the list of leftover resources: {error}");
         }
     }
 
-    /// It is stopped.
+    /// Removes stopped resources from the list.
     pub fn forget(&self, group: &str, stopped: impl Fn(&Resource) -> bool) {
         let mut lists = lock(&self.lists);
         for left in lists.left.iter_mut().filter(|left| left.name == group) {
@@ -75,8 +74,8 @@ impl Leftovers {
         lists.left.retain(|left| !left.resources.is_empty());
         if let Err(error) = self.write(&lists) {
             log::warn!(
-                "what was stopped of {group} cannot be taken off the list of leftovers: {error}; \
-                 the next engine stops it once more, even if somebody has started it by hand"
+                "cannot remove stopped resources of {group} from the list of leftovers: {error}; \
+                 the next engine will stop them again, even if started manually"
             );
         }
     }
@@ -86,7 +85,7 @@ impl Leftovers {
         (self.keep)(&all)
     }
 
-    /// What is left of a group, in the order of its start.
+    /// A group's leftovers, in start order.
     fn of(&self, group: &str) -> Vec<Resource> {
         let lists = lock(&self.lists);
         let left = lists.left.iter().filter(|left| left.name == group);
@@ -95,14 +94,14 @@ impl Leftovers {
 }
 
 impl Worker {
-    /// Stops what is left of the group, last first; false: some of it may still run.
+    /// Stops the group's leftovers in reverse order. Returns false if any may still be running.
     pub(super) fn clear_up(&mut self, abort: ScriptAbort) -> bool {
         let Some(leftovers) = self.shared.leftovers.get().cloned() else { return true };
         let mut all = true;
         for resource in leftovers.of(&self.group.name).iter().rev() {
             let label = self.label(resource);
             log_warning(&label, &msg!(leftover_stopped));
-            // What has no script any more cannot be stopped by it.
+            // A resource whose script was removed cannot be stopped.
             match self.stop_resource(&label, None, resource, false, abort) {
                 Ok(()) => leftovers.forget(&self.group.name, |one| one == resource),
                 Err(why) => {

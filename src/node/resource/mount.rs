@@ -23,12 +23,12 @@ use std::time::{Duration, Instant};
 const APPEARS: Duration = Duration::from_secs(5);
 /// How long a mount may take to show after `mount` has ended.
 const SHOWS: Duration = Duration::from_secs(2);
-/// Of an action's time so much is kept to say what has gone wrong.
+/// Part of an action's timeout reserved for reporting the error.
 const RESERVE: Duration = Duration::from_millis(500);
 const LOOK: Duration = Duration::from_millis(50);
-/// File systems that nobody can write to.
+/// Read-only file systems.
 const ONLY_READ: [&str; 4] = ["squashfs", "erofs", "iso9660", "cramfs"];
-/// What a file system answers that has broken down, or whose server has gone.
+/// Errors from a file system that has failed or lost its server.
 const BROKEN: [Errno; 12] = [
     Errno::HOSTDOWN,
     Errno::HOSTUNREACH,
@@ -49,7 +49,7 @@ pub(super) fn start(it: &Mount, setting: &MountContext, limit: ActionDeadline) -
     let table = MountTable::read()?;
     let place = MountTarget::new(it, Some(device), setting, &table);
     if place.find(&table).is_some() {
-        println!("{} is mounted on {} already", it.device, it.directory.display());
+        println!("{} is already mounted on {}", it.device, it.directory.display());
         return place.check(&table, limit);
     }
     let there = place.directory.display();
@@ -59,7 +59,7 @@ pub(super) fn start(it: &Mount, setting: &MountContext, limit: ActionDeadline) -
     if !place.directory.is_dir() {
         std::fs::create_dir_all(&place.directory)
             .map_err(|error| msg!(mount_no_directory, there, error))?;
-        println!("made the directory {there}");
+        println!("created directory {there}");
     }
     match &place.device {
         Some(MountSource::Disk(disk)) => {
@@ -107,9 +107,9 @@ pub(super) fn status(
 /// What is to be mounted, and where.
 struct MountTarget<'a> {
     wanted: &'a Mount,
-    /// Without links on the way, as the kernel lists it.
+    /// With symlinks resolved, as the kernel lists it.
     directory: PathBuf,
-    /// `None`: a disk that is not there.
+    /// `None`: the disk is missing.
     device: Option<MountSource>,
     /// See [`MountContext::ran`].
     ran: bool,
@@ -148,12 +148,11 @@ impl<'a> MountTarget<'a> {
             Some(MountSource::Directory(path)) => {
                 part_shown_by(path, table) == Some((one.disk, one.root.clone()))
             }
-            // Those show what their program likes, and a share its name as the server has resolved
-            // it.
+            // FUSE shows an arbitrary source, and a share the name resolved by its server.
             Some(MountSource::Elsewhere) => {
                 one.fs.starts_with("fuse") || self.ran && share::is_share(one)
             }
-            // It has gone while it was mounted.
+            // The device disappeared while mounted.
             None => shown.starts_with("/dev") && !shown.exists(),
         }
     }
@@ -221,8 +220,8 @@ impl<'a> MountTarget<'a> {
     }
 }
 
-/// Does what may hang on a disk or a server. `None`: it has not ended in time, and goes on until
-/// this process ends.
+/// Runs work that may hang on a disk or server. `None`: it timed out, and continues until this
+/// process exits.
 fn within<T: Send + 'static>(
     patience: Duration,
     work: impl FnOnce() -> T + Send + 'static,
@@ -269,8 +268,8 @@ fn wait_for(it: &Mount, limit: ActionDeadline) -> Result<MountSource, Message> {
     }
 }
 
-/// Two mounts of one disk would be two lives of it: the one that Latido does not know goes on when
-/// the disk belongs to another node.
+/// Rejects a disk that is mounted elsewhere: that unmanaged mount would stay active after the disk
+/// moves to another node.
 fn refuse_shared(disk: &Path, table: &MountTable) -> NativeResult {
     match table.iter().find(|one| is_of(one, disk)) {
         None => Ok(()),
@@ -285,7 +284,7 @@ fn prepare(disk: &Path, it: &Mount) -> NativeResult {
     }
     if disk::is_damaged(disk) {
         println!(
-            "{} is marked as damaged: `fsck = true` has it repaired before it is mounted",
+            "{} is marked as damaged: set `fsck = true` to repair it before mounting",
             disk.display()
         );
     }
@@ -308,7 +307,7 @@ fn mount_disk(disk: &Path, it: &Mount, directory: &Path) -> NativeResult {
         println!("mounted {} on {} as {fs}", disk.display(), directory.display());
         return Ok(());
     };
-    // A word that the file system does not know may be one that mount(8) handles itself.
+    // An option unknown to the file system may be one that mount(8) handles itself.
     if errno == Errno::INVAL && !data.is_empty() && mount_by_program(it, directory).is_ok() {
         return Ok(());
     }
@@ -362,7 +361,7 @@ fn is_mounted_soon(directory: &Path) -> Result<bool, Message> {
     }
 }
 
-/// For servers, images, directories, and types with a program of their own.
+/// For network shares, images, bind mounts, and types with a mount helper.
 fn mount_by_program(it: &Mount, directory: &Path) -> NativeResult {
     let mut command = Command::new("mount");
     if let Some(fs) = &it.fs {

@@ -1,8 +1,8 @@
-//! Disks, DRBD, routes and source addresses: kinds of resources that need no script of others.
+//! Built-in resources that need no script: disks, DRBD, routes and source addresses.
 //!
-//! Each of their actions runs in a process of its own, because the kernel may take its time for it:
-//! a disk that hangs must not hold up the worker, which has to notice that the time is over. So to
-//! the worker they are programs like any other, and what they print goes to the log.
+//! Each action runs in a separate process, because it may block in the kernel: a hung disk must not
+//! block the worker, which enforces the timeout. The worker treats them like any other program and
+//! logs their output.
 use super::{drbd, mount, route, source};
 use latido_config::{Mount, ResourceSpec, Route};
 use latido_messages::Message;
@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// The variable by which the process is told what it is about: a command line is for all to see.
+/// The variable that passes the resource to the process; a command line is visible to all users.
 const VARIABLE: &str = "LATIDO_RESOURCE";
 /// Set by the worker: the reason of a failure is also printed as a record, in JSON.
 const RECORDS: &str = "LATIDO_RECORDS";
@@ -22,7 +22,7 @@ const DONE: u8 = 0;
 const FAILED: u8 = 1;
 const STOPPED: u8 = 3;
 
-/// What the process is about.
+/// The resource to act on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Native {
     Mount(Mount, MountContext),
@@ -34,20 +34,20 @@ pub(super) enum Native {
 /// What a mount must know besides its own keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct MountContext {
-    /// The directories of the mounts that stand before it in its group.
+    /// The directories of the earlier mounts in its group.
     pub(super) before: Vec<PathBuf>,
     /// It was mounted here, and no stop has succeeded since.
     pub(super) ran: bool,
 }
 
-/// Whether it is there.
+/// Whether the resource is active.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum NativeState {
     Running,
     Stopped,
 }
 
-/// What came of an action; the text says what is wrong, and what to do.
+/// The result of an action; an error gives the cause and the fix.
 pub(super) type NativeResult = Result<(), Message>;
 
 /// When an action must have ended.
@@ -55,7 +55,7 @@ pub(super) type NativeResult = Result<(), Message>;
 pub(super) struct ActionDeadline(Instant);
 
 impl ActionDeadline {
-    /// So long from now.
+    /// A deadline `span` from now.
     pub(super) fn within(span: Duration) -> ActionDeadline {
         ActionDeadline(Instant::now() + span)
     }
@@ -107,19 +107,19 @@ impl Native {
                 };
                 found.map(|found| if found == NativeState::Running { DONE } else { STOPPED })
             }
-            (other, _) => Err(format!("there is no action {other}").into()),
+            (other, _) => Err(format!("unknown action {other}").into()),
         }
     }
 }
 
-/// The process itself: does what its environment says, and tells why it could not. Returns the exit
-/// code.
+/// The process's entry point: acts on the resource in its environment and prints any error. Returns
+/// the exit code.
 pub fn act(action: &str) -> u8 {
     let text = std::env::var(VARIABLE).unwrap_or_default();
     let seconds = std::env::var("LATIDO_TIMEOUT").ok().and_then(|text| text.parse().ok());
     let limit = ActionDeadline::within(Duration::from_secs(seconds.unwrap_or(60)));
     let native: Result<Native, Message> = serde_json::from_slice(text.as_bytes())
-        .map_err(|_| "this command is for Latido's own use: see `latido --help`".into());
+        .map_err(|_| "this command is for internal use: see `latido --help`".into());
     match native.and_then(|native| native.act(action, limit)) {
         Ok(code) => code,
         Err(why) => {

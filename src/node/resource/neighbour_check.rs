@@ -1,9 +1,8 @@
-//! Verification that neighbours have learnt where an address lives now.
+//! Verification that neighbours have updated their ARP entry for a floating address.
 //!
-//! An announcement may be lost or ignored. So the gateway and the neighbours that are named are
-//! asked from the address: an ordinary ARP request, which everybody has to take up (RFC 826), and
-//! a ping. The answer to a ping goes where the neighbour believes that the address lives: when it
-//! reaches us, it has learnt.
+//! An announcement may be lost or ignored, so the gateway and the configured neighbours are probed
+//! from the address: with an ordinary ARP request, which every host must process (RFC 826), and a
+//! ping. The echo reply follows the neighbour's ARP entry, so receiving it proves the update.
 use super::address::{AddressPlan, on_link};
 use super::announce::ArpSender;
 use super::listeners::{HeardFrame, Subscription};
@@ -16,10 +15,10 @@ use std::net::{IpAddr, Ipv4Addr};
 /// How long an answer is waited for before the next attempt, in microseconds.
 const WAITS: [u64; 8] =
     [50_000, 100_000, 200_000, 400_000, 800_000, 1_600_000, 3_200_000, 6_400_000];
-/// An address of nobody (RFC 5737): the way there is the way to everywhere.
+/// An unassigned address (RFC 5737), used to find the default route.
 const ELSEWHERE: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1));
 
-/// The asking after one takeover.
+/// The verification after one takeover.
 pub(super) struct NeighbourCheck {
     asker: ArpSender,
     targets: Vec<CheckedNeighbour>,
@@ -36,10 +35,10 @@ struct CheckedNeighbour {
     next: u64,
 }
 
-/// What came of asking one neighbour.
+/// The result for one neighbour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Learnt {
-    /// It has learnt: after so many microseconds and attempts.
+    /// Confirmed, after this many microseconds and attempts.
     Yes(Ipv4Addr, u64, usize),
     /// It answers ARP, but no ping came back.
     Unknown(Ipv4Addr),
@@ -48,8 +47,8 @@ pub(super) enum Learnt {
 }
 
 impl NeighbourCheck {
-    /// Begins to ask, at the next [turn](Self::turn): what is [wanted](Self::wanted) has to be
-    /// heard by then. `None`: there is nobody to be asked.
+    /// Starts probing at the next [turn](Self::turn); the [wanted](Self::wanted) subscriptions must
+    /// be active by then. `None`: there is no neighbour to probe.
     pub(super) fn begin(
         netlink: &mut NetlinkSocket,
         plan: &AddressPlan,
@@ -65,12 +64,12 @@ impl NeighbourCheck {
         Some(NeighbourCheck {
             asker: ArpSender { index: plan.address.index, mac, address },
             targets: targets.into_iter().map(target).collect(),
-            ident: (now & 0xffff) as u16, // whatever it is, as long as it differs
+            ident: (now & 0xffff) as u16, // any value that varies
             begun: now,
         })
     }
 
-    /// What is to be heard for its sake.
+    /// The frames that it needs to receive.
     pub(super) fn wanted(&self) -> impl Iterator<Item = Subscription> {
         let index = self.asker.index;
         self.targets.iter().flat_map(move |target| {
@@ -90,7 +89,7 @@ impl NeighbourCheck {
         self.targets.is_empty()
     }
 
-    /// Takes what was heard and makes the attempts that are due; returns what became certain.
+    /// Processes received frames and sends the probes that are due; returns final results.
     pub(super) fn turn(
         &mut self,
         packets: &packet::PacketSocket,
@@ -123,7 +122,7 @@ impl NeighbourCheck {
             };
             target.tries += 1;
             target.next = now + wait;
-            // What cannot be sent now is tried again as what was lost.
+            // A failed send is retried like a lost packet.
             let _ = asker.ask(packets, target.address, target.mac);
             target.ping(asker, packets, ident);
             true
@@ -175,16 +174,15 @@ fn targets(netlink: &mut NetlinkSocket, plan: &AddressPlan) -> Vec<Ipv4Addr> {
 }
 
 impl Learnt {
-    /// For people; true: somebody has to look.
+    /// The log message, and whether it needs attention.
     pub(super) fn told(self, address: IpAddr) -> (bool, Message) {
         match self {
             Learnt::Yes(neighbour, micros, tries) => {
                 let (ms, times) = (micros as f64 / 1000.0, if tries == 1 { "" } else { "s" });
-                let told = format!("{ms:.1} ms and {tries} question{times}");
+                let told = format!("{ms:.1} ms and {tries} probe{times}");
                 (
                     false,
-                    format!("{neighbour} has learnt where {address} lives now, after {told}")
-                        .into(),
+                    format!("{neighbour} updated its ARP entry for {address} after {told}").into(),
                 )
             }
             Learnt::Unknown(neighbour) => {

@@ -1,4 +1,4 @@
-//! Orders of users and checks for single resources, handed to the group's worker.
+//! Requests from users and checks about single resources, queued for the group's worker.
 use super::address_upkeep::ResourcesShared;
 use super::serving::{CheckAnswer, ResourceFailure};
 use super::worker::Worker;
@@ -8,10 +8,10 @@ use latido_platform::thread::lock;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
-/// More of them than this wait for no worker: the oldest are of no use any more.
+/// Queue limit; the oldest requests are obsolete by then.
 const WAITING_MAX: usize = 4096;
 
-/// One of them. The numbers are those of resources in their group.
+/// A request. The numbers are resource indices within the group.
 pub(super) enum ResourceOrder {
     Restart(usize),
     /// Forget the failures of this one; `None`: of all.
@@ -27,10 +27,10 @@ pub(super) enum ResourceOrder {
     Roles(super::promotable::Roles),
 }
 
-/// Where a worker finds them. The engine never looks here, so a lock will do.
+/// A worker's queue. The engine never uses it, so a lock is fine.
 pub(super) type OrderQueue = Mutex<VecDeque<ResourceOrder>>;
 
-/// Hands them over; not for the engine's thread.
+/// Queues requests; not for the engine's thread.
 #[derive(Clone)]
 pub struct Orders {
     slots: Vec<Arc<WorkerSlots>>,
@@ -44,7 +44,7 @@ impl std::fmt::Debug for Orders {
 }
 
 impl Resources {
-    /// For whoever asks for something of a single resource.
+    /// A handle for requests about single resources.
     pub fn orders(&self) -> Orders {
         Orders { slots: self.slots.clone(), shared: Arc::clone(&self.shared) }
     }
@@ -66,8 +66,8 @@ impl Orders {
         self.give(group, ResourceOrder::Clear(None));
     }
 
-    /// A check of a resource has failed so often that it counts, for this reason; or is well again.
-    /// `run`: when it was asked ([`ResourceStatus::run`](super::ResourceStatus::run)).
+    /// Reports that a check has reached its failure threshold, with the reason, or has recovered.
+    /// `run`: the run that was checked ([`ResourceStatus::run`](super::ResourceStatus::run)).
     pub fn checked(
         &self,
         group: GroupId,
@@ -91,7 +91,7 @@ impl Orders {
         self.give(group, ResourceOrder::Checked { resource, run, check, answer });
     }
 
-    /// Whether nothing is to be done about what fails.
+    /// Sets maintenance mode, in which failures trigger no action.
     pub fn maintain(&self, on: bool) {
         self.shared.set_maintained(on);
         self.slots.iter().for_each(|slots| slots.wake.set());
@@ -110,7 +110,7 @@ impl Orders {
 }
 
 impl Worker {
-    /// Does what is asked for.
+    /// Handles the queued requests.
     pub(super) fn serve_orders(&mut self) {
         loop {
             let order = lock(&self.slots.orders).pop_front();
@@ -118,7 +118,7 @@ impl Worker {
             match order {
                 ResourceOrder::Restart(index) if self.up && index < self.watched.len() => {
                     let label = self.label(&self.group.resources[index]);
-                    log::info!(target: "resource", "{label}: a restart was asked for");
+                    log::info!(target: "resource", "{label}: restart requested");
                     let first = self.waits(index).unwrap_or(index);
                     match self.restart_on_request(first) {
                         Ok(()) => {}
@@ -140,13 +140,13 @@ impl Worker {
                     self.take_check(resource, check, answer);
                 }
                 ResourceOrder::Roles(roles) => self.take_roles(roles),
-                // It does not run here, is not there any more, or was restarted meanwhile.
+                // It is not running here, was removed, or has since been restarted.
                 ResourceOrder::Restart(_) | ResourceOrder::Checked { .. } => {}
             }
         }
     }
 
-    /// A failed check is as good as a status that says so.
+    /// A failed check counts as a failed status.
     fn take_check(&mut self, index: usize, check: usize, answer: CheckAnswer) {
         self.watched[index].serving.note_answer(check, answer.clone());
         let is_watched = self.waits(index).is_none() && self.watched[index].intervention.is_none();

@@ -1,9 +1,9 @@
 //! Emulation of Pacemaker's commands, which promotable agents call.
 //!
-//! A directory of links to this program stands first in their PATH. By the name under which it is
-//! called it acts like `crm_attribute`, `crm_mon` and the others, as far as the agents of Debian's
-//! `resource-agents` and DRBD's need it. What they note stays on this node; where the groups run
-//! the engine has written down, so nobody waits for it here.
+//! A directory of symlinks to this program comes first in their PATH. Depending on the name it is
+//! called by, it emulates `crm_attribute`, `crm_mon` and others, as far as Debian's
+//! `resource-agents` and DRBD's agent need. Attributes are local to this node. Group locations come
+//! from a file that the engine writes, so no call waits for the engine.
 use super::address_upkeep::ResourcesShared;
 use super::lock;
 use latido_config::{Durability, NewFile, StateFile};
@@ -34,10 +34,10 @@ const FAILED: u8 = 1;
 const USAGE: u8 = 64;
 const NO_SUCH: u8 = 105;
 
-/// Where everything runs, as agents are told it.
+/// The cluster state presented to agents.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CrmView {
-    /// The nodes, and whether each is there.
+    /// The nodes, and whether each is online.
     pub nodes: Vec<(String, bool)>,
     /// The groups that run, each with the node where it does.
     pub groups: Vec<(String, String)>,
@@ -53,7 +53,7 @@ impl CrmView {
     }
 
     fn read(place: &Path) -> CrmView {
-        // Before the engine has written it nobody knows anything.
+        // Empty until the engine has written it.
         CrmView::file(place).load().unwrap_or_default()
     }
 
@@ -72,8 +72,8 @@ fn place(runtime: &Path) -> PathBuf {
 }
 
 impl ResourcesShared {
-    /// The directory with Pacemaker's names for this program, made if it is not there, and the
-    /// variable by which they find the rest; `None`: there is no runtime directory.
+    /// The directory of symlinks, created if missing, and the variable that locates the state;
+    /// `None` without a runtime directory.
     pub(super) fn tools(&self) -> Option<(PathBuf, (&'static str, PathBuf))> {
         let place = place(self.outputs.get()?.parent()?);
         let tools = place.join("bin");
@@ -129,7 +129,7 @@ pub fn answer(called: &str, args: &[String]) -> Option<u8> {
     let (code, text) = match call.answer() {
         Ok(text) => (DONE, text),
         Err((code, why)) => {
-            // Nobody may be listening.
+            // stderr may be closed.
             let _ = writeln!(io::stderr(), "{tool}: {why}");
             (code, String::new())
         }
@@ -138,7 +138,7 @@ pub fn answer(called: &str, args: &[String]) -> Option<u8> {
     Some(code)
 }
 
-/// What was asked for.
+/// The parsed arguments.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct CrmArgs {
     /// Options without a value, by their letters.
@@ -249,7 +249,7 @@ impl CrmCall {
             // It goes to crm_mon, which needs nothing of it.
             "cibadmin" if self.given.has('Q') || self.given.has('G') => Ok("<cib/>\n".to_owned()),
             "crm_resource" if self.given.has('W') => Ok(self.whereabouts()),
-            _ => Err((USAGE, "Latido has no answer to this: docs/agents.md".to_owned())),
+            _ => Err((USAGE, "not supported by Latido: see docs/agents.md".to_owned())),
         }
     }
 
@@ -259,12 +259,12 @@ impl CrmCall {
         let name = match given.value('n') {
             Some(name) => name.to_owned(),
             None if master => format!("master-{}", given.value('r').unwrap_or(&self.instance)),
-            None => return Err((USAGE, "which attribute? (--name)".to_owned())),
+            None => return Err((USAGE, "--name is required".to_owned())),
         };
         let cluster = matches!(given.value('t'), Some("crm_config" | "op_defaults" | "tickets"));
         let node = given.value('N').or_else(|| given.value('U').filter(|_| !self.updates()));
         if let Some(node) = node.filter(|node| !cluster && !self.is_me(node)) {
-            return Err((NO_SUCH, format!("what {node} notes stays there")));
+            return Err((NO_SUCH, format!("attributes of {node} are local to that node")));
         }
         // A name may contain anything.
         let safe = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
@@ -286,13 +286,13 @@ impl CrmCall {
         }
         if let Some(value) = update {
             std::fs::create_dir_all(&self.notes).map_err(failed)?;
-            // Two agents may be at work at the same time.
+            // Two agents may run concurrently.
             let new = NewFile::write(&file, value.as_bytes(), 0o644).map_err(failed)?;
             new.replace(Durability::Process).map_err(failed)?;
             return Ok(String::new());
         }
         let noted = std::fs::read_to_string(&file).ok();
-        // Where redis has its master: on the group's owner, whoever has noted what before.
+        // The redis master is on the group's owner, regardless of the stored value.
         let redis = cluster && given.value('s') == Some("redis_replication");
         let owner = self.seen.owner(&self.group).filter(|_| redis).map(str::to_owned);
         let value = owner.or(noted).or_else(|| given.value('d').map(str::to_owned));
@@ -330,7 +330,7 @@ impl CrmCall {
         } else if given.has('p') || given.has('P') {
             let _ = writeln!(text, "{}", there.by_ref().collect::<Vec<_>>().join(" "));
         } else if given.has('q') || given.has('Q') {
-            // What runs here may run here: the engine sees to that.
+            // Always report quorum: the engine enforces it.
             text.push_str("1\n");
         } else if given.has('i') {
             let _ = writeln!(text, "{}", number(&self.me));
@@ -406,7 +406,7 @@ mod tests {
         }
     }
 
-    /// Their very lines, with the variables filled in.
+    /// The agents' exact command lines, with variables expanded.
     #[test]
     fn agents_find_what_they_look_for() {
         let temp = TempDir::new();
@@ -434,7 +434,7 @@ mod tests {
         agent.says("attrd_updater -p -n gtid -U 0-1-7");
         let gtid = agent.says("attrd_updater -p -N pi -n gtid -Q");
         assert_eq!(gtid, "name=\"gtid\" host=\"pi\" value=\"0-1-7\"\n");
-        // redis: whoever has the group has the master.
+        // redis: the group's owner is the master.
         let line = "crm_attribute --type crm_config --name redis_REPL_INFO -s redis_replication";
         agent.says(&format!("{line} -v pi -q"));
         assert_eq!(agent.says(&format!("{line} --query -q")), "pi\n");

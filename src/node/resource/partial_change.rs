@@ -1,8 +1,8 @@
-//! Partial changes of a group while it runs: a reload takes some of its resources out of the file
-//! and puts others in. What stays is not touched.
+//! Partial changes to a running group: a reload removes some resources and adds others. The rest
+//! are not touched.
 //!
-//! All of it happens under the engine that owns the group, and can be taken back: a new resource
-//! that does not start must not cost the service that runs.
+//! The engine that owns the group makes the change and can roll it back: a new resource that fails
+//! to start must not take down the running service.
 use super::leftover::is_same;
 use super::status::ResourceHealth;
 use super::watch::WatchedResource;
@@ -14,40 +14,40 @@ use latido_platform::thread::lock;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex};
 
-/// How a group changes. Without any mark nothing happens, once its worker has ended what it does.
+/// A change to a group. An empty change only waits for the worker's current job.
 #[derive(Clone, Debug)]
 pub struct GroupChange {
-    /// Which of its resources go.
+    /// Which resources are removed.
     pub gone: Vec<bool>,
-    /// What it is from then on.
+    /// The new configuration.
     pub next: GroupConfig,
     /// Which of the resources of `next` are new.
     pub new: Vec<bool>,
 }
 
-/// What came of it: the labels of what was stopped, or what did not stop or start.
+/// The labels of the stopped resources, or the failure to stop or start one.
 type ChangeResult = Result<Vec<String>, String>;
 
 /// What a worker is to do.
 enum ChangeTask {
     Stop(Vec<bool>),
     Start(GroupConfig, Vec<bool>),
-    /// Takes back what was started.
+    /// Rolls back the starts.
     Unstart,
-    /// Takes back what was stopped.
+    /// Rolls back the stops.
     Unstop,
 }
 
-/// The same, and who waits for that.
+/// A task and its reply channel.
 pub(super) struct ChangeOrder {
     task: ChangeTask,
     done: SyncSender<ChangeResult>,
 }
 
-/// Where a worker finds its order. The engine never looks here, so a lock will do.
+/// A worker's pending task. The engine never uses it, so a lock is fine.
 pub(super) type ChangeSlot = Mutex<Option<ChangeOrder>>;
 
-/// What a change has done so far, so that it can be taken back.
+/// The completed steps of a change, for rollback.
 pub(super) struct UndoLog {
     before: GroupConfig,
     stopped: Vec<usize>,
@@ -59,15 +59,15 @@ pub(super) struct UndoLog {
 pub struct GroupChanger(Vec<Arc<WorkerSlots>>);
 
 impl Resources {
-    /// For whoever changes what belongs to the groups.
+    /// A handle for changing the groups' resources.
     pub fn parts(&self) -> GroupChanger {
         GroupChanger(self.slots.clone())
     }
 }
 
 impl GroupChanger {
-    /// Changes the groups that run here, one step for each: what goes is stopped, last first; when
-    /// that has gone everywhere, what is new is started, first first. Returns what was stopped.
+    /// Applies one change to each group that runs here. Removed resources are stopped in reverse
+    /// order in all groups, then new ones are started in order. Returns the stopped resources.
     ///
     /// # Errors
     /// What did not stop or start. Then [`take_back`](Self::take_back).
@@ -80,7 +80,7 @@ impl GroupChanger {
     /// Undoes the last change of every group.
     ///
     /// # Errors
-    /// What does not run again as it did.
+    /// The resources that could not be restored.
     pub fn take_back(&self) -> Result<(), String> {
         let unstarted = self.have(self.0.iter().map(|_| ChangeTask::Unstart));
         let unstopped = self.have(self.0.iter().map(|_| ChangeTask::Unstop));
@@ -93,7 +93,7 @@ impl GroupChanger {
             *lock(&slots.part) = Some(ChangeOrder { task, done });
             slots.wake.set();
             if slots.quits() {
-                // Its worker may have looked here for the last time.
+                // The worker may already have exited.
                 lock(&slots.part).take();
             }
             outcome
@@ -104,7 +104,7 @@ impl GroupChanger {
             match outcome.recv() {
                 Ok(Ok(labels)) => stopped.extend(labels),
                 Ok(Err(why)) => failed.push(why),
-                Err(_) => failed.push("the daemon is ending".to_owned()),
+                Err(_) => failed.push("the daemon is stopping".to_owned()),
             }
         }
         if failed.is_empty() { Ok(stopped) } else { Err(failed.join("; ")) }
@@ -112,7 +112,7 @@ impl GroupChanger {
 }
 
 impl Worker {
-    /// Carries out such an order, if there is one; whether there was.
+    /// Runs the pending task. Returns whether there was one.
     pub(super) fn change_part(&mut self) -> bool {
         // What the engine has asked for before comes first: it may be the adoption.
         let next = lock(&self.slots.part).take_if(|_| !self.slots.job_waits());
@@ -123,12 +123,12 @@ impl Worker {
             ChangeTask::Unstart => self.unstart(),
             ChangeTask::Unstop => self.unstop(),
         };
-        // Whoever asked may have gone.
+        // The requester may no longer be waiting.
         let _ = done.send(outcome);
         true
     }
 
-    /// Nobody carries out an order any more: whoever waits for it hears that.
+    /// Drops the pending task, which wakes its requester.
     pub(super) fn refuse_changes(&self) {
         lock(&self.slots.part).take();
     }
@@ -154,11 +154,14 @@ impl Worker {
             return Ok(Vec::new());
         }
         if self.changed.is_none() {
-            return Err(format!("group {} has been stopped or started meanwhile", self.group.name));
+            return Err(format!(
+                "group {} was stopped or started during the reload",
+                self.group.name
+            ));
         }
         self.become_group(next);
         for index in marked(new) {
-            // Also what fails may have left something behind.
+            // Even a failed start may leave something behind.
             self.changed.iter_mut().for_each(|done| done.started.push(index));
             self.start_one(index)?;
         }
@@ -170,7 +173,7 @@ impl Worker {
         let (before, started) = (done.before.clone(), std::mem::take(&mut done.started));
         let mut outcome = Ok(Vec::new());
         for index in started.into_iter().rev() {
-            // What has no script was never started.
+            // A resource without a script was never started.
             outcome = self.stop_one(index, false).and(outcome);
         }
         self.become_group(before);
@@ -188,7 +191,7 @@ impl Worker {
         outcome
     }
 
-    /// What is not started or stopped by name runs on.
+    /// Resources keep running unless explicitly started or stopped.
     fn become_group(&mut self, group: GroupConfig) {
         self.started = vec![self.up; group.resources.len()];
         let mut before: Vec<_> =
@@ -215,7 +218,7 @@ impl Worker {
         let Some(resource) = self.group.resources.get(index).cloned() else { return Ok(()) };
         let label = self.label(&resource);
         if let Some(watched) = self.watched.get_mut(index) {
-            // Its end is no news, and what waits for its next start does not come.
+            // Its exit is expected, and any pending restart is cancelled.
             watched.rest();
             watched.restarts.succeeded();
         }

@@ -1,6 +1,5 @@
-//! Recovery of a failed resource: it is restarted where it is, with what depends on it. If that
-//! brings no good answer, or is needed too often, its group goes to another node, or stays and is
-//! retried.
+//! Recovery of a failed resource: it is restarted in place with its dependents. If checks still
+//! fail, or restarts are too frequent, its group moves to another node, or stays and is retried.
 use super::serving::{ResourceFailure, ServingState};
 use super::status::ResourceHealth;
 use super::watch::WatchedResource;
@@ -17,18 +16,18 @@ use std::time::{Duration, Instant};
 
 /// Before the second restart within the window, and so on; the first one comes at once.
 const PAUSES: Backoff = Backoff::millis(500, 60_000);
-/// What has failed may take so long to end by itself: clients are without it meanwhile.
+/// Stop timeout for a failed resource; clients have no service meanwhile.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
-/// Without a `start_timeout` of its own, its first restart may take so long; then a peer tries.
+/// Timeout for the first restart unless `start_timeout` is set; then a peer tries.
 const RESTART_LIMIT: Duration = Duration::from_secs(30);
 
-/// A resource of a group fails again and again, or does not any more.
+/// A group's resource is failing repeatedly, or has recovered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RepeatedFailure {
-    /// Whose.
+    /// The group.
     pub group: GroupId,
-    /// `Some`: no restart is left; if the group goes to another node, this one does not take it
-    /// back for so long. `None`: it runs again.
+    /// `Some`: no restart is left; if the group moves, this node does not take it back for this
+    /// long. `None`: it has recovered.
     pub failing: Option<Duration>,
 }
 
@@ -39,7 +38,7 @@ pub(super) struct Restarts {
     lately: VecDeque<Instant>,
     /// The next one.
     again: Option<Instant>,
-    /// So many in a row came to nothing.
+    /// Consecutive unsuccessful restarts.
     vain: u32,
 }
 
@@ -75,17 +74,17 @@ impl Restarts {
         left
     }
 
-    /// The group was stopped here. What has failed lately counts when it returns.
+    /// The group was stopped here. Recent failures still count when it returns.
     pub(super) fn rest(&mut self) {
         (self.again, self.vain) = (None, 0);
     }
 
-    /// An administrator has fixed it: what waits is tried at once.
+    /// An administrator has fixed it: a pending restart runs immediately.
     pub(super) fn clear(&mut self) {
         *self = Restarts { again: self.again.map(|_| Instant::now()), ..Restarts::default() };
     }
 
-    /// The next one comes no sooner than after so long.
+    /// Delays the next restart by at least `pause`.
     fn delay(&mut self, pause: Duration) {
         self.again = self.again.max(Some(Instant::now() + pause));
     }
@@ -137,14 +136,14 @@ impl Worker {
             }
             return self.board(index, ResourceHealth::Runs);
         }
-        // Until it runs again there is no news of it, nor of what is restarted after it.
+        // Suspend monitoring of it and its dependents until they run again.
         self.watched.iter_mut().skip(index).for_each(WatchedResource::rest);
         self.watched.iter_mut().skip(index + 1).for_each(|one| one.restarts.succeeded());
         let watched = &mut self.watched[index];
         let left = watched.restarts.next(&resource.monitoring, Instant::now()) && !unanswered;
         if unanswered {
             watched.serving.restart_failed = true;
-            // Another node may try. What is only slow gets all of its time here meanwhile.
+            // Another node may try. Meanwhile a slow resource gets its full start timeout here.
             let ran = Duration::from_micros(clock::now().since(watched.serving.started).micros());
             let rest =
                 if by_check { resource.start_timeout.saturating_sub(ran) } else { Duration::ZERO };
@@ -164,7 +163,7 @@ impl Worker {
         self.shared.is_maintained() || on_failure == OnFailure::Report
     }
 
-    /// Logs what follows from a failure. If no restart is `left`, the engine hears of it.
+    /// Logs the consequence of a failure, and notifies the engine if no restart is `left`.
     fn tell_failure(&mut self, index: usize, why: &Message, (left, unanswered): (bool, bool)) {
         let Monitoring { restarts: most, window, failure_timeout, .. } =
             self.group.resources[index].monitoring;
@@ -185,30 +184,29 @@ impl Worker {
     pub(super) fn try_again(&mut self, index: usize) {
         let label = self.label(&self.group.resources[index]);
         match self.restart_from(index, true) {
-            Ok(()) => info!(target: "resource", "{label}: runs again"),
+            Ok(()) => info!(target: "resource", "{label}: restarted"),
             // The engine's job comes first.
             Err(_) if self.slots.job_waits() || self.slots.quits() => {}
             Err(why) => self.failed(index, ResourceFailure::now(why)),
         }
     }
 
-    /// The first resource up to this one that waits for its next start: what stands behind that one
-    /// is not started before it.
+    /// The first resource up to this one with a pending restart; later ones must wait for it.
     pub(super) fn waits(&self, index: usize) -> Option<usize> {
         let first = self.watched.iter().take(index + 1);
         first.into_iter().position(|one| one.restarts.due().is_some())
     }
 
-    /// Stops a resource and what depends on it, last first, and starts them again. `failed`: it
-    /// does not work, so that no long stop is waited for.
+    /// Stops a resource and its dependents in reverse order, and starts them again. `failed`
+    /// shortens the stop timeout.
     pub(super) fn restart_from(&mut self, index: usize, failed: bool) -> Result<(), Message> {
         self.watched[index].serving.started = clock::now();
         self.stop_from(index, failed).map_err(|(_, why)| why)?;
         self.start_from(index, index)
     }
 
-    /// Starts again what somebody wants to be started again. What does not stop goes on, with what
-    /// depends on it: to give the group away would need the same stop.
+    /// Restarts a resource on request. If it fails to stop, it and its dependents keep running:
+    /// moving the group would need the same stop.
     pub(super) fn restart_on_request(&mut self, index: usize) -> Result<(), Message> {
         let serving = &mut self.watched[index].serving;
         if serving.failure().is_none() {
@@ -230,8 +228,7 @@ impl Worker {
         self.start_from(place + 1, index)
     }
 
-    /// Stops a resource and what depends on it, last first. An error has the place of what does not
-    /// stop.
+    /// Stops a resource and its dependents in reverse order. An error holds the failing index.
     fn stop_from(&mut self, index: usize, failed: bool) -> Result<(), (usize, Message)> {
         let resources = self.group.resources.clone();
         for (place, resource) in resources.iter().enumerate().skip(index).rev() {
@@ -270,7 +267,7 @@ impl Worker {
         resource
     }
 
-    /// Starts everything from this place on, first first. `index`: of what it is about.
+    /// Starts the resources from `first` on, in order. `index`: the one being restarted.
     fn start_from(&mut self, first: usize, index: usize) -> Result<(), Message> {
         let resources = self.group.resources.clone();
         for (place, resource) in resources.iter().enumerate().skip(first) {
@@ -307,7 +304,7 @@ mod tests {
         assert_eq!(pauses[0], Duration::ZERO);
         assert!(pauses[1] >= PAUSES.first && pauses.windows(2).all(|pair| pair[0] <= pair[1]));
         assert_eq!(pauses.last(), Some(&PAUSES.longest));
-        // What was long ago does not count.
+        // Restarts outside the window do not count.
         restarts.succeeded();
         now += monitoring.window;
         assert!(restarts.next(&monitoring, now) && restarts.count() == 1);

@@ -1,4 +1,4 @@
-//! Routes that exist where their group is.
+//! Routes that move with their group.
 use super::events::kernel_error;
 use super::native::{NativeResult, NativeState};
 use latido_config::Route;
@@ -16,7 +16,7 @@ pub(super) fn start(it: &Route) -> NativeResult {
     let wanted = build(&mut socket, it).map_err(|why| msg!(labelled, label = text, text = why))?;
     let routes = socket.routes(is_ipv4(it)).map_err(kernel_error)?;
     if routes.iter().any(|route| is_it(route, &wanted)) {
-        println!("{text}: is there already");
+        println!("{text}: already exists");
         return Ok(());
     }
     let mut new = wanted.clone();
@@ -43,24 +43,24 @@ pub(super) fn start(it: &Route) -> NativeResult {
 
 pub(super) fn stop(it: &Route) -> NativeResult {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
-    // With its interface the route has gone, too.
+    // The route was removed with its interface.
     let Ok(wanted) = build(&mut socket, it) else { return Ok(()) };
     let routes = socket.routes(is_ipv4(it)).map_err(kernel_error)?;
-    // The machine may have the very same one by itself: that stays.
+    // Keep an identical route that Latido did not add.
     for route in routes.iter().filter(|route| is_it(route, &wanted) && route.is_ours()) {
         if socket.delete_route(route).map_err(kernel_error)? {
             println!("{}: removed", it.text());
         }
     }
-    // The kernel merges it with an IPv6 route that somebody appends; this takes only our hop.
+    // The kernel merges it with appended IPv6 routes; this removes only our next hop.
     if !is_ipv4(it) && it.via.is_some() && socket.delete_route(&wanted).map_err(kernel_error)? {
         println!("{}: removed", it.text());
     }
     Ok(())
 }
 
-/// Removes what a killed daemon has left of `source`, and its routes from addresses that have gone.
-/// True: there was something.
+/// Removes a killed daemon's `source` routes, and its routes whose source address no longer exists.
+/// Returns whether there were any.
 pub fn remove_stale() -> bool {
     let Ok(mut socket) = NetlinkSocket::open() else { return false };
     let Ok(addresses) = socket.addresses() else { return false };
@@ -86,7 +86,7 @@ fn is_ipv4(it: &Route) -> bool {
     it.to.map(|(network, _)| network).or(it.via).or(it.src).is_none_or(|address| address.is_ipv4())
 }
 
-/// The route as the kernel gets it. An error: its interface is not there.
+/// Builds the kernel route. Fails if its interface does not exist.
 fn build(socket: &mut NetlinkSocket, it: &Route) -> Result<TableRoute, Message> {
     let any: IpAddr = match is_ipv4(it) {
         true => Ipv4Addr::UNSPECIFIED.into(),
@@ -109,7 +109,7 @@ fn build(socket: &mut NetlinkSocket, it: &Route) -> Result<TableRoute, Message> 
     Ok(route)
 }
 
-/// Whether two routes cannot both be there.
+/// Whether two routes conflict.
 fn is_beside(route: &TableRoute, wanted: &TableRoute) -> bool {
     route.to() == wanted.to()
         && route.table() == wanted.table()
@@ -133,7 +133,7 @@ fn has_static_address(socket: &mut NetlinkSocket, it: &Route) -> bool {
     })
 }
 
-/// Whether a route is the wanted one; the kernel finds out itself what is not said.
+/// Whether a route is the wanted one; the kernel fills in unspecified fields.
 fn is_it(route: &TableRoute, wanted: &TableRoute) -> bool {
     let has_left_room = leaves_room(wanted)
         && route.is_ours()

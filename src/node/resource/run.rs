@@ -1,4 +1,4 @@
-//! Programs in the foreground: started, watched and ended without a script.
+//! Foreground programs: started, monitored and stopped without a script.
 use super::events::log_warning;
 use super::output_reader::OutputReader;
 use super::worker::{ScriptAbort, Worker};
@@ -11,9 +11,9 @@ use latido_platform::{permissions, user_program};
 use log::{Level, info};
 use std::time::{Duration, Instant};
 
-/// What ends so soon after its start has not started.
+/// A program that exits within this time has failed to start.
 const SETTLED: Duration = Duration::from_millis(100);
-/// The last part of a stop's time, in which what ignores SIGTERM is killed.
+/// The last part of the stop timeout, reserved for killing processes that ignore SIGTERM.
 const KILL_RESERVE: Duration = Duration::from_secs(1);
 
 /// A limit's number for setrlimit(2).
@@ -43,12 +43,12 @@ impl Worker {
     ) -> Result<(), Message> {
         self.started[index] = true;
         if !self.watched[index].family.is_empty() {
-            info!(target: "resource", "{label}: runs already");
+            info!(target: "resource", "{label}: already running");
             return Ok(());
         }
         let (mut child, pipe) = self.spawn_program(index, run)?;
         self.watched[index].family.begins_with(child.id());
-        // It reads on when this process has ended.
+        // The reader continues after this process exits.
         let reader = self.reader(label, &pipe);
         let mut output = ScriptOutput::new(pipe, "resource", label.to_owned(), Level::Info);
         let end = Instant::now() + SETTLED;
@@ -115,7 +115,7 @@ impl Worker {
         spawn_as(command, &launch).map_err(|error| msg!(run_not_started, program, error))
     }
 
-    /// SIGTERM, and SIGKILL when the time is over.
+    /// Sends SIGTERM, then SIGKILL after the timeout.
     pub(super) fn stop_program(
         &mut self,
         label: &str,
@@ -134,7 +134,7 @@ impl Worker {
             let now = Instant::now();
             let due = self.kill_due().is_some_and(|at| now >= at);
             if !due && abort == ScriptAbort::OnStop && abort.is_due(&self.slots) {
-                // That one waits for its end.
+                // The group's stop waits for it to exit.
                 return Err(msg!(resource_stop_wanted));
             }
             if now >= end || due || abort.is_due(&self.slots) {

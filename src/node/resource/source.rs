@@ -1,8 +1,8 @@
-//! The address that connections of this machine come from: Heartbeat's IPsrcaddr.
+//! The source address of outgoing connections: Heartbeat's IPsrcaddr.
 //!
-//! The machine's default route is never changed. A copy of it with another preferred source stands
-//! right in front of it, in the main table: only there the kernel removes an IPv4 route together
-//! with its source address, also when Latido stalls or was killed.
+//! The machine's default route is never changed. A copy with another preferred source is inserted
+//! just before it in the main table: only there does the kernel remove an IPv4 route with its
+//! source address, even if Latido stalls or is killed.
 use super::events::kernel_error;
 use super::native::{NativeResult, NativeState};
 use latido_messages::{Message, msg};
@@ -12,17 +12,17 @@ use latido_platform::netlink::{
 use rustix::io::Errno;
 use std::net::IpAddr;
 
-/// The metric of a second copy, which never counts. It is there while the first one shares the
-/// metric 0 with its original, and tells what `ip route replace default` was meant to replace.
+/// The metric of a second, unused copy. It exists while the first shares metric 0 with the
+/// original, and identifies the route that `ip route replace default` was meant to replace.
 const REMINDER: u32 = u32::MAX;
 /// Seconds that an IPv6 copy lives: without its address it loses only the source.
 const LIFETIME: u32 = 300;
 /// It is renewed when it has fewer left.
 const RENEW: u32 = 240;
-/// Earlier releases changed the route itself, and kept the original with so much more metric.
+/// Earlier releases changed the route itself, and added this to the original's metric.
 const BEHIND: u32 = 1 << 30;
 
-/// What the machine's routes ask for.
+/// The copies required by the machine's routes.
 enum SourcePlan {
     /// These routes.
     Copies(Vec<TableRoute>),
@@ -32,7 +32,7 @@ enum SourcePlan {
     Impossible(Message),
 }
 
-/// The default routes of the main table, in the order in which they count.
+/// The default routes of the main table, in order of precedence.
 struct DefaultRoutes {
     address: IpAddr,
     addresses: Vec<IfAddress>,
@@ -112,7 +112,7 @@ impl DefaultRoutes {
         (reminder.metric() == REMINDER).then_some((new, old))
     }
 
-    /// Completes what others have begun. True: the routes have changed.
+    /// Completes half-finished route changes. Returns whether the routes changed.
     fn repair(&self, socket: &mut NetlinkSocket) -> NetlinkResult<bool> {
         if let Some((new, old)) = self.half_replaced() {
             socket.delete_route(old)?;
@@ -145,7 +145,7 @@ impl DefaultRoutes {
         self.copies.iter().any(|copy| is_same(copy, wanted))
     }
 
-    /// Has these copies and no others. True: that was a change.
+    /// Ensures that exactly these copies exist. Returns whether anything changed.
     fn keep(&self, socket: &mut NetlinkSocket, wanted: &[TableRoute]) -> NetlinkResult<bool> {
         let mut changed = false;
         // The reminder first: alone it would mean that the other copy was replaced.
@@ -192,7 +192,7 @@ pub(super) fn follow(socket: &mut NetlinkSocket, it: IpAddr) -> Result<Option<St
         _ => kernel_error(error),
     })?;
     match plan {
-        SourcePlan::Copies(_) => Ok(changed.then(|| format!("the default route comes from {it}"))),
+        SourcePlan::Copies(_) => Ok(changed.then(|| format!("default route source set to {it}"))),
         SourcePlan::Yield => Ok(changed.then(|| {
             format!("a VPN or another interface has the default route: {it} is not its source")
         })),
@@ -210,7 +210,7 @@ pub(super) fn stop(it: IpAddr) -> NativeResult {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
     let defaults = repaired(&mut socket, it).map_err(kernel_error)?;
     if defaults.keep(&mut socket, &[]).map_err(kernel_error)? {
-        println!("the default route is as it was");
+        println!("default route restored");
     }
     Ok(())
 }

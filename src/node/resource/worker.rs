@@ -28,7 +28,7 @@ use std::time::Duration;
 /// How long a new interface waits for the lease gate.
 const GATE_WAIT: Duration = Duration::from_secs(2);
 
-/// What may break off a script.
+/// What may abort a script.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ScriptAbort {
     /// A waiting stop.
@@ -78,9 +78,9 @@ pub(super) struct Worker {
     pub(super) watched: Vec<WatchedResource>,
     /// What runs here without the group.
     pub(super) unpromoted: Unpromoted,
-    /// A resource fails again and again, and the engine was told.
+    /// A resource is failing repeatedly, and the engine has been notified.
     pub(super) failing: bool,
-    /// What the engine has heard last of whether the group is served.
+    /// The group health last reported to the engine.
     pub(super) health: LocalHealth,
     /// The last probe found all of it running.
     found_running: bool,
@@ -129,7 +129,7 @@ impl Worker {
         while !self.slots.quits() {
             let job = self.slots.take();
             if job.is_some() {
-                // What a reload did before this cannot be taken back after it.
+                // An earlier reload cannot be rolled back after this.
                 self.changed = None;
                 self.meet_families();
                 (self.failing, self.killed) = (false, false);
@@ -183,8 +183,7 @@ impl Worker {
         self.end_unpromoted();
     }
 
-    /// While there is no job: does what people ask for, and looks after what runs. When there is
-    /// more to do.
+    /// Handles requests and monitors resources between jobs. Returns the time until more is due.
     fn serve(&mut self) -> Option<Duration> {
         self.meet_families();
         self.serve_orders();
@@ -216,7 +215,7 @@ impl Worker {
         format!("{}/{}", self.group.name, resource.name)
     }
 
-    /// A start after a stop: the group's addresses are looked after again.
+    /// Resumes the upkeep of the group's addresses when it starts after a stop.
     fn begin(&self) {
         self.shared.set_stopping(self.id.index(), false);
         if self.slots.stop_waits() {
@@ -230,7 +229,7 @@ impl Worker {
             give_way();
             let label = self.label(resource);
             if self.slots.stop_waits() {
-                info!(target: "resource", "{}: the start is broken off", self.group.name);
+                info!(target: "resource", "{}: start aborted", self.group.name);
                 return Outcome::Failed;
             }
             if let Err(why) = self.start_resource(&label, index, resource) {
@@ -294,7 +293,7 @@ impl Worker {
             }
             held.retain(|held| held.plan.address.address != ip);
             let mut new = HeldAddress::new(plan.clone(), announced);
-            // Who has it already has told its neighbours.
+            // Neighbours already know an adopted address.
             new.check_wanted = !adopted;
             held.push(new);
         }
@@ -315,7 +314,7 @@ impl Worker {
         Ok(())
     }
 
-    /// Brings an address that could not come when its group started.
+    /// Adds an address that could not be added when its group started.
     pub(super) fn bring(&mut self, index: usize, address: &latido_config::AddressConfig) {
         let held = lock(&self.shared.groups[self.id.index()]);
         let is_here = held.iter().any(|held| held.plan.address.address == address.address);
@@ -345,8 +344,8 @@ impl Worker {
         if self.clear_up(ScriptAbort::OnQuit) { outcome } else { Outcome::Failed }
     }
 
-    /// `started`: it certainly was, so a script that is not there is a failure. `index`: its place
-    /// in the group; `None`: it is none of the group's any more.
+    /// `started`: it was definitely started, so a missing script is a failure. `index`: its index
+    /// in the group; `None` if it has been removed.
     pub(super) fn stop_resource(
         &mut self,
         label: &str,
@@ -372,7 +371,7 @@ impl Worker {
         let known = known.map(|held| held.plan.link.clone()).filter(virtual_mac::is_ours);
         held.retain(|held| held.plan.address.address != wanted.address);
         let mut failure = None;
-        // Somebody has removed its virtual MAC: what that took is left to undo.
+        // Its virtual MAC was removed externally: the related settings must still be restored.
         if let Some(link) = known
             && matches!(self.socket.link_by_index(link.index), Ok(None))
         {
@@ -398,11 +397,10 @@ impl Worker {
         let resources = self.group.resources.clone();
         let mut states = Vec::with_capacity(resources.len());
         let mut found = vec![false; resources.len()];
-        // Addresses that may be missing, and are.
+        // Optional addresses that are missing.
         let mut spare = 0;
-        // The addresses first: what is found of them is kept alive while scripts take their time.
-        // One list serves all: with hundreds of them a new one for each would take longer than a
-        // short lease.
+        // Addresses first, so that they are kept alive while slow scripts run. List them only once:
+        // with hundreds, one listing each would outlast a short lease.
         let all = self.socket.addresses().map_err(kernel_error);
         for resource in &resources {
             if let ResourceSpec::Address(address) = &resource.kind {
@@ -432,7 +430,7 @@ impl Worker {
             );
             states.push((self.label(resource), state));
         }
-        // Not before all were asked: a lease that is over ends them, and the questions with them.
+        // Only after all were probed: an expired lease would kill them and their probes.
         self.started.iter_mut().zip(found).for_each(|(started, found)| *started |= found);
         let (mut running, mut stopped) = (0, 0);
         for (label, state) in states {
@@ -456,8 +454,8 @@ impl Worker {
         }
     }
 
-    /// An address of ours that is still there, and that the engine vouches for, is kept alive from
-    /// now on: it would vanish while the scripts are probed.
+    /// Keeps an existing address alive if the engine's deadline for it is still valid; it would
+    /// otherwise expire while the scripts are probed.
     fn probe_address(
         &mut self,
         label: &str,
@@ -470,11 +468,11 @@ impl Worker {
             there.retain(|place| !place.is_the_machines());
         }
         if there.is_empty() {
-            // A crash may have left its interface, which must not take what is for another node.
+            // A crash may have left its interface, which must not receive another node's traffic.
             if let Some(mac) = wanted.virtual_mac
                 && virtual_mac::remove(&mut self.socket, mac)?
             {
-                info!(target: "resource", "{label}: removed the virtual MAC that was left");
+                info!(target: "resource", "{label}: removed a leftover virtual MAC");
             }
             return Ok(ScriptStatus::Stopped);
         }
@@ -497,8 +495,8 @@ impl Worker {
     }
 }
 
-/// Removes an address, and the interface that was made for it: also one of a former configuration.
-/// False: it was not there any more.
+/// Removes an address and the interface created for it, even by an earlier configuration. Returns
+/// false if it no longer existed.
 fn remove(socket: &mut NetlinkSocket, place: &IfAddress) -> Result<bool, Message> {
     let link = socket.link_by_index(place.index).map_err(kernel_error)?;
     let removed = socket.delete_address(place).map_err(kernel_error)?;

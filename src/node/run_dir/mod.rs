@@ -1,23 +1,22 @@
-//! The runtime directory (`/run/latido`): what must outlive the engine's process, but not the
-//! machine's boot.
+//! The runtime directory (`/run/latido`): state that survives an engine restart, but not a reboot.
 //!
 //! | file | content |
 //! |---|---|
 //! | `lock` | held by the running engine: one daemon for each directory |
-//! | `control.sock` | where the `latido` commands ask |
+//! | `control.sock` | the socket for `latido` commands |
 //! | `memory` | the core's memory ([`MemoryFile`]) |
-//! | `vouch` | words that outlive SIGKILL ([`SharedDeadlines`]) |
+//! | `vouch` | deadlines that survive SIGKILL ([`SharedDeadlines`]) |
 //! | `supervisor` | process and start time of the engine's supervisor ([`supervisor`]) |
 //! | `not-stopped` | what the last engine left running ([`not_stopped`]) |
 //! | `uncopied-GROUP` | which files a group's last stop left behind |
 //! | `generation-GROUP` | the generation record of a group's files |
 //! | `addresses` | what the supervisor removes when the engine cannot be restarted |
-//! | `services` | what the supervisor ends when a lease is over and the engine hangs |
-//! | `last-good.toml`, `last-good.keys` | the configuration in force |
-//! | `leftover.toml` | what runs here and is not in force, until it is stopped |
-//! | `renamed` | groups that the last reload has given other names |
-//! | `output` | the end of what services print after their scripts have ended |
-//! | `agents` | what OCF agents note, and where the groups run |
+//! | `services` | what the supervisor kills when a lease expires and the engine hangs |
+//! | `last-good.toml`, `last-good.keys` | the active configuration |
+//! | `leftover.toml` | running resources that are no longer configured, until stopped |
+//! | `renamed` | groups renamed by the last reload |
+//! | `output` | the tail of services' output after their scripts have exited |
+//! | `agents` | OCF agent attributes and group locations |
 //! | `gaps` | how long the peers were silent between two heartbeats ([`Gaps`]) |
 mod gaps;
 mod memory;
@@ -47,7 +46,7 @@ use std::{fmt, io};
 /// Where the runtime directory is unless the command line says otherwise.
 pub const DEFAULT_DIR: &str = "/run/latido";
 
-/// What must outlive the machine's start is noted here unless told otherwise.
+/// The default directory for state that must survive a reboot.
 pub const STATE_DIR: &str = "/var/lib/latido";
 
 /// How long a predecessor that is just ending may keep the lock.
@@ -93,8 +92,8 @@ impl RunDirError {
     fn new(path: &Path, error: io::Error, cure: impl Into<String>) -> RunDirError {
         let cure = match error.kind() {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
-                "its file system is full: make room there (`df`), or choose another directory with \
-                 --runtime-dir"
+                "the file system is full: free some space (`df`), or choose another directory \
+                 with --runtime-dir"
                     .to_owned()
             }
             _ => cure.into(),
@@ -112,7 +111,7 @@ impl fmt::Display for RunDirError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.busy() {
             let path = self.path.parent().unwrap_or(&self.path).display();
-            return write!(f, "another latido runs on {path}: {}", self.cure);
+            return write!(f, "another latido is using {path}: {}", self.cure);
         }
         write!(f, "{}: {}: {}", self.path.display(), self.error, self.cure)
     }
@@ -125,17 +124,17 @@ impl std::error::Error for RunDirError {}
 pub struct RuntimeDir {
     path: PathBuf,
     boot: BootId,
-    // The lock ends with the descriptor, hence with the process, however it dies.
+    // The lock is released with the descriptor, however the process exits.
     _lock: rustix::fd::OwnedFd,
 }
 
 impl RuntimeDir {
-    /// Makes the directory (mode 0755) if need be, and locks it.
+    /// Creates the directory (mode 0755) if needed, and locks it.
     ///
     /// # Errors
     /// It cannot be made or written, or another daemon holds it ([`RunDirError::busy`]).
     pub fn open(path: &Path) -> Result<RuntimeDir, RunDirError> {
-        let cure = "run as root, or choose a directory you may write with --runtime-dir";
+        let cure = "run as root, or choose a writable directory with --runtime-dir";
         std::fs::DirBuilder::new()
             .recursive(true)
             .mode(0o755)
@@ -153,13 +152,13 @@ impl RuntimeDir {
     /// The same directory and the same lock, for another thread.
     ///
     /// # Errors
-    /// No descriptor is to be had.
+    /// The descriptor cannot be duplicated.
     pub fn share(&self) -> io::Result<RuntimeDir> {
         let lock = rustix::io::fcntl_dupfd_cloexec(&self._lock, 3)?;
         Ok(RuntimeDir { path: self.path.clone(), boot: self.boot, _lock: lock })
     }
 
-    /// Makes directory and lock again where somebody has removed them; true: it had to be done.
+    /// Recreates the directory and lock if they were removed. Returns whether it did.
     ///
     /// # Errors
     /// Those of [`RuntimeDir::open`]; [`RunDirError::busy`]: another daemon was quicker.
@@ -196,7 +195,7 @@ impl RuntimeDir {
             .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
     }
 
-    /// Opens the vouch words; those of another boot are cleared.
+    /// Opens the shared deadlines; those of another boot are cleared.
     ///
     /// # Errors
     /// The file cannot be made or mapped.
@@ -207,7 +206,7 @@ impl RuntimeDir {
             .map_err(|error| RunDirError::new(&path, error, "make the runtime directory writable"))
     }
 
-    /// Notes the addresses of all groups, for [`noted_addresses`]. Not for the real-time loop.
+    /// Saves the addresses of all groups, for [`noted_addresses`]. Not for the real-time loop.
     ///
     /// # Errors
     /// The file cannot be written.
@@ -237,7 +236,7 @@ pub struct NotedAddress {
     pub interface: Option<String>,
 }
 
-/// The addresses noted by the last engine on this directory; none if there are no notes.
+/// The addresses saved by the last engine in this directory, if any.
 pub fn noted_addresses(dir: &Path) -> Vec<NotedAddress> {
     let text = notes::note(dir, "addresses").load().unwrap_or_default();
     text.lines()
@@ -256,7 +255,7 @@ pub fn is_locked(dir: &Path) -> bool {
     rustix::fs::flock(&file, FlockOperation::NonBlockingLockShared).is_err()
 }
 
-/// Draws an incarnation; never 0, which stands for "none".
+/// Generates a random incarnation; never 0, which means "none".
 ///
 /// # Errors
 /// Those of `getrandom(2)`.
@@ -288,7 +287,8 @@ impl SharedDeadlines {
         let boot = u128::from_be_bytes(boot.0);
         let halves = [boot as u64, (boot >> 64) as u64];
         if [words.get(0), words.get(1)] != halves {
-            // Cleared before the boot id vouches for them: a kill in between clears them again.
+            // Clear before writing the boot id, so that they are cleared again after a kill in
+            // between.
             words.set(0, 0);
             words.set(1, 0);
             (Self::HEADER..Self::HEADER + Self::WORDS).for_each(|index| words.set(index, 0));

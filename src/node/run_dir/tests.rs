@@ -158,7 +158,7 @@ fn the_space_of_the_vouch_words_is_set_aside() {
 fn a_full_file_system_has_its_own_cure() {
     let full = io::Error::from(io::ErrorKind::StorageFull);
     let text = RunDirError::new(Path::new("/run/x/vouch"), full, "something else").to_string();
-    assert!(text.contains("make room") && !text.contains("something else"), "{text}");
+    assert!(text.contains("free some space") && !text.contains("something else"), "{text}");
 }
 
 #[test]

@@ -1,11 +1,10 @@
 //! The lease gate: the kernel silences an address when the deadline of its group is over.
 //!
-//! A daemon that was killed, stopped or hangs cannot take its address down, so the kernel keeps
-//! the address silent: a small program on every Ethernet-like interface drops what is from or for
-//! it once the deadline is over (`program` says exactly what). Renewing is one store into shared
-//! memory. No process holds the programs: they outlive engine and supervisor, and closed is how a
-//! gate starts. The next engine finds them and takes over: deadlines that still run go on, each
-//! interface's program is exchanged in one step.
+//! A killed, stopped or hung daemon cannot remove its address, so the kernel silences it: a BPF
+//! program on every Ethernet-like interface drops its traffic once the deadline expires (see
+//! `program`). Renewal is one store into shared memory. The programs outlive the engine and
+//! supervisor, and a gate starts closed. The next engine adopts them: unexpired deadlines are kept,
+//! and each interface's program is replaced atomically.
 //!
 //! Linux 5.8 or newer with `CONFIG_BPF_SYSCALL` and either tcx (6.6) or `CONFIG_NET_CLS_BPF` and
 //! `CONFIG_NET_SCH_INGRESS`; CAP_BPF and CAP_NET_ADMIN in the first user namespace, CAP_SYS_ADMIN
@@ -50,13 +49,12 @@ const WORDS: usize = 2 * GROUPS_MAX;
 const BYTES: usize = WORDS * 4;
 const GROUPS_MAP: &str = "latido_groups";
 const DEADLINES_MAP: &str = "latido_due";
-/// How often the interfaces are looked at although nothing was heard of them: somebody may have
-/// taken a program off.
+/// Interval for auditing the interfaces even without events: a program may have been detached.
 const AUDIT: Duration = Duration::from_secs(10);
 /// Bytes of a thread's stack. Small, because all of it is locked into memory.
 const STACK: usize = 128 * 1024;
 
-/// Why there is no gate: for people.
+/// A user-facing explanation of why the gate is unavailable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unavailable(Message);
 
@@ -137,13 +135,12 @@ impl Gate {
     /// a predecessor with the same `tag` was, which it replaces.
     ///
     /// # Errors
-    /// Why the kernel does not give it. Nothing is left in it then, not even a predecessor's.
+    /// The kernel refuses the gate. No gate then remains, not even a predecessor's.
     pub fn open(tag: Tag, groups: &[Vec<IpAddr>]) -> Result<Gate, Unavailable> {
         Gate::open_by(AttachMethod::of_this_kernel(), (tag, &GateNote::default()), groups)
     }
 
-    /// The same for whoever works on this runtime directory. A successor with fewer rights finds
-    /// there what it must take away.
+    /// The same for this runtime directory, where a less privileged successor finds what to remove.
     ///
     /// # Errors
     /// As [`Gate::open`].
@@ -158,7 +155,8 @@ impl Gate {
         groups: &[Vec<IpAddr>],
     ) -> Result<Gate, Unavailable> {
         Gate::put(way, whose, groups).inspect_err(|_| {
-            // A closed gate of a predecessor would silence addresses that nobody can vouch for.
+            // A predecessor's closed gate would silence addresses whose deadlines cannot be
+            // renewed.
             let _ = sweep_noted(whose.0, whose.1);
         })
     }
@@ -197,14 +195,14 @@ impl Gate {
         let egress = load(tag, BpfDirection::Egress, &spared.map, &maps.deadlines)?;
         let left = note.read();
         let mut attacher = Attacher { tag, way, ingress, egress, socket, left };
-        // Before they are anywhere: this may be killed at any moment.
+        // Save the IDs before attaching: this process may be killed at any moment.
         let ids = attacher.to_note().map_err(failed(msg!(gate_cannot_inspect)))?;
         let both = [&attacher.left[..], &ids[..]].concat();
         note.write(&both).map_err(failed(msg!(gate_cannot_save_ids)))?;
         let ungated = Ungated::default();
         let troubles = attacher.attach();
         if troubles.is_empty() {
-            // What was left has gone.
+            // The leftover programs have been removed.
             note.write(&ids).map_err(failed(msg!(gate_cannot_save_ids)))?;
         }
         ungated.set(troubles);
@@ -228,20 +226,20 @@ impl Gate {
         &self.ungated
     }
 
-    /// Looks after the gates of [others](look_after_others) from now on, and tells what is found:
-    /// at once, and whenever it is something else. From a thread of its own.
+    /// Starts monitoring [other gates](look_after_others) in a separate thread. Reports the result
+    /// immediately and on every change.
     pub fn watch_others(&self, tell: impl Fn(Others) + Send + Sync + 'static) {
         self.others.begin(Box::new(tell));
         self.quit.wake.set();
     }
 
-    /// Lets the threads that set addresses wait until the gate stands on a new interface.
+    /// Lets threads that add addresses wait until the gate is attached to a new interface.
     pub fn cover(&self) -> Cover {
         self.cover.clone()
     }
 
-    /// Lets the addresses of a group speak `until` then (at most 4.6 minutes from now; renew it).
-    /// A few instructions, no system call, may be called from any thread.
+    /// Allows a group's traffic `until` then (at most 4.6 minutes from now; renew it). A few
+    /// instructions and no system call; may be called from any thread.
     pub fn vouch(&self, group: usize, until: Instant) {
         self.store(group, deadline::words(until, clock::now(), self.clock_ahead));
     }
@@ -259,7 +257,7 @@ impl Gate {
         self.deadlines.set(at, lower);
     }
 
-    /// Takes everything away again, as after an orderly stop.
+    /// Removes the gate, as after a clean stop.
     ///
     /// # Errors
     /// The kernel's; or an address is still on this machine: then the gate stays, closed, because
@@ -294,8 +292,7 @@ impl Drop for Gate {
     }
 }
 
-/// Whether this kernel gives this process a gate: its programs are loaded, attached to nothing, and
-/// dropped again.
+/// Tests whether this process can use a gate, by loading its programs without attaching them.
 ///
 /// # Errors
 /// Why not.
@@ -311,8 +308,7 @@ pub fn try_out() -> Result<(), Unavailable> {
     load(Tag::of(b"try"), BpfDirection::Egress, &maps.groups, &maps.deadlines).map(|_| ())
 }
 
-/// Takes away what an engine with this tag left in the kernel, for those who have removed its
-/// addresses.
+/// Removes the gate left by an engine with this tag. Remove its addresses first.
 ///
 /// # Errors
 /// The kernel's.
@@ -333,8 +329,8 @@ fn sweep_noted(tag: Tag, note: &GateNote) -> io::Result<()> {
     note.write(&[])
 }
 
-/// Where gates of other runtime directories stand: whose daemons are gone, they silence addresses
-/// for good.
+/// Lists the gates of other runtime directories. Without their daemons, they silence addresses
+/// permanently.
 ///
 /// # Errors
 /// The kernel's.
@@ -343,17 +339,17 @@ pub fn strangers(tag: Tag) -> io::Result<Vec<String>> {
     Ok(found.iter().map(|it| format!("{} ({})", it.interface, it.tag)).collect())
 }
 
-/// The interfaces on which the gate of this runtime directory stands.
+/// The interfaces to which this runtime directory's gate is attached.
 ///
 /// # Errors
 /// The kernel's.
 pub fn places(tag: Tag) -> io::Result<Vec<String>> {
-    // Nobody has an empty name, so that all of them are strangers.
+    // No gate has an empty name, so this lists all of them.
     let all = attach::strangers(&mut NetlinkSocket::open()?, Tag::of(b""))?;
     Ok(all.into_iter().filter(|it| it.tag == tag).map(|it| it.interface).collect())
 }
 
-/// Attaches to interfaces that appear, and again where somebody has taken a program off.
+/// Attaches to new interfaces, and reattaches detached programs.
 fn watch(
     (mut attacher, mut monitor): (Attacher, NetlinkMonitor),
     mut spared: ExemptAddresses,
@@ -373,13 +369,14 @@ fn watch(
         let round = cover.begin();
         for place in ungated.set(attacher.attach()) {
             log::error!(
-                "lease gate: not on {place}. If the daemon hangs or is killed, its addresses \
-                 answer there for about a second more. Fix that; Latido retries by itself"
+                "lease gate: not attached to {place}. If the daemon hangs or is killed, its \
+                 addresses answer there for about a second longer. Fix the cause; Latido keeps \
+                 retrying"
             );
         }
         cover.done(round);
         if let Err(error) = spared.look(&mut attacher.socket) {
-            log::warn!("lease gate: cannot look for addresses on the loopback: {error}");
+            log::warn!("lease gate: cannot list loopback addresses: {error}");
         }
         others.look();
     }
@@ -399,7 +396,7 @@ fn is_spared(address: &netlink::IfAddress) -> bool {
 }
 
 impl ExemptAddresses {
-    /// Tells the programs what has changed.
+    /// Updates the programs' map.
     fn look(&mut self, socket: &mut NetlinkSocket) -> io::Result<()> {
         let held = socket.addresses()?;
         let held: Vec<IpAddr> =
@@ -476,8 +473,8 @@ fn load(
         .map_err(|refused| Unavailable::new(msg!(gate_cannot_load), &refused.error, &refused.log))
 }
 
-/// Goes on with the deadlines of the predecessor's program. A group's is the nearest of those that
-/// its addresses had; an address that was not gated before had none.
+/// Inherits the predecessor's deadlines. A group gets the earliest of its addresses' deadlines; an
+/// address that was not gated had none.
 fn carry_over(old: &BpfProgram, groups: &[Vec<IpAddr>], deadlines: &SharedWords) -> io::Result<()> {
     let (mut numbers, mut dues) = (None, None);
     for map in old.maps()? {
@@ -488,7 +485,7 @@ fn carry_over(old: &BpfProgram, groups: &[Vec<IpAddr>], deadlines: &SharedWords)
         }
     }
     let (Some(numbers), Some(Ok(dues))) = (numbers, dues) else {
-        return Ok(()); // of another version: closed until somebody vouches
+        return Ok(()); // another version: closed until renewed
     };
     let word = |at: usize| {
         let bytes = dues.get(4 * at..)?.first_chunk::<4>()?;

@@ -1,10 +1,9 @@
 //! Gates of other runtime directories.
 //!
-//! A gate stays in the kernel when its daemon dies, and then it closes. A second daemon that
-//! somebody has tried by hand and killed would so silence the addresses of the real service for
-//! good, because nobody renews that gate. So every daemon removes the gates of daemons that are
-//! gone. Whether a daemon is gone is told by the kernel ([`presence`]), not by the gate's deadline:
-//! on a node that owns nothing the deadline is always over.
+//! A gate stays in the kernel and closes when its daemon dies. A second daemon that was started
+//! manually and killed would thus silence the real service's addresses permanently. Every daemon
+//! therefore removes orphaned gates. The kernel ([`presence`]) shows whether a daemon has exited;
+//! the deadline does not, because it is always expired on a node that owns nothing.
 use super::{AUDIT, GROUPS_MAP, Tag, attach, key};
 use crate::netlink::NetlinkSocket;
 use crate::other_daemons;
@@ -14,16 +13,16 @@ use std::path::PathBuf;
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Instant;
 
-/// What was found of other gates.
+/// The result of a scan for other gates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Others {
-    /// `INTERFACE (NAME)`: nobody was behind them any more, and they were taken away.
+    /// Orphaned gates that were removed, as `INTERFACE (NAME)`.
     pub removed: Vec<String>,
-    /// Living daemons whose gates can silence addresses of ours.
+    /// Running daemons whose gates can silence our addresses.
     pub in_the_way: Vec<RivalDaemon>,
 }
 
-/// A living daemon that has an address of ours, too.
+/// A running daemon that shares one of our addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RivalDaemon {
     /// The address.
@@ -34,8 +33,8 @@ pub struct RivalDaemon {
     pub dir: Option<PathBuf>,
 }
 
-/// Takes away the gates of other runtime directories whose daemons have gone, and says which of the
-/// rest know one of `addresses`.
+/// Removes orphaned gates of other runtime directories, and reports the remaining ones that cover
+/// any of `addresses`.
 ///
 /// # Errors
 /// The kernel's.
@@ -68,7 +67,7 @@ pub fn look_after_others(tag: Tag, addresses: &[IpAddr]) -> io::Result<Others> {
     Ok(others)
 }
 
-/// The first of these addresses that the other gate knows, as far as it may be looked at.
+/// The first of these addresses that the other gate covers, if it can be inspected.
 fn shared(stranger: &attach::ForeignProgram, addresses: &[IpAddr]) -> io::Result<Option<IpAddr>> {
     let maps = stranger.program.as_ref().and_then(|program| program.maps().ok());
     for map in maps.unwrap_or_default() {
@@ -91,7 +90,7 @@ pub(super) struct GateScanner {
     tag: Tag,
     addresses: Vec<IpAddr>,
     tell: OnceLock<OthersFn>,
-    /// When it was last looked, and what was in the way.
+    /// The time of the last scan, and the conflicts it found.
     last: Mutex<(Option<Instant>, Vec<RivalDaemon>)>,
 }
 
@@ -106,7 +105,7 @@ impl GateScanner {
         let _ = self.tell.set(tell);
     }
 
-    /// Looks, if it is time to.
+    /// Scans if a scan is due.
     pub(super) fn look(&self) {
         let Some(tell) = self.tell.get() else { return };
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
@@ -123,7 +122,7 @@ impl GateScanner {
             }
             Err(error) => {
                 last.0 = Some(Instant::now());
-                log::warn!("lease gate: cannot look for those of others: {error}");
+                log::warn!("lease gate: cannot list other daemons' gates: {error}");
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Programs on an interface's way in and out: `clsact` and its `bpf` filters (tc-bpf(8)).
+//! Ingress and egress programs on an interface: `clsact` and its `bpf` filters (tc-bpf(8)).
 //!
 //! For kernels without tcx (before Linux 6.6). A filter belongs to the interface: it stays when
 //! the process that put it there ends.
@@ -30,7 +30,7 @@ const TCMSG: usize = 20;
 pub struct Hook {
     /// Index of the interface.
     pub index: u32,
-    /// The way out; else the way in.
+    /// True for egress, false for ingress.
     pub egress: bool,
 }
 
@@ -62,7 +62,7 @@ impl Hook {
 }
 
 impl NetlinkSocket {
-    /// Gives an interface a `clsact`; false if it has one.
+    /// Adds a `clsact` to an interface; false if it already has one.
     ///
     /// # Errors
     /// The kernel's: `NOENT` or `NOTSUP` without `CONFIG_NET_SCH_INGRESS`.
@@ -74,11 +74,11 @@ impl NetlinkSocket {
         match self.exchange(&mut request, |_, _| ()) {
             Ok(_) => Ok(true),
             Err(failure) if failure.errno == Errno::EXIST => Ok(false),
-            Err(failure) => Err(failure.of(format!("give interface {index} a clsact"))),
+            Err(failure) => Err(failure.of(format!("add clsact to interface {index}"))),
         }
     }
 
-    /// Takes the `clsact` of an interface away, with everything in it.
+    /// Removes an interface's `clsact` and all its filters.
     ///
     /// # Errors
     /// The kernel's.
@@ -86,7 +86,7 @@ impl NetlinkSocket {
         let mut request = NetlinkRequest::new(RTM_DELQDISC, NLM_F_ACK);
         request.put(&header(index, CLSACT_HANDLE, TC_H_CLSACT, 0));
         request.text(TCA_KIND, "clsact");
-        self.command(request, || format!("take the clsact of interface {index} away"))
+        self.command(request, || format!("remove clsact from interface {index}"))
     }
 
     /// The filters on a hook, in the order in which they run; none if there is no `clsact`.
@@ -105,8 +105,7 @@ impl NetlinkSocket {
         Ok(found)
     }
 
-    /// Puts a program on a hook, or in the place of the one that has this priority and handle, in
-    /// one step.
+    /// Attaches a program to a hook, atomically replacing any with this priority and handle.
     ///
     /// # Errors
     /// The kernel's: `INVAL` or `NOENT` if the priority is taken by another kind of filter.
@@ -125,10 +124,10 @@ impl NetlinkSocket {
         request.text(TCA_BPF_NAME, name);
         request.number(TCA_BPF_FLAGS, TCA_BPF_FLAG_ACT_DIRECT);
         request.end(options);
-        self.command(request, || format!("put a program on the {}", hook.name()))
+        self.command(request, || format!("attach a program to the {}", hook.name()))
     }
 
-    /// Takes a `bpf` filter off. That it is not there is no error.
+    /// Removes a `bpf` filter. A missing filter is not an error.
     ///
     /// # Errors
     /// The kernel's.
@@ -138,7 +137,7 @@ impl NetlinkSocket {
         request.text(TCA_KIND, "bpf");
         match self.exchange(&mut request, |_, _| ()) {
             Err(failure) if !matches!(failure.errno, Errno::NOENT | Errno::NODEV) => {
-                Err(failure.of(format!("take a program off the {}", hook.name())))
+                Err(failure.of(format!("detach a program from the {}", hook.name())))
             }
             Ok(_) | Err(_) => Ok(()),
         }

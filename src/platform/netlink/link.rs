@@ -63,9 +63,9 @@ pub struct Interface {
     pub master: Option<u32>,
     /// What the kernel calls its kind (`veth`, `bridge`, …); `None` for plain hardware.
     pub kind: Option<String>,
-    /// Index of the interface that it stands on (macvlan, VLAN), or of its other end (veth).
+    /// Index of its parent interface (macvlan, VLAN) or peer (veth).
     pub parent: Option<u32>,
-    /// What somebody has noted about it.
+    /// Its alias, a free-form description.
     pub alias: Option<String>,
 }
 
@@ -97,7 +97,7 @@ pub enum Ipv4Setting {
     ArpIgnore = 19,
     /// When the first address of a network is removed, the others: 0 go with it, 1 stay.
     PromoteSecondaries = 20,
-    /// The way back that [`RpFilter`](Self::RpFilter) looks for: 0 ignores the packet's mark.
+    /// The reverse path lookup of [`RpFilter`](Self::RpFilter): 0 ignores the packet's mark.
     SrcValidMark = 24,
 }
 
@@ -126,7 +126,7 @@ pub enum OperState {
 pub enum LinkKind<'a> {
     /// A bridge.
     Bridge,
-    /// An interface that swallows everything.
+    /// An interface that discards all packets.
     Dummy,
     /// A cable with two ends.
     Veth {
@@ -217,27 +217,27 @@ impl NetlinkSocket {
         self.command(request, || format!("rename interface {index} to {name}"))
     }
 
-    /// Gives an interface another Ethernet address.
+    /// Sets an interface's MAC address.
     ///
     /// # Errors
     /// The kernel's.
     pub fn set_mac(&mut self, index: u32, mac: [u8; 6]) -> NetlinkResult<()> {
         let mut request = change(index);
         request.attribute(IFLA_ADDRESS, &mac);
-        self.command(request, || format!("set the Ethernet address of interface {index}"))
+        self.command(request, || format!("set the MAC address of interface {index}"))
     }
 
-    /// Notes something about an interface; an empty text takes the note away.
+    /// Sets an interface's alias; an empty string removes it.
     ///
     /// # Errors
     /// The kernel's.
     pub fn set_alias(&mut self, index: u32, alias: &str) -> NetlinkResult<()> {
         let mut request = change(index);
         request.attribute(IFLA_IFALIAS, alias.as_bytes());
-        self.command(request, || format!("note something about interface {index}"))
+        self.command(request, || format!("set the alias of interface {index}"))
     }
 
-    /// How an interface is set for IPv4; `None` without IPv4.
+    /// Reads an IPv4 setting of an interface; `None` without IPv4.
     ///
     /// # Errors
     /// The kernel's; `NODEV` without the interface.
@@ -278,7 +278,7 @@ impl NetlinkSocket {
         }
     }
 
-    /// Sets an interface for IPv4.
+    /// Changes an interface's IPv4 settings.
     ///
     /// # Errors
     /// The kernel's.
@@ -293,7 +293,7 @@ impl NetlinkSocket {
         request.end(values);
         request.end(family);
         request.end(families);
-        self.command(request, || format!("set interface {index} for IPv4: {settings:?}"))
+        self.command(request, || format!("configure IPv4 on interface {index}: {settings:?}"))
     }
 
     /// Moves an interface to another network namespace, where it arrives switched off and may get
@@ -312,7 +312,7 @@ impl NetlinkSocket {
     /// # Errors
     /// The kernel's: `EXIST` for a name that is taken, `NOTSUP` for a kind it does not know.
     pub fn add_link(&mut self, name: &str, kind: LinkKind<'_>) -> NetlinkResult<u32> {
-        let what = || format!("make the interface {name} ({kind:?})");
+        let what = || format!("create interface {name} ({kind:?})");
         let mut request = NetlinkRequest::new(RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
         request.put(&header(0, 0, 0));
         request.text(IFLA_IFNAME, name);
@@ -357,7 +357,7 @@ impl NetlinkSocket {
     pub fn set_master(&mut self, index: u32, master: Option<u32>) -> NetlinkResult<()> {
         let mut request = change(index);
         request.number(IFLA_MASTER, master.unwrap_or(0));
-        self.command(request, || format!("put interface {index} under {master:?}"))
+        self.command(request, || format!("set the master of interface {index} to {master:?}"))
     }
 
     /// Isolates a bridge's port: it exchanges nothing with other isolated ports.

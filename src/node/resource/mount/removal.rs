@@ -13,17 +13,17 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-/// How long processes may take to end when they are asked to.
+/// Time allowed for processes to exit after SIGTERM.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Between two attempts.
 const PAUSES: Backoff = Backoff::millis(5, 250);
 
-/// What is under way.
+/// An unmount in progress.
 pub(super) struct Removal<'a> {
     place: MountTarget<'a>,
-    /// All of this disk must go, wherever it is mounted: it may belong to another node next.
+    /// Every mount of this disk must be removed: another node may own it next.
     disk: Option<Mounted>,
-    /// When those that do not end are killed.
+    /// When the remaining processes are killed.
     kill: Instant,
     end: Instant,
     asked: BTreeSet<i32>,
@@ -49,7 +49,7 @@ impl<'a> Removal<'a> {
             let mut mounts = self.mounts(&table);
             let mut space = None;
             if mounts.is_empty() {
-                // A container keeps the disk, too, and nobody but its processes sees it there.
+                // A container can also hold the disk, in a mount visible only to its processes.
                 let Some(disk) = &self.disk else { return Ok(()) };
                 let is_it = |one: &Mounted| one.is_same_disk(disk);
                 let Some((pid, other)) = holders::elsewhere(is_it) else { return Ok(()) };
@@ -59,7 +59,7 @@ impl<'a> Removal<'a> {
             let holders = match unmount_one(&mounts, &table, space, is_silent) {
                 Ok(()) => continue,
                 Err(Errno::BUSY) => holders::of(&mounts),
-                // It has just gone, or its namespace has.
+                // The mount or its namespace has just disappeared.
                 Err(Errno::INVAL | Errno::NOENT) => Vec::new(),
                 Err(errno) => {
                     let there = self.place.directory.display();
@@ -85,7 +85,7 @@ impl<'a> Removal<'a> {
         let patience = self.kill.saturating_duration_since(Instant::now());
         let is_silent = !share::answers(&one.directory, patience);
         if is_silent {
-            println!("{} does not answer: what has not reached it is discarded", one.source);
+            println!("{} is not responding: discarding unwritten data", one.source);
         }
         Ok(is_silent)
     }
@@ -96,12 +96,12 @@ impl<'a> Removal<'a> {
         table.with_all_above(|one| of_disk(one) || self.place.is_it(one, table))
     }
 
-    /// Names those that keep it busy, asks them to end, and kills them when their time is over.
+    /// Logs the processes that keep it busy, sends SIGTERM, and kills them after the timeout.
     fn end_holders(&mut self, holders: &[MountHolder]) {
         let kill = Instant::now() >= self.kill;
         let (signal, known, what) = match kill {
             true => (Signal::KILL, &mut self.killed, "killed"),
-            false => (Signal::TERM, &mut self.asked, "asked to end"),
+            false => (Signal::TERM, &mut self.asked, "sent SIGTERM"),
         };
         let new = |holder: &&MountHolder| !holder.spared && known.insert(holder.pid);
         let new: Vec<&MountHolder> = holders.iter().filter(new).collect();
@@ -121,7 +121,7 @@ fn list(holders: &[&MountHolder]) -> Message {
     Message::join(names, ", ")
 }
 
-/// Unmounts one that nothing stands on, in the namespace of a process or in ours.
+/// Unmounts a mount without submounts, in a process's namespace or in ours.
 fn unmount_one(
     mounts: &[&Mounted],
     table: &MountTable,
