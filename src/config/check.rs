@@ -117,6 +117,7 @@ pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig
         groups,
         log: raw.log,
         realtime: raw.realtime,
+        shared_digest: None,
     };
     if let Some(limit) = &raw.takeover_max {
         config.check_takeover(limit, report);

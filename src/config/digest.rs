@@ -55,6 +55,9 @@ pub(super) enum SettingValue<'a> {
 impl NodeConfig {
     /// Of everything cluster-wide. Equal on two nodes whose files are equal.
     pub fn digest(&self) -> u32 {
+        if let Some(shared) = self.shared_digest {
+            return shared;
+        }
         let words = self.agreed().into_iter().map(|(what, value)| [what.hashed(), value.hashed()]);
         let words: Vec<String> = words.flatten().collect();
         digest(words.iter().map(String::as_str))
@@ -108,6 +111,14 @@ impl NodeConfig {
         }
         settings
     }
+}
+
+/// One digest for the nodes that read one file, if per-node values make their own digests differ.
+/// Otherwise they would treat each other for ever as if a reload were under way.
+pub(super) fn shared(digests: &[u32]) -> Option<u32> {
+    let words: Vec<String> = digests.iter().map(u32::to_string).collect();
+    let differ = digests.windows(2).any(|two| two[0] != two[1]);
+    differ.then(|| digest(words.iter().map(String::as_str)))
 }
 
 /// The first 32 bits of SHA-256 over the parts, each preceded by its length.

@@ -82,22 +82,11 @@ impl NodeConfig {
             Some(name) => (name.to_string(), "--node".to_string()),
             None => match self.nodeinfo() {
                 Some(found) => found,
-                None => {
-                    let uname = rustix::system::uname();
-                    (uname.nodename().to_string_lossy().into_owned(), "`uname -n`".to_string())
-                }
+                None => (host_name(), "`uname -n`".to_string()),
             },
         };
         let lower = name.trim().to_ascii_lowercase();
-        let place = |wanted: &str| self.nodes.iter().position(|node| node == wanted);
-        let short = lower.split('.').next().unwrap_or("");
-        // A short name that occurs in two domains is ambiguous.
-        let mut long = self.nodes.iter().enumerate().filter(|(_, node)| {
-            !lower.contains('.') && node.split_once('.').is_some_and(|(host, _)| host == lower)
-        });
-        let long = long.next().filter(|_| long.next().is_none()).map(|(place, _)| place);
-        let found = place(&lower).or_else(|| place(short)).or(long);
-        found.ok_or_else(|| format!("{lower} ({from})"))
+        position_of(&self.nodes, &lower).ok_or_else(|| format!("{lower} ({from})"))
     }
 
     /// The name in Heartbeat's `nodeinfo` file, if there is one.
@@ -108,4 +97,21 @@ impl NodeConfig {
         let name = text.lines().next()?.trim();
         (!name.is_empty()).then(|| (name.to_string(), path.display().to_string()))
     }
+}
+
+pub(crate) fn host_name() -> String {
+    rustix::system::uname().nodename().to_string_lossy().into_owned()
+}
+
+/// The index of the node with this name. Either name may have a domain that the other lacks.
+pub(crate) fn position_of(nodes: &[String], name: &str) -> Option<usize> {
+    let lower = name.trim().to_ascii_lowercase();
+    let place = |wanted: &str| nodes.iter().position(|node| node == wanted);
+    let short = lower.split('.').next().unwrap_or("");
+    // A short name that exists in two domains is ambiguous.
+    let mut long = nodes.iter().enumerate().filter(|(_, node)| {
+        !lower.contains('.') && node.split_once('.').is_some_and(|(host, _)| host == lower)
+    });
+    let long = long.next().filter(|_| long.next().is_none()).map(|(place, _)| place);
+    place(&lower).or_else(|| place(short)).or(long)
 }

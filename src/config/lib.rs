@@ -23,6 +23,7 @@ mod keys;
 mod latido;
 pub mod lease;
 pub mod line;
+mod loading;
 mod locate;
 mod mac;
 mod migrate;
@@ -70,11 +71,16 @@ pub use hooks::Hooks;
 pub use identity::{HA_DIR, LATIDO_TOML};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{desk_key, monitor_key, sync_key};
+pub use latido::per_node::{key_file_of, per_node_value, rename_ports};
 pub use latido::{ETHERTYPE, PORT, link_of, plan_of};
 pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
+use loading::KeyRing;
+pub use loading::{
+    Loaded, check_keys, load, load_as, load_draft, load_for_another, load_without_keys,
+};
 pub use locate::about;
 pub use mac::Mac;
-pub use migrate::{KEYS_FILE, migrate, migrate_with_keys};
+pub use migrate::{KEYS_FILE, link_table, migrate, migrate_with_keys};
 pub use monitoring::{Monitoring, OnFailure, Stray};
 pub use outline::Cost;
 pub use outline::{
@@ -109,7 +115,7 @@ pub use write::toml_string;
 pub use latido_core::{Rule, StopFailure};
 
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// A checked configuration.
@@ -168,6 +174,8 @@ pub struct NodeConfig {
     pub log: Log,
     /// Real-time priority (SCHED_RR, 1 to 99) of the engine; `None`: ordinary scheduling.
     pub realtime: Option<u8>,
+    /// The [digest](NodeConfig::digest) of a file with per-node values, equal on all its nodes.
+    pub shared_digest: Option<u32>,
 }
 
 impl NodeConfig {
@@ -536,61 +544,4 @@ pub struct Log {
     pub debug: u8,
     /// The files get the lines that Heartbeat wrote, too, for programs that look for them.
     pub heartbeat: bool,
-}
-
-/// Which key file counts.
-#[derive(Clone, Copy, Debug)]
-enum KeyRing<'a> {
-    /// The one that is named.
-    Named,
-    /// This one, which will stand where that is named.
-    Is(&'a Path),
-    /// None: it is not here.
-    Elsewhere,
-}
-
-/// What came of reading a configuration.
-#[derive(Clone, Debug)]
-pub struct Loaded {
-    /// The configuration; `None` if there are errors.
-    pub config: Option<NodeConfig>,
-    /// All errors and warnings: file by file, errors first, in the order of the lines.
-    pub diagnostics: Vec<Diagnostic>,
-}
-
-/// Reads and checks a `latido.toml` that is meant for another machine: with `keys` as the key file
-/// that it names, or without one.
-pub fn load_for_another(path: &Path, keys: Option<&Path>) -> Loaded {
-    load_with(&ConfigSource::Latido(path.to_owned()), keys.map_or(KeyRing::Elsewhere, KeyRing::Is))
-}
-
-/// Reads and checks a configuration without its keys, for who does not need them.
-pub fn load_without_keys(source: &ConfigSource) -> Loaded {
-    load_with(source, KeyRing::Elsewhere)
-}
-
-/// Checks a key file alone.
-pub fn check_keys(path: &Path) -> Vec<Diagnostic> {
-    let mut report = diagnostic::Diagnostics::default();
-    let _ = keys::read(&mut report, path);
-    report.finish()
-}
-
-/// Reads and checks a configuration: all of it, whatever is wrong with a part.
-pub fn load(source: &ConfigSource) -> Loaded {
-    load_with(source, KeyRing::Named)
-}
-
-// Not inlined: packaging/link looks for it by its name.
-#[inline(never)]
-fn load_with(source: &ConfigSource, ring: KeyRing<'_>) -> Loaded {
-    let mut report = diagnostic::Diagnostics::default();
-    let raw = match source {
-        ConfigSource::Latido(path) => latido::read(path, ring, &mut report),
-        ConfigSource::Heartbeat(_) | ConfigSource::HeartbeatScripts(_) => {
-            heartbeat::read(source, ring, &mut report)
-        }
-    };
-    let config = raw.and_then(|raw| check::check(raw, &mut report));
-    Loaded { config, diagnostics: report.finish() }
 }

@@ -70,7 +70,8 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     text + &log_table(&config.log)
 }
 
-fn link_table(link: &Link) -> String {
+/// A link as a `[[link]]` table.
+pub fn link_table(link: &Link) -> String {
     let udp = |kind: &str, interface: &str, port: &u16| {
         entry("udp", kind).put("interface", interface).put("port", port)
     };

@@ -41,11 +41,19 @@ impl KeyFile {
     /// # Errors
     /// The file is missing or invalid; the message suggests a fix.
     pub fn of(source: &ConfigSource) -> Result<KeyFile, String> {
+        KeyFile::of_node(source, None)
+    }
+
+    /// The same for `node`; `None` is this machine.
+    ///
+    /// # Errors
+    /// As [`KeyFile::of`].
+    pub fn of_node(source: &ConfigSource, node: Option<&str>) -> Result<KeyFile, String> {
         let (path, form) = match source {
             ConfigSource::Heartbeat(dir) | ConfigSource::HeartbeatScripts(dir) => {
                 (dir.join("authkeys"), KeyFileFormat::Authkeys)
             }
-            ConfigSource::Latido(path) => (named(path)?, KeyFileFormat::Latido),
+            ConfigSource::Latido(path) => (named(path, node)?, KeyFileFormat::Latido),
         };
         // Edit the target of a symbolic link rather than replacing the link.
         let path = fs::canonicalize(&path).unwrap_or(path);
@@ -246,13 +254,13 @@ fn read(path: &Path, form: KeyFileFormat) -> Result<(String, ClusterKeys), Strin
 }
 
 /// The key file configured in a latido.toml.
-fn named(path: &Path) -> Result<PathBuf, String> {
+fn named(path: &Path, node: Option<&str>) -> Result<PathBuf, String> {
     let content = files::read(path).map_err(|why| format!("{}: {why}", path.display()))?;
     let text = characters::plain(&String::from_utf8_lossy(&content.bytes), Syntax::Toml).text;
-    let table: toml::Table = text.parse().map_err(|_| {
+    toml::de::DeTable::parse(&text).map_err(|_| {
         format!("{} is not valid TOML: run `latido check` for details", path.display())
     })?;
-    let file = table.get("keys").and_then(|keys| keys.get("file")).and_then(toml::Value::as_str);
+    let file = super::key_file_of(&text, node);
     let file = file.ok_or_else(|| {
         format!(
             "{} has no key file: this cluster has no secret to rotate. Stop Latido on all nodes \

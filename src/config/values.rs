@@ -36,6 +36,7 @@ pub(crate) fn duration(text: &str, bare_seconds: bool) -> Result<Duration, Strin
         "s" | "sec" | "secs" | "second" | "seconds" => 1_000_000,
         "m" | "min" | "mins" | "minute" | "minutes" => 60_000_000,
         "h" | "hour" | "hours" => 3_600_000_000,
+        "d" | "day" | "days" => 86_400_000_000,
         "" if bare_seconds => 1_000_000,
         "" => return Err(format!("a duration needs a unit: \"{text}s\" or \"{text}ms\"")),
         _ => return Err(UNITS.to_string()),

@@ -9,6 +9,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 const FILE: &str = "last-good.toml";
+/// In the runtime directory: `latido.toml` exactly as it was loaded, for `latido apply`.
+pub const LOADED_FILE: &str = "loaded.toml";
+/// The copy has only this node's values, so a shared digest cannot be computed from it.
+const DIGEST_LINE: &str = "# shared digest: ";
 const KEYS: &str = "last-good.keys";
 /// Enough for reading a whole configuration.
 const STACK: usize = 512 << 10;
@@ -66,7 +70,20 @@ pub(super) fn keep(config: &NodeConfig, runtime: &RuntimeDir) -> io::Result<()> 
     text_file(origin(runtime.path()))
         .write(&format!("{kind} {}", config.source.path().display()))?;
     // A relative path: the key file is next to the copy, wherever the runtime directory is.
-    text_file(file).write(&latido_config::migrate_with_keys(config, Path::new(KEYS)))
+    let text = latido_config::migrate_with_keys(config, Path::new(KEYS));
+    let digest = config.shared_digest.map(|digest| format!("{DIGEST_LINE}{digest}\n"));
+    text_file(file).write(&(digest.unwrap_or_default() + &text))
+}
+
+/// Copies the file that has just been found to be the active configuration.
+pub(super) fn keep_file(source: &ConfigSource, runtime_dir: &Path) {
+    let copy = runtime_dir.join(LOADED_FILE);
+    let write =
+        |bytes: Vec<u8>| latido_config::replace_file(&copy, &bytes, 0o600, Durability::Process);
+    if std::fs::read(source.path()).and_then(write).is_err() {
+        // No copy is better than an outdated one. Heartbeat's directory has none.
+        let _ = std::fs::remove_file(copy);
+    }
 }
 
 /// The file that records the source of the active configuration.
@@ -94,7 +111,10 @@ pub(super) fn is_kept(runtime_dir: &Path) -> bool {
 /// The saved configuration, as if it had been read from `source`.
 pub(super) fn recall(source: &ConfigSource, runtime: &RuntimeDir) -> Option<NodeConfig> {
     let (file, _) = paths(runtime);
+    let text = text_file(file.clone()).load()?;
     let mut config = latido_config::load(&ConfigSource::Latido(file)).config?;
+    config.shared_digest =
+        text.strip_prefix(DIGEST_LINE).and_then(|rest| rest.lines().next()?.parse().ok());
     config.source = source.clone();
     Some(config)
 }
@@ -102,7 +122,9 @@ pub(super) fn recall(source: &ConfigSource, runtime: &RuntimeDir) -> Option<Node
 /// Removes the saved copy, after a clean shutdown or a failed update.
 pub(super) fn forget(runtime: &RuntimeDir) {
     let (file, keys) = paths(runtime);
-    for path in [file, keys, names(runtime), origin(runtime.path())] {
+    for path in
+        [file, keys, names(runtime), origin(runtime.path()), runtime.path().join(LOADED_FILE)]
+    {
         // A missing file is fine.
         let _ = std::fs::remove_file(path);
     }
@@ -110,11 +132,13 @@ pub(super) fn forget(runtime: &RuntimeDir) {
 
 /// Logs a warning, in the background, if the file differs from the active configuration. An
 /// administrator who sees the engine restart might assume that the file was read.
-pub(super) fn compare(config: &NodeConfig) -> io::Result<()> {
-    let config = config.clone();
+pub(super) fn compare(config: &NodeConfig, me: usize, runtime_dir: &Path) -> io::Result<()> {
+    let (config, runtime_dir) = (config.clone(), runtime_dir.to_owned());
     let look = move || {
         let path = config.source.path().display();
-        match latido_config::load(&config.source).config {
+        match latido_config::load_as(&config.source, config.nodes.get(me).map(String::as_str))
+            .config
+        {
             None => log::warn!(
                 "{path} is invalid and was not loaded: using the last good configuration; run \
                  `latido check`, fix the file and reload"
@@ -122,7 +146,7 @@ pub(super) fn compare(config: &NodeConfig) -> io::Result<()> {
             Some(file) if file != config => log::warn!(
                 "{path} was edited but not reloaded: run `latido check`, then `latido reload`"
             ),
-            Some(_) => {}
+            Some(_) => keep_file(&config.source, &runtime_dir),
         }
     };
     thread::start("file", STACK, look).map(drop)

@@ -43,6 +43,7 @@ mod wires;
 pub mod witness;
 
 pub use child_roles::run_child_role;
+pub use last_good::LOADED_FILE;
 pub use last_good::source as kept_source;
 pub use latido_config::core_config;
 pub use watchdog::MANAGER_REBOOTS;
@@ -97,7 +98,7 @@ pub fn run(options: &EngineOptions) -> u8 {
     let _ = rustix::thread::set_name(c"latido");
     let again = supervisor::is_started_again();
     // Before the directory is touched: a first engine whose file is bad leaves no trace.
-    let read = if again { None } else { read_file(options) };
+    let read = if again { None } else { read_first(options) };
     if read.is_none() && !again && !goes_on(options) {
         return supervisor::EXIT_CONFIG;
     }
@@ -108,10 +109,13 @@ pub fn run(options: &EngineOptions) -> u8 {
             return refuse(final_at_first(again, supervisor::EXIT_BUSY), &error.to_string());
         }
     };
+    if read.is_some() {
+        last_good::keep_file(&options.source, runtime.path());
+    }
     let Some(config) = read.or_else(|| in_force(options, &runtime)) else {
         return supervisor::EXIT_CONFIG;
     };
-    let me = match find_me(&config, options, !again) {
+    let me = match config.local_node(options.node.as_deref()) {
         Ok(me) => me,
         // The host name may be set by the next attempt.
         Err(error) => return refuse(supervisor::EXIT_BUSY, &error),
@@ -178,25 +182,25 @@ fn goes_on(options: &EngineOptions) -> bool {
     same
 }
 
-/// This machine's index among the nodes. DHCP or a cloud may set the host name late in the boot, so
-/// the `first` engine under a service manager, which restarts it on exit, retries for a while.
-fn find_me(config: &NodeConfig, options: &EngineOptions, first: bool) -> Result<usize, String> {
+/// Reads the file for the first engine. DHCP or a cloud may set the host name late in the boot, so
+/// under a service manager it waits a while for this machine to become one of the nodes.
+fn read_first(options: &EngineOptions) -> Option<NodeConfig> {
     const PATIENCE: std::time::Duration = std::time::Duration::from_secs(10);
     const LOOK: std::time::Duration = std::time::Duration::from_millis(250);
-    let begun = std::time::Instant::now();
-    loop {
-        let found = config.local_node(options.node.as_deref());
-        let waits = first && options.node.is_none() && SdNotify::from_env().is_heard();
-        if found.is_ok() || !waits || begun.elapsed() >= PATIENCE {
-            return found;
-        }
+    let (before, begun) = (rustix::system::uname(), std::time::Instant::now());
+    let config = read_file(options)?;
+    let waits = options.node.is_none() && SdNotify::from_env().is_heard();
+    while waits && config.find_node(None).is_err() && begun.elapsed() < PATIENCE {
         std::thread::sleep(LOOK);
     }
+    // The host name selects the per-node values.
+    let renamed = rustix::system::uname().nodename() != before.nodename();
+    if renamed { read_file(options) } else { Some(config) }
 }
 
 /// Reads the configuration file; `None`: it is invalid, and the errors were printed.
 fn read_file(options: &EngineOptions) -> Option<NodeConfig> {
-    let loaded = latido_config::load(&options.source);
+    let loaded = latido_config::load_as(&options.source, options.node.as_deref());
     latido_config::print_all(&loaded.diagnostics);
     loaded.config
 }
@@ -266,7 +270,7 @@ fn serve(
     let (mut engine, server) =
         startup.engine(in_force, remembered, noted, signals, tongue, started)?;
     if supervisor::is_started_again() {
-        last_good::compare(config).map_err(say("cannot start a thread"))?;
+        last_good::compare(config, me, runtime.path()).map_err(say("cannot start a thread"))?;
         removed_groups::watch(config, runtime.path()).map_err(say("cannot start a thread"))?;
     }
     programs.start(config).map_err(say("cannot start a thread"))?;

@@ -63,7 +63,7 @@ impl Reload {
         if let Some(now) = self.next.lock().ok().and_then(|mut next| next.take()) {
             self.config = now;
         }
-        let loaded = latido_config::load(&self.options.source);
+        let loaded = latido_config::load_as(&self.options.source, self.options.node.as_deref());
         latido_config::log_all(&loaded.diagnostics);
         let Some(new) = loaded.config else {
             let error = |found: &&latido_config::Diagnostic| {
@@ -77,6 +77,7 @@ impl Reload {
             ));
         };
         if new == self.config {
+            super::last_good::keep_file(&new.source, self.place.path());
             let note = match new.monitor.settings.text("mon_cf") {
                 Some(file) => format!("no changes; rereading {file}"),
                 None => "no changes".to_owned(),

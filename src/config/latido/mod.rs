@@ -10,6 +10,7 @@ mod link;
 mod monitor;
 mod monitoring;
 mod panel;
+pub(super) mod per_node;
 mod programs;
 mod references;
 mod resource_kinds;
@@ -23,11 +24,13 @@ mod webhook;
 pub(super) mod witness;
 
 use super::characters::Syntax;
-use super::diagnostic::{At, Diagnostics, Located};
+use super::diagnostic::{Diagnostics, Located};
 use super::fence::{RawFencing, default_stop_failure};
 use super::raw::{Raw, RawTiming};
 use super::suggest::did_you_mean;
-use super::{ClusterKeys, ConfigSource, KeyRing, Log, Rule, StopFailure, files, keys, values};
+use super::{
+    ClusterKeys, ConfigSource, KeyRing, Log, NodeConfig, Rule, StopFailure, files, keys, values,
+};
 pub use link::{ETHERTYPE, PORT};
 pub use monitor::plan_of;
 use std::path::{Path, PathBuf};
@@ -39,12 +42,42 @@ use toml::de::{DeTable, DeValue};
 /// Longest cluster name, in bytes; enough for a name derived from eight node names.
 const CLUSTER_MAX: usize = 640;
 
-/// Reads `latido.toml`; reports an error and returns `None` if it cannot be read or parsed.
-pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> Option<Raw> {
+/// Reads and validates `latido.toml` for `node`, or else for this machine. `None`: it has errors,
+/// which are reported.
+pub(super) fn load(
+    path: &Path,
+    node: Option<&str>,
+    ring: KeyRing<'_>,
+    report: &mut Diagnostics,
+) -> Option<NodeConfig> {
     let cure = "create it (see docs/configuration.md), or pass its path with --config";
     let (file, text) = files::text(report, path, Syntax::Toml, cure)?;
     let document = syntax::parse(&text, file, report)?;
-    let document = TomlTable::document(document.get_ref(), file);
+    let load_for = |node: Option<&str>, ring, report: &mut Diagnostics| {
+        let mut document = document.get_ref().clone();
+        let varies = per_node::select(&mut document, node, file, report);
+        let raw = read(TomlTable::document(&document, file), path, ring, report);
+        super::check::check(raw, report).map(|config| (config, varies))
+    };
+    let (mut config, varies) = load_for(node, ring, report)?;
+    if varies {
+        let mut digests = Vec::new();
+        for node in &config.nodes {
+            // Another node's warnings may be about its machine, so they are dropped if it is valid.
+            let mut other = Diagnostics::default();
+            other.file(path, &text);
+            let Some((config, _)) = load_for(Some(node), KeyRing::Elsewhere, &mut other) else {
+                *report = other;
+                return None;
+            };
+            digests.push(config.digest());
+        }
+        config.shared_digest = super::digest::shared(&digests);
+    }
+    Some(config)
+}
+
+fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> Raw {
     document.only(&TOP, report);
     let (cluster, nodes) = read_cluster(&document, report);
     let witnesses = read_witnesses(&document, report);
@@ -58,9 +91,9 @@ pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> 
     let timing = read_timing(&document, report);
     let syncs = sync::read(&document, &mut groups, &timing.failback_delay, report);
     let uplinks = uplink::read(&document, &nodes, &mut groups, report);
-    Some(Raw {
+    Raw {
         source: ConfigSource::Latido(path.to_path_buf()),
-        whole: At::file(file),
+        whole: document.at,
         cluster,
         nodes,
         witnesses,
@@ -89,7 +122,7 @@ pub(super) fn read(path: &Path, ring: KeyRing<'_>, report: &mut Diagnostics) -> 
         groups,
         log: read_log(&document, report),
         realtime: read_realtime(&document, report),
-    })
+    }
 }
 
 /// Parses the text of a single `[[link]]`.

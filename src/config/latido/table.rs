@@ -462,7 +462,11 @@ impl TomlValue<'_> {
     /// Reports a value of the wrong type.
     pub(super) fn wrong<T>(&self, wanted: &str, report: &mut Diagnostics) -> Option<T> {
         let message = format!("`{}` is {}", self.key, type_name(self.value));
-        report.error(self.at, message, format!("it must be {wanted}"));
+        let mut fix = format!("it must be {wanted}");
+        if self.value.is_table() && !wanted.contains("table") {
+            fix += "; per-node values are not allowed here";
+        }
+        report.error(self.at, message, fix);
         None
     }
 }
