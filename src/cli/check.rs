@@ -20,7 +20,10 @@ mod uplink;
 mod watchdog;
 mod witness;
 
+pub(super) use interfaces::LocalNetwork;
+pub(super) use local_machine::{AddressProbe, look as machine_findings};
 pub(super) use page::page_obstacles;
+pub(super) use serial::ports as serial_ports;
 
 pub use times::Tried;
 
@@ -29,7 +32,7 @@ pub use crate::released::program::cli_check::*;
 use latido_config::lease::KERNEL_LIFETIME;
 use latido_config::{
     ConfigSource, Diagnostic, Failback, Link, LinkMismatch, Loaded, Medium, NodeConfig, Rule,
-    Severity, about, colours, deaf_links, describe, disagreements, format_duration, load,
+    Severity, about, colours, deaf_links, describe, disagreements, format_duration, load_as,
 };
 use latido_platform::sort::SharedSort;
 use std::fmt::Write as _;
@@ -143,7 +146,7 @@ impl ConfigCheck {
             let slow = takeover::slow(config).into_iter().map(|one| one.say(config));
             loaded.diagnostics.extend(slow);
             if let Ok(node) = config.find_node(name) {
-                let (found, notes) = local_machine::look(config, node);
+                let (found, notes) = local_machine::look(config, node, AddressProbe::Send);
                 loaded.diagnostics.extend(found);
                 loaded.diagnostics.extend(super::mon::look_here(config));
                 self.notes.extend(notes);
@@ -210,8 +213,8 @@ impl ConfigCheck {
 
 /// Reads a configuration. A group that no node can serve does not stop the daemon, but is reported
 /// as an error here.
-fn read(source: &ConfigSource) -> Loaded {
-    let mut loaded = load(source);
+fn read(source: &ConfigSource, node: Option<&str>) -> Loaded {
+    let mut loaded = load_as(source, node);
     for found in loaded.diagnostics.iter_mut().filter(|found| found.stops_group) {
         found.severity = Severity::Error;
     }
@@ -222,8 +225,12 @@ fn read(source: &ConfigSource) -> Loaded {
 
 /// Checks, and compares each configuration with the first.
 pub fn check(sources: Vec<ConfigSource>) -> ConfigCheck {
+    check_as(sources, None)
+}
+
+fn check_as(sources: Vec<ConfigSource>, node: Option<&str>) -> ConfigCheck {
     let mut checked: Vec<(ConfigSource, Loaded)> =
-        sources.into_iter().map(|source| (source.clone(), read(&source))).collect();
+        sources.into_iter().map(|source| (source.clone(), read(&source, node))).collect();
     let mut differing = Vec::new();
     let mut readable = checked.iter_mut().filter(|(_, loaded)| loaded.config.is_some());
     if let Some((_, Loaded { config: Some(first), .. })) = readable.next() {
@@ -274,11 +281,14 @@ pub fn run(args: CheckArgs) -> ExitCode {
         return witness::run(file, args.json);
     }
     if args.now {
-        let read: Vec<_> = sources.into_iter().map(|it| (it.clone(), load(&it))).collect();
+        let read: Vec<_> = sources
+            .into_iter()
+            .map(|it| (it.clone(), load_as(&it, args.node.as_deref())))
+            .collect();
         return now::run(&read, args.json);
     }
     let alone = sources.len() == 1;
-    let mut outcome = check(sources);
+    let mut outcome = check_as(sources, args.node.as_deref());
     // Of several configurations, at most one belongs to this machine.
     if alone || args.node.is_some() {
         outcome.find_node(args.node.as_deref());

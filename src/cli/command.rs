@@ -1,5 +1,6 @@
 //! Commands that change something: they wait for the outcome and report it.
-use super::{DaemonArgs, switchover};
+use super::{DaemonArgs, final_copy};
+use crate::cli::durations;
 use crate::setup::doctor::gate;
 use latido_api::report::{GroupReport, NodeReport, Report};
 use latido_api::states::StateWord;
@@ -60,12 +61,12 @@ Exit codes: 0 the groups are running, 1 refused or failed, 3 no daemon is runnin
 
 /// The daemon to connect to, and the timeout.
 #[derive(clap::Args, Clone, Debug)]
-struct WaitArgs {
+pub(super) struct WaitArgs {
     /// Maximum time to wait for the result [default: 60, extended while files are being copied]
-    #[arg(long, value_name = "SECONDS")]
+    #[arg(long, value_name = "TIME", value_parser = durations::seconds)]
     wait: Option<u32>,
     #[command(flatten)]
-    place: DaemonArgs,
+    pub(super) place: DaemonArgs,
 }
 
 impl WaitArgs {
@@ -130,7 +131,7 @@ pub(super) struct StartArgs {
     patience: WaitArgs,
 }
 
-fn force(names: &[String], patience: &WaitArgs) -> Result<(), CommandError> {
+pub(super) fn force(names: &[String], patience: &WaitArgs) -> Result<(), CommandError> {
     Client::connect(&patience.place.runtime_dir)?.order(Order::Force, names)?;
     Ok(())
 }
@@ -143,7 +144,7 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
     let groups = &args.groups.names;
     if !groups.is_empty() {
         let outcome = move_groups(Order::StopGroup, groups, &args.patience);
-        switchover::report_uncopied(&args.patience.place.runtime_dir, groups);
+        final_copy::report_uncopied(&args.patience.place.runtime_dir, groups);
         return conclude(Order::StopGroup, outcome);
     }
     // The runtime directory may be removed when the daemon exits.
@@ -244,7 +245,7 @@ pub(super) fn carry_out(
     move_groups(order, groups, &WaitArgs { wait: Some(wait), place: place.clone() })
 }
 
-fn move_groups(
+pub(super) fn move_groups(
     order: Order,
     names: &[String],
     patience: &WaitArgs,
@@ -253,7 +254,7 @@ fn move_groups(
     let before = client.status()?;
     let mut course = PendingCommand::new(order, before.clone(), names);
     if let Err(error) = client.order(order, names) {
-        let lacking = switchover::lacking(&before, names);
+        let lacking = final_copy::lacking(&before, names);
         return Err(match (error, lacking) {
             (error @ ClientError::Refused(_), Some(why)) => {
                 CommandError::Failed(format!("refused: {error}\n{why}"))
@@ -269,11 +270,11 @@ fn move_groups(
     loop {
         let report = client.status();
         if let Ok(report) = &report {
-            if let Some(why) = switchover::refusal(&before, report, &course.names()) {
-                switchover::call_off(&mut client, order, &before, names);
+            if let Some(why) = final_copy::refusal(&before, report, &course.names()) {
+                final_copy::call_off(&mut client, order, &before, names);
                 return Err(CommandError::Failed(why));
             }
-            copying = report.groups.iter().any(switchover::is_copying);
+            copying = report.groups.iter().any(final_copy::is_copying);
             if copying && patience.wait.is_none() {
                 deadline = Instant::now() + patience.limit();
             }
@@ -303,7 +304,7 @@ fn move_groups(
         if Instant::now() >= deadline {
             let mut state = last.unwrap_or_else(|| "the daemon is not responding".into());
             if copying {
-                switchover::call_off(&mut client, order, &before, names);
+                final_copy::call_off(&mut client, order, &before, names);
                 state += "; files were still being copied, so the switchover was cancelled";
             }
             return Err(CommandError::Failed(format!(
@@ -408,7 +409,7 @@ impl PendingCommand {
         // A late node may soon be declared dead, which frees its groups.
         let late = now.nodes.iter().any(|node| node.state == NodeState::Late);
         let moves = |group: &GroupReport| busy(&group.state) || busy(&group.local);
-        if late || groups().any(|group| moves(group) || switchover::is_copying(group)) {
+        if late || groups().any(|group| moves(group) || final_copy::is_copying(group)) {
             return None;
         }
         let me = Some(now.node.as_str());
@@ -592,7 +593,7 @@ fn end_daemon(patience: &WaitArgs) -> Result<String, CommandError> {
             if let Ok(report) = client.status() {
                 last = report;
             }
-            if patience.wait.is_none() && last.groups.iter().any(switchover::is_copying) {
+            if patience.wait.is_none() && last.groups.iter().any(final_copy::is_copying) {
                 deadline = Instant::now() + patience.limit();
             }
             if Instant::now() >= deadline {
@@ -607,7 +608,7 @@ fn end_daemon(patience: &WaitArgs) -> Result<String, CommandError> {
         }
     }
     let runtime = &patience.place.runtime_dir;
-    switchover::report_uncopied(runtime, &owned);
+    final_copy::report_uncopied(runtime, &owned);
     outcome_of_end(&last.node, &latido_node::run_dir::not_stopped(runtime), started)
 }
 

@@ -5,6 +5,7 @@ mod table;
 
 pub use crate::released::program::cli_demo::*;
 
+use crate::cli::durations;
 use clap::{Args as ClapArgs, ValueEnum};
 use fault::{DemoFault, FaultParams};
 use latido_config::{ConfigSource, Diagnostic, Severity, differences, load, print_all};
@@ -39,12 +40,14 @@ pub struct DemoArgs {
     /// Override the timing of --ha-dir: 100 ms interval, 1 s dead time.
     #[arg(long, requires = "ha_dir")]
     fast: bool,
-    /// Heartbeat interval, in milliseconds.
-    #[arg(long, value_name = "MS", default_value_t = 100, conflicts_with = "ha_dir")]
-    interval: u64,
-    /// Time without heartbeats before a node is declared dead, in milliseconds.
-    #[arg(long, value_name = "MS", default_value_t = 1000, conflicts_with = "ha_dir")]
-    dead: u64,
+    /// Heartbeat interval; a bare number is milliseconds.
+    #[arg(long, value_name = "TIME", default_value = "100ms", conflicts_with = "ha_dir",
+        value_parser = durations::milliseconds)]
+    interval: u32,
+    /// Time without heartbeats before a node is declared dead; a bare number is milliseconds.
+    #[arg(long, value_name = "TIME", default_value = "1000ms", conflicts_with = "ha_dir",
+        value_parser = durations::milliseconds)]
+    dead: u32,
     /// Heartbeat links.
     #[arg(long, value_name = "NAME,…", value_enum, value_delimiter = ',', conflicts_with = "ha_dir",
         default_values_t = [LinkName::Lan, LinkName::Crossover, LinkName::Serial])]
@@ -53,8 +56,8 @@ pub struct DemoArgs {
     #[arg(long, value_enum, default_value_t = ProbeName::Http)]
     probe: ProbeName,
     /// Duration of the `loss` and `steady` faults, in seconds.
-    #[arg(long, value_name = "S", default_value_t = 60)]
-    seconds: u64,
+    #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
+    seconds: u32,
 }
 
 const AFTER: &str = "\
@@ -200,7 +203,7 @@ fn one_run(args: &DemoArgs, program: &Path, faults: &[DemoFault]) -> LabResult<D
         }
     };
     let settings = settings(args, faults);
-    let seconds = Duration::from_secs(args.seconds);
+    let seconds = Duration::from_secs(args.seconds.into());
     let pair = match &args.ha_dir {
         None => {
             let paths = paths(&args.links);
@@ -257,10 +260,10 @@ fn one_run(args: &DemoArgs, program: &Path, faults: &[DemoFault]) -> LabResult<D
 }
 
 fn settings(args: &DemoArgs, faults: &[DemoFault]) -> PairSettings {
-    let dead = Duration::from_millis(args.dead);
+    let dead = Duration::from_millis(args.dead.into());
     let relay = faults.iter().any(|fault| fault.switch() == Switch::Relay);
     PairSettings {
-        interval: Duration::from_millis(args.interval),
+        interval: Duration::from_millis(args.interval.into()),
         dead,
         initial_dead: (dead * 5).max(Duration::from_secs(5)),
         links: args.links.iter().copied().map(LinkName::link).collect(),

@@ -6,10 +6,11 @@ mod read_only_steps;
 
 use super::DaemonArgs;
 use super::command::{CommandError, carry_out};
+use crate::cli::durations;
 use clap::ValueEnum;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError, Order};
-use latido_config::{NodeConfig, load, source_of};
+use latido_config::{NodeConfig, load_as, source_of};
 use std::io::Write as _;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -44,7 +45,7 @@ pub(super) struct DrillArgs {
     #[arg(long)]
     hands: bool,
     /// Maximum time to wait for each action.
-    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     wait: u32,
     /// Print one line of JSON.
     #[arg(long)]
@@ -124,7 +125,7 @@ pub(super) fn run(args: &DrillArgs) -> ExitCode {
             });
         }
     };
-    let config = load(&source_of(&report.config.source)).config;
+    let config = load_as(&source_of(&report.config.source), Some(&report.node)).config;
     let drill = Drill { args: args.clone(), config };
     let mut done = Vec::new();
     for (name, step) in LOOKS {

@@ -1,6 +1,7 @@
 //! `latido fence` and `latido confirm-dead`: commands that switch a machine off or declare it dead.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude};
+use crate::cli::durations;
 use latido_api::report::{NodeReport, Report};
 use latido_api::{Client, Order};
 use latido_core::Rule;
@@ -31,7 +32,7 @@ pub(super) struct FenceArgs {
     #[arg(long)]
     yes_really: bool,
     /// Maximum time to wait for the result.
-    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
+    #[arg(long, value_name = "TIME", default_value = "300s", value_parser = durations::seconds)]
     wait: u32,
     #[command(flatten)]
     place: DaemonArgs,

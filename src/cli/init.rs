@@ -8,13 +8,15 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const HELP: &str = "\
-Boards: pi-zero, pi-3, pi-4, pi-5, x86-laptop, qemu-virt-arm64. Without --board this machine is
-looked at.
+`latido pair` writes this file and sets up both machines in one step. Use `init` where ssh or
+systemd is not available.
+
+Boards: pi-zero, pi-3, pi-4, pi-5, x86-laptop, qemu-virt-arm64. The default is detected.
 
 Example:  latido init --peer laptop --address 192.168.0.20/24 --serial
 Then:     latido keygen; copy both files to the other node; latido check; latido doctor
 
-Exit codes: 0 written, 1 refused or failed, 2 usage";
+Exit codes: 0 written, 1 refused or failed, 2 usage error";
 
 /// Write a first latido.toml for this machine.
 #[derive(clap::Args, Debug)]
@@ -23,22 +25,22 @@ pub(super) struct InitArgs {
     /// The kind of machine
     #[arg(long, value_name = "NAME")]
     board: Option<String>,
-    /// The other node, as `uname -n` says there
+    /// The other node's host name (`uname -n`)
     #[arg(long, value_name = "NAME")]
     peer: String,
-    /// The address that moves, with its prefix length, such as 192.168.0.20/24
+    /// The floating address, with its prefix length, such as 192.168.0.20/24
     #[arg(long, value_name = "ADDRESS")]
     address: String,
-    /// This node, if not as `uname -n` says
+    /// This node's name [default: `uname -n`]
     #[arg(long, value_name = "NAME")]
     node: Option<String>,
     /// The cluster's name
     #[arg(long, value_name = "NAME", default_value = "home")]
     cluster: String,
-    /// The network's interface [default: the board's]
+    /// The LAN interface [default: the board's]
     #[arg(long, value_name = "NAME")]
     interface: Option<String>,
-    /// There is a serial cable to the peer
+    /// Add a serial link to the peer
     #[arg(long)]
     serial: bool,
     /// The file to write; `-` for stdout
@@ -69,7 +71,7 @@ fn write(args: &InitArgs) -> Result<String, String> {
         Some(interface) => interface.clone(),
         None => {
             let known = profile.interfaces.iter().find(there).cloned();
-            // A card for another machine tells nothing of this one's network.
+            // This machine's routes are irrelevant for another board.
             let routed = || args.board.is_none().then(routed).flatten();
             let usual = || profile.interfaces.first().cloned();
             known.or_else(routed).or_else(usual).ok_or("name the interface with --interface")?
@@ -90,23 +92,23 @@ fn write(args: &InitArgs) -> Result<String, String> {
     }
     let say = |error: std::io::Error| match error.kind() {
         std::io::ErrorKind::AlreadyExists => {
-            format!("{} is there already: remove it first, or --file -", args.file.display())
+            format!("{} already exists: remove it, or use --file -", args.file.display())
         }
-        _ => format!("{} cannot be written: {error}", args.file.display()),
+        _ => format!("cannot write {}: {error}", args.file.display()),
     };
     if let Some(dir) = args.file.parent().filter(|dir| !dir.as_os_str().is_empty()) {
         fs::create_dir_all(dir).map_err(say)?;
     }
     let mut file = fs::File::create_new(&args.file).map_err(say)?;
     if let Err(error) = file.write_all(text.as_bytes()).and_then(|()| file.sync_all()) {
-        // Half a file would be "there already" the next time.
+        // A partial file would block the next attempt.
         let _ = fs::remove_file(&args.file);
         return Err(say(error));
     }
     Ok(format!(
-        "wrote {file} for {title}, with the network on {interface}\nnext: latido keygen, if there \
-         are no keys yet; both files to {peer} as {LATIDO_TOML} and {KEYS_FILE}; there and here: \
-         latido check, latido doctor\n",
+        "wrote {file} for {title}, with the LAN on {interface}\nnext: run `latido keygen` if you \
+         have no key yet, copy {LATIDO_TOML} and {KEYS_FILE} to {peer}, and run `latido check` \
+         and `latido doctor` on both nodes\n",
         file = args.file.display(),
         title = profile.title,
         interface = wish.interface,
@@ -126,7 +128,7 @@ fn routed() -> Option<String> {
     routes.lines().find_map(default)
 }
 
-/// What was asked for is judged as every configuration is, before it stands anywhere.
+/// Validates the text before it is written.
 fn check(text: &str) -> Result<(), String> {
     let draft = std::env::temp_dir().join(format!("latido-init-{}", std::process::id()));
     fs::write(&draft, text).map_err(|error| format!("{}: {error}", draft.display()))?;
@@ -138,12 +140,12 @@ fn check(text: &str) -> Result<(), String> {
     }
 }
 
-/// The board of that name, or the one that this machine is.
+/// The board of that name, or the detected one.
 pub(super) fn board(name: Option<&str>) -> Result<Profile, String> {
     match name {
         Some(name) => named(name),
         None => detect(Path::new("/")).1.ok_or_else(|| {
-            "this machine is none of the known boards: take the nearest with --board (see --help)"
+            "this machine is not a known board: choose the closest one with --board (see --help)"
                 .into()
         }),
     }

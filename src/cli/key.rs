@@ -163,7 +163,8 @@ impl KeyTarget {
             _ => ConfigSource::find(place.config.clone(), place.ha_dir.clone())
                 .map_err(CommandError::Failed)?,
         };
-        let file = KeyFile::of(&source).map_err(CommandError::Failed)?;
+        let node = client.as_ref().map(|(_, report)| report.node.as_str());
+        let file = KeyFile::of_node(&source, node).map_err(CommandError::Failed)?;
         Ok(KeyTarget { client, file, source, runtime_dir })
     }
 

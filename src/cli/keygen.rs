@@ -43,8 +43,12 @@ pub fn generate(path: &Path, force: bool) -> Result<(), String> {
             path.display()
         ));
     }
-    let keys = ClusterKeys { authenticated: true, active: 1, keys: vec![(1, draw()?)] };
-    write(path, &key_file(&keys), force)
+    write(path, &new_key_file()?, force)
+}
+
+/// The text of a key file with a new random key.
+pub(super) fn new_key_file() -> Result<String, String> {
+    Ok(key_file(&ClusterKeys { authenticated: true, active: 1, keys: vec![(1, draw()?)] }))
 }
 
 /// 32 random bytes.

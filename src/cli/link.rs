@@ -53,8 +53,8 @@ struct LinkTestArgs {
     #[arg(long, value_name = "N")]
     vlan: Option<u16>,
     /// Maximum time to wait for a reply.
-    #[arg(long, value_name = "N", default_value_t = 5,
-          value_parser = clap::value_parser!(u32).range(1..=3600))]
+    #[arg(long, value_name = "TIME", default_value = "5s",
+          value_parser = super::durations::seconds_up_to_an_hour)]
     seconds: u32,
     /// Print one line of JSON.
     #[arg(long)]
@@ -236,14 +236,14 @@ fn configuration(
         Err(why) if named => return Err(why),
         Err(_) => return Ok(None),
     };
-    let loaded = latido_config::load(&source);
+    let node = args.node.as_deref().or(running.map(|report| report.node.as_str()));
+    let loaded = latido_config::load_as(&source, node);
     let Some(config) = loaded.config else {
         let errors = loaded.diagnostics.iter();
         let mut errors = errors.filter(|found| found.severity == latido_config::Severity::Error);
         let why = errors.next().map_or_else(String::new, ToString::to_string);
         return Err(format!("the configuration has errors (run `latido check`): {why}"));
     };
-    let node = args.node.as_deref().or(running.map(|report| report.node.as_str()));
     let me = config.local_node(node)?;
     Ok(Some((config, me)))
 }

@@ -1,5 +1,6 @@
 //! The command line: parses, dispatches, and decides the exit code in one place.
 mod advise;
+mod apply;
 pub mod check;
 mod command;
 mod condition;
@@ -10,8 +11,10 @@ pub mod demo;
 mod doctor;
 mod drbd;
 mod drill;
+mod durations;
 mod explain;
 mod fence;
+mod final_copy;
 mod heartbeat;
 mod history;
 mod image;
@@ -28,7 +31,10 @@ mod monitor;
 mod notify;
 #[cfg(feature = "desk")]
 mod page;
+mod pair;
+mod prompt;
 mod reload;
+mod remote;
 mod resource;
 mod run;
 mod status;
@@ -37,6 +43,7 @@ mod sync;
 #[cfg(feature = "monitor")]
 mod trap;
 mod uplink;
+mod usage;
 mod watchdog;
 mod witness;
 
@@ -44,40 +51,35 @@ pub use run::RunArgs;
 
 pub use crate::released::program::cli::*;
 
-use clap::{Args, CommandFactory as _, Parser, Subcommand};
+use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-/// Done.
+/// Success.
 pub const DONE: u8 = 0;
-/// Refused or failed; one line has said why and what to do.
+/// Refused or failed; a message gives the reason and the fix.
 pub const FAILED: u8 = 1;
-/// The command line makes no sense; one line says why.
+/// The command line is invalid.
 pub const USAGE: u8 = 2;
-/// No daemon runs (as LSB wants it of `status`).
+/// No daemon is running (the LSB code for `status`).
 pub const NOT_RUNNING: u8 = 3;
-/// The daemon's state cannot be told (LSB): not permitted, or it does not answer.
+/// The daemon's state is unknown (LSB): permission denied, or no response.
 pub const UNKNOWN: u8 = 4;
 
 const AFTER: &str = "\
-Examples:
-  latido demo                      see a pair fail over, on this machine, nothing to configure
-  latido check                     what is wrong with the configuration, and the cure
-  latido run                       the daemon, in the foreground
-  latido status                    nodes, links, groups, and what needs you
-  latido standby --group ftp       hand one group over, on purpose
+`latido COMMAND --help` explains a command. Most commands need root.
+Times take units: 500ms, 30s, 5m, 2h, 7d.
 
 Exit codes:
-  0  done      1  refused or failed: one line says why and what to do
-  2  usage     3  no daemon runs here     4  the daemon's state cannot be told";
+  0  success      1  refused or failed     2  usage error
+  3  no daemon is running                  4  the daemon's state is unknown";
 
 #[derive(Parser)]
 #[command(
     name = "latido",
     version,
-    about = "High availability for two to eight Linux machines: heartbeats, takeover of addresses \
-             and services",
+    about = "High availability for two to eight Linux machines",
     after_help = AFTER,
     disable_help_subcommand = true
 )]
@@ -90,88 +92,113 @@ struct Cli {
 enum CliCommand {
     /// Run the daemon in the foreground.
     Run(RunArgs),
-    /// The engine process that `run` starts and watches.
+    /// The engine process, which `run` starts and supervises.
     #[command(hide = true)]
     Engine(RunArgs),
-    /// Asks the checks of resources; the engine starts it.
+    /// The companion that runs the checks of resources.
     #[command(hide = true)]
     Watch {
         /// Only programs that run as this user.
         #[arg(long)]
         user: Option<String>,
     },
-    /// Serves the page and the metrics, and tells people what happens; the engine starts it.
+    /// The companion for the status page, metrics and notifications.
     #[cfg(feature = "desk")]
     #[command(hide = true)]
     Desk,
+    /// Validate the configuration and explain each error.
     Check(check::CheckArgs),
-    /// Show nodes, links and groups; problems first.
+    /// Show problems, nodes, links and groups.
     Status(status::StatusArgs),
-    /// Show what has happened, with causes and durations.
+    /// Show past events with their causes and durations.
     Events(history::events::EventsArgs),
-    /// Show how much of the time each group was served.
+    /// Show the availability of each group.
     Report(history::report::ReportArgs),
-    /// Say who may log in on the page.
+    /// Manage the users of the status page.
     #[cfg(feature = "desk")]
     Page(page::PageArgs),
+    /// Recommend timeouts from the measured heartbeats.
     Advise(advise::AdviseArgs),
+    /// Explain why a takeover did or did not happen.
     Explain(explain::ExplainArgs),
-    /// Hand groups over to another node.
+    /// Move groups off this node and keep them away.
     Standby(command::StandbyArgs),
-    /// Take groups over to this node.
+    /// Move groups to this node.
     Takeover(command::TakeoverArgs),
-    /// Return groups to their preferred nodes; end this node's standby and failures.
+    /// End standby and return groups to their preferred nodes.
     Failback(command::FailbackArgs),
-    /// Hand everything over and end the daemon; with --group: stop groups on all nodes.
+    /// Stop the daemon, or with --group a group on all nodes.
     Stop(command::StopArgs),
-    /// Let groups run again that were stopped with `stop --group`.
+    /// Start a group that was stopped with `stop --group`.
     Start(command::StartArgs),
-    /// Show the resources of this node; start one again, or forget its failures.
+    /// List resources, restart one or clear its failures.
     Resource(resource::ResourceArgs),
-    /// Watch everything and touch nothing, while people are at work on this machine.
+    /// Pause automatic restarts and moves while you work.
     Maintenance(maintenance::MaintenanceArgs),
-    /// Say that something that groups need is good or bad on this node.
+    /// Set a condition that groups depend on.
     Condition(condition::ConditionArgs),
-    /// Show the data of DRBD resources; decide whose is kept where two nodes have different data.
+    /// Show DRBD resources and resolve a split brain.
     Drbd(drbd::DrbdArgs),
-    /// Show files that are the same on all nodes of a group; set up how they are copied.
+    /// Set up and inspect file replication; resolve conflicts.
     Sync(sync::SyncArgs),
-    /// Show the ways out to the Internet; choose one.
+    /// Show or choose the Internet connection.
     Uplink(uplink::UplinkArgs),
-    /// Show the watched services; test, acknowledge, disable and enable them.
+    /// List, test, acknowledge or disable watched services.
     #[cfg(feature = "monitor")]
     Monitor(monitor::MonitorArgs),
-    /// Tell a watch how a service is, as mon's traps do.
+    /// Report a service's state to a watch, like mon's traps.
     #[cfg(feature = "monitor")]
     Trap(trap::TrapArgs),
-    /// Show what people were told of; try whether they are reached.
+    /// List, test or acknowledge notifications.
     #[cfg(feature = "desk")]
     Notify(notify::NotifyArgs),
-    /// Show names in the Internet that lead to whoever serves; have them told again.
+    /// Show or repeat dynamic DNS updates.
     #[cfg(feature = "desk")]
     Ddns(ddns::DdnsArgs),
-    /// Read the configuration again.
+    /// Reload the configuration on this node only.
     Reload(reload::ReloadArgs),
-    /// Switch a node's power off and on, now.
+    /// Power-cycle a node now.
     Fence(fence::FenceArgs),
-    /// Vouch that a node is off, so that its groups can be taken over.
+    /// Confirm that a node is off, to allow a takeover.
     ConfirmDead(fence::ConfirmArgs),
+    /// Convert Heartbeat, mon, lsyncd or incron files.
     Migrate(migrate::MigrateArgs),
-    /// See a pair fail over on this machine: nothing to configure, nothing left behind.
+    /// Watch a takeover between two simulated machines.
     Demo(demo::DemoArgs),
+    /// Generate the cluster key, for a manual set-up.
     Keygen(keygen::KeygenArgs),
+    /// Rotate the cluster key without downtime.
     Key(key::KeyArgs),
+    /// Test a link: wiring, speed, firewall and key.
     Link(link::LinkArgs),
+    /// Write a first latido.toml, for a manual set-up.
     Init(init::InitArgs),
+    /// Find problems of this machine and show how to fix them.
     Doctor(doctor::DoctorArgs),
+    /// Test links, switchovers and fencing on a running cluster.
     Drill(drill::DrillArgs),
+    /// Install Latido on a Raspberry Pi's SD card.
     Image(image::ImageArgs),
+    /// Run a witness (a third vote) or set up a witness board.
     Witness(witness::WitnessArgs),
-    /// Have the watchdog handed over; prove that it resets this machine.
+    /// Set up or test the hardware watchdog.
     Watchdog(watchdog::WatchdogArgs),
+    /// Set up two machines over ssh, or replace a dead node.
+    Pair(pair::PairArgs),
+    /// Copy this node's configuration to all nodes and reload.
+    Apply(apply::ApplyArgs),
+    /// Move groups to the other node.
+    Switchover(switchover::SwitchoverArgs),
+    /// The process that `pair` and `apply` start on each machine.
+    #[command(hide = true)]
+    Agent {
+        /// Only print the protocol version.
+        #[arg(long)]
+        protocol: bool,
+    },
 }
 
-/// Which daemon is meant.
+/// The daemon to connect to.
 #[derive(Args, Clone, Debug)]
 pub struct DaemonArgs {
     /// Runtime directory of the daemon.
@@ -179,9 +206,18 @@ pub struct DaemonArgs {
     pub runtime_dir: PathBuf,
 }
 
-/// The command line as it is defined: what manual pages are made of.
+/// The definition of the command line, from which the manual pages are generated.
 pub fn definition() -> clap::Command {
-    Cli::command()
+    let mut root = Cli::command();
+    usage::add_synonyms(&mut root);
+    usage::with_grouped_help(root)
+}
+
+fn parse() -> CliCommand {
+    let root = definition();
+    let words = usage::reorder(&root, std::env::args_os().collect());
+    let parsed = Cli::from_arg_matches_mut(&mut root.get_matches_from(words));
+    parsed.unwrap_or_else(|error| error.exit()).command
 }
 
 /// Runs the program and returns its exit code: 0 done, 1 refused or failed, 2 usage, 3 not
@@ -204,7 +240,11 @@ fn run_command() -> ExitCode {
     if let Some(code) = latido_lab::subcommand(&args) {
         return code;
     }
-    match Cli::parse().command {
+    match parse() {
+        CliCommand::Pair(args) => pair::run(&args),
+        CliCommand::Apply(args) => apply::run(&args),
+        CliCommand::Agent { protocol } => remote::agent::run(protocol),
+        CliCommand::Switchover(args) => switchover::run(&args),
         CliCommand::Run(args) => run::run(&args),
         CliCommand::Engine(args) => run::engine(&args),
         CliCommand::Watch { user } => ExitCode::from(latido_checks::companion::run(user)),
@@ -254,13 +294,13 @@ fn run_command() -> ExitCode {
     }
 }
 
-/// Prints to stdout; false if it could not be written, which is then said. A reader that has seen
-/// enough (`| head`) is no failure.
+/// Prints to stdout; on failure, reports it and returns false. A closed pipe (`| head`) is not a
+/// failure.
 pub(crate) fn show(text: &str) -> bool {
     let mut out = std::io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
-            complain(format_args!("the output could not be written: {error}"));
+            complain(format_args!("cannot write the output: {error}"));
             false
         }
         _ => true,
@@ -269,6 +309,6 @@ pub(crate) fn show(text: &str) -> bool {
 
 /// One line on stderr, `latido: …`.
 fn complain(text: impl std::fmt::Display) {
-    // Nobody is left to be told if it cannot be written.
+    // There is nowhere to report a failure.
     let _ = writeln!(std::io::stderr(), "latido: {text}");
 }

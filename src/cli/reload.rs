@@ -1,6 +1,7 @@
 //! `latido reload`: reloads the configuration and reports the effect on this node's groups.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude, is_under_way, state, timed};
+use crate::cli::durations;
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, Order};
 use latido_core::io::Phase;
@@ -32,7 +33,7 @@ Exit codes: 0 applied, 1 not applied or a new resource failed to start, 3 no dae
 #[command(after_help = AFTER)]
 pub(super) struct ReloadArgs {
     /// Maximum time to wait for resources to stop and start.
-    #[arg(long, value_name = "SECONDS", default_value_t = WAIT)]
+    #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     wait: u32,
     #[command(flatten)]
     place: DaemonArgs,

@@ -1,5 +1,6 @@
 //! `latido status`: the state of the cluster on one screen, with problems and their fixes.
 mod fence;
+mod nagios;
 mod screen;
 
 use super::DaemonArgs;
@@ -14,7 +15,9 @@ Problems are listed first, each with its fix. Only problems are coloured; NO_COL
 --json prints one line of JSON; its `schema` number changes only when the meaning of a field does.
 With a Spanish locale (LANG=es_ES.UTF-8) the output is in Spanish. JSON is never translated.
 
-Exit codes: 0 the daemon is running (even with problems), 3 not running, 4 it cannot be queried";
+Exit codes: 0 the daemon is running (even with problems), 3 not running, 4 it cannot be queried
+With --check: 0 OK, 1 WARNING (a problem, but clients are served), 2 CRITICAL (an outage, or no
+daemon is running), 3 UNKNOWN (this node is isolated, or the daemon cannot be queried)";
 
 /// Arguments of `latido status`.
 #[derive(clap::Args, Clone, Debug)]
@@ -26,6 +29,9 @@ pub(super) struct StatusArgs {
     /// Refresh every second, until Ctrl-C.
     #[arg(long, short, conflicts_with = "json")]
     watch: bool,
+    /// Print one line and exit like a Nagios plugin.
+    #[arg(long, conflicts_with_all = ["json", "watch"])]
+    check: bool,
     #[command(flatten)]
     place: DaemonArgs,
 }
@@ -36,6 +42,12 @@ const WATCH: std::time::Duration = std::time::Duration::from_secs(1);
 pub(super) fn run(args: &StatusArgs) -> ExitCode {
     if args.watch {
         return watch(args);
+    }
+    if args.check {
+        let status = Client::connect(&args.place.runtime_dir).and_then(|mut it| it.status());
+        let (code, line) = nagios::output(&status);
+        super::show(&line);
+        return ExitCode::from(code);
     }
     let shown = Client::connect(&args.place.runtime_dir).and_then(|mut client| {
         if args.json {
@@ -85,6 +97,16 @@ fn watch(args: &StatusArgs) -> ExitCode {
             return ExitCode::from(super::FAILED);
         }
         std::thread::sleep(WATCH);
+    }
+}
+
+/// A group's health in a few words: `web is serving on pi`.
+pub(super) fn health_line(group: &latido_api::report::GroupReport) -> String {
+    let text = format!("{} is {}", group.name, group.health.state);
+    match (&group.owner, group.health.why.as_str()) {
+        (Some(owner), "") => format!("{text} on {owner}"),
+        (None, "") => text,
+        (_, why) => format!("{text} ({why})"),
     }
 }
 

@@ -1,66 +1,123 @@
-//! The state of a group's file sync, as needed by the commands that move the group.
+//! `latido switchover`: a planned move of groups, from either node of a pair.
+use super::command::{CommandError, WaitArgs, conclude_as, force, move_groups};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, Order};
-use std::path::Path;
+use std::process::ExitCode;
 
-/// Whether the owner of a group is copying its files for a switchover.
-pub(super) fn is_copying(group: &GroupReport) -> bool {
-    group.copies.iter().any(|copy| copy.copying)
+const AFTER: &str = "\
+A group that runs on this node moves to another one; a group that runs elsewhere moves here. Without
+GROUP it moves this node's groups or, if there are none, all groups. They stay on the new node until
+`latido failback`. Unlike `latido standby`, this does not put the node in standby.
+
+Examples:
+  latido switchover
+  latido switchover web --to pi
+
+Exit codes: 0 moved, 1 refused or failed, 3 no daemon is running";
+
+#[derive(clap::Args)]
+#[command(after_help = AFTER)]
+pub(super) struct SwitchoverArgs {
+    /// The groups to move
+    #[arg(value_name = "GROUP")]
+    groups: Vec<String>,
+    /// The same as GROUP; may be repeated
+    #[arg(long, value_name = "NAME")]
+    group: Vec<String>,
+    /// Move the groups, by default all, to this node
+    #[arg(long, value_name = "NODE")]
+    to: Option<String>,
+    /// Move the groups even if their newest files cannot be copied first
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    patience: WaitArgs,
 }
 
-/// The node that has cancelled a switchover of this group since `before`.
-fn refused_by<'a>(before: &Report, group: &'a GroupReport) -> Option<&'a str> {
-    let before = before.groups.iter().find(|known| known.name == group.name)?;
-    let owner = before.owner.as_deref()?;
-    let (then, now) = (before.copy_on(owner)?, group.copy_on(owner)?);
-    (then.refusals != now.refusals).then_some(now.node.as_str())
+pub(super) fn run(args: &SwitchoverArgs) -> ExitCode {
+    conclude_as("switchover", switch_over(args))
 }
 
-/// Why one of these groups has not moved, if its files are the reason.
-pub(super) fn refusal(before: &Report, now: &Report, names: &[&str]) -> Option<String> {
-    let mut groups = now.groups.iter().filter(|group| names.contains(&group.name.as_str()));
-    groups.find_map(|group| {
-        let (name, owner) = (&group.name, refused_by(before, group)?);
-        Some(format!(
-            "{name} stays on {owner}: its latest files could not be copied to the other node. \
-             Run `latido sync status` on both nodes for the cause, and `latido sync pending` to \
-             list them. Add --force to move it anyway; they are then saved on {owner} as \
-             conflict copies"
-        ))
-    })
-}
-
-/// A hint to add when no node can take these groups (all groups if `names` is empty).
-pub(super) fn lacking(report: &Report, names: &[String]) -> Option<String> {
-    let named = |group: &&GroupReport| names.is_empty() || names.contains(&group.name);
-    report.groups.iter().filter(named).find_map(|group| {
-        let node = &group.copies.iter().find(|copy| copy.barred)?.node;
-        Some(format!(
-            "{node} is missing files of {}: see `latido sync status`. To move the group without \
-             them, add --force",
-            group.name
-        ))
-    })
-}
-
-/// Cancels an unfinished order, so that the group does not move unexpectedly later.
-pub(super) fn call_off(client: &mut Client, order: Order, before: &Report, names: &[String]) {
-    // If the daemon does not answer, it has forgotten the order, or will report it in its status.
-    let _ = client.order(Order::CallOff, names);
-    let was_standby = before.nodes.iter().any(|node| node.me && node.standby);
-    if order == Order::Standby && names.is_empty() && !was_standby {
-        let _ = client.order(Order::Fit, &[]);
-    }
-}
-
-/// Warns about files that were not copied when these groups stopped on this node.
-pub(super) fn report_uncopied(runtime: &Path, groups: &[String]) {
-    for group in groups {
-        if let Some(why) = latido_node::run_dir::take_uncopied(runtime, group) {
-            super::complain(format_args!(
-                "stop: not all files of {group} were copied ({why}). They stay on this node, and \
-                 will be copied or reported when it reconnects to its peer"
-            ));
+fn switch_over(args: &SwitchoverArgs) -> Result<String, CommandError> {
+    let report = Client::connect(&args.patience.place.runtime_dir)?.status()?;
+    let names = [&args.groups[..], &args.group[..]].concat();
+    let to = args.to.as_deref().map(str::to_ascii_lowercase);
+    let moves = plan(&report, &names, to.as_deref()).map_err(CommandError::Failed)?;
+    let mut done = Vec::new();
+    for (order, groups) in [Order::Standby, Order::Takeover].into_iter().zip(moves) {
+        if !groups.is_empty() {
+            if args.force {
+                force(&groups, &args.patience)?;
+            }
+            done.push(move_groups(order, &groups, &args.patience)?);
         }
+    }
+    Ok(if done.is_empty() { "nothing to move".to_owned() } else { done.join("; ") })
+}
+
+/// The groups that leave this node, and those that come here.
+fn plan(report: &Report, names: &[String], to: Option<&str>) -> Result<[Vec<String>; 2], String> {
+    if let Some(name) = names.iter().find(|name| report.groups.iter().all(|it| it.name != **name)) {
+        return Err(format!("unknown group {name}: see `latido status`"));
+    }
+    if let Some(node) = to.filter(|node| report.nodes.iter().all(|it| it.name != *node)) {
+        return Err(format!("unknown node {node}: see `latido status`"));
+    }
+    let is_here = |group: &GroupReport| group.owner.as_ref() == Some(&report.node);
+    let all = to.is_some() || !report.groups.iter().any(is_here);
+    let chosen = |group: &&GroupReport| match names {
+        [] => !group.stopped_by_hand && group.prefer.len() > 1 && (all || is_here(group)),
+        _ => names.contains(&group.name),
+    };
+    let (mut leave, mut come) = (Vec::new(), Vec::new());
+    for group in report.groups.iter().filter(chosen) {
+        let name = group.name.clone();
+        let only = |node| group.candidates.iter().all(|it| it == node || *it == report.node);
+        match to {
+            Some(node) if group.owner.as_deref() == Some(node) => {}
+            Some(node) if node != report.node && !(is_here(group) && only(node)) => {
+                return Err(format!("to move {name} to {node}, run this command on {node}"));
+            }
+            _ if is_here(group) => leave.push(name),
+            _ => come.push(name),
+        }
+    }
+    Ok([leave, come])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_api::report::NodeReport;
+
+    /// On node `a`: `web` runs here, `mail` on `b`.
+    fn moves(nodes: &[&str], names: &[&str], to: Option<&str>) -> Result<String, String> {
+        let owned = |words: &[&str]| words.iter().map(ToString::to_string).collect::<Vec<_>>();
+        let group = |(name, owner): (&str, &str)| GroupReport {
+            name: name.into(),
+            owner: Some(owner.into()),
+            prefer: owned(nodes),
+            candidates: owned(nodes),
+            ..GroupReport::default()
+        };
+        let node = |name| NodeReport { name, ..NodeReport::default() };
+        let report = Report {
+            node: "a".into(),
+            nodes: owned(nodes).into_iter().map(node).collect(),
+            groups: [("web", "a"), ("mail", "b")].map(group).into(),
+            ..Report::default()
+        };
+        Ok(plan(&report, &owned(names), to)?.map(|groups| groups.concat()).join("/"))
+    }
+
+    #[test]
+    fn groups_go_only_where_they_were_sent() {
+        let pair = |names, to| moves(&["a", "b"], names, to);
+        assert_eq!(pair(&[], None), Ok("web/".into()));
+        assert_eq!(pair(&["web", "mail"], None), Ok("web/mail".into()));
+        assert_eq!(pair(&[], Some("a")), Ok("/mail".into()));
+        assert_eq!(pair(&["mail"], Some("b")), Ok("/".into()));
+        assert!(pair(&["ftp"], None).is_err() && pair(&[], Some("c")).is_err());
+        assert!(moves(&["a", "b", "c"], &["web"], Some("c")).is_err());
     }
 }

@@ -1,6 +1,7 @@
 //! `latido watchdog`: setup of the watchdog device, and a test that it resets this machine.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude};
+use crate::cli::durations;
 use clap::Subcommand;
 use latido_api::{Client, ClientError, Order};
 use latido_config::{Durability, replace_file};
@@ -95,7 +96,7 @@ struct WatchdogTestArgs {
     #[arg(long, value_name = "PATH", default_value = "/dev/watchdog0")]
     device: PathBuf,
     /// Watchdog timeout, if no daemon is running.
-    #[arg(long, value_name = "SECONDS", default_value_t = 10)]
+    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = durations::seconds)]
     timeout: u32,
     /// State directory of the daemon.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]

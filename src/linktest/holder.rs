@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 /// A process that has the device open.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct DeviceHolder {
+pub(crate) struct DeviceHolder {
     pub(super) pid: u32,
-    pub(super) name: String,
+    pub(crate) name: String,
 }
 
 /// Modem lines at our end: what the other end switches.
@@ -18,7 +18,7 @@ pub(super) struct LineLevels {
 }
 
 /// Another process that has the device open, whatever its file is called there.
-pub(super) fn of(device: &Path) -> Option<DeviceHolder> {
+pub(crate) fn of(device: &Path) -> Option<DeviceHolder> {
     let wanted = std::fs::metadata(device).ok()?;
     let same = |path: PathBuf| {
         // The master's side of a pseudo-terminal is another device.
@@ -41,7 +41,7 @@ pub(super) fn of(device: &Path) -> Option<DeviceHolder> {
 }
 
 /// Whether the kernel writes its messages there.
-pub(super) fn is_console(device: &Path) -> bool {
+pub(crate) fn is_console(device: &Path) -> bool {
     let real = std::fs::canonicalize(device).unwrap_or_else(|_| device.to_owned());
     let Some(name) = real.file_name().and_then(|name| name.to_str()) else { return false };
     let consoles = std::fs::read_to_string("/proc/consoles").unwrap_or_default();

@@ -13,7 +13,7 @@
 //! ```
 mod daemon;
 mod diagnosis;
-mod holder;
+pub(crate) mod holder;
 mod probe;
 
 pub use daemon::asked;

@@ -17,8 +17,9 @@ use std::fmt;
 
 const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISCSI);
 const FORMAT: &[u8] = b"latido flight 1\n";
-/// The version of this program: no other one replays its records.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// The versions whose records this one can replay.
+const REPLAYED: [&str; 2] = ["0.1.0", VERSION];
 
 /// The metadata that can be read without a replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -148,7 +149,7 @@ impl Dump {
 
     /// Whether this version of the program can replay it.
     pub(super) fn is_ours(&self) -> bool {
-        self.head.version == VERSION
+        REPLAYED.contains(&self.head.version.as_str())
     }
 }
 

@@ -5,15 +5,15 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::{fs, io};
 
-const UNIT: &str = include_str!("../../packaging/systemd/latido.service");
-const SYSUSERS: &str = include_str!("../../packaging/sysusers.d/latido.conf");
+pub(crate) const UNIT: &str = include_str!("../../packaging/systemd/latido.service");
+pub(crate) const SYSUSERS: &str = include_str!("../../packaging/sysusers.d/latido.conf");
 const TMPFILES: &str = include_str!("../../packaging/tmpfiles.d/latido.conf");
 /// The directory for the symlink that enables the unit.
 const WANTS: &str = "etc/systemd/system/multi-user.target.wants";
 /// ELF architectures (`e_machine`).
-const AARCH64: u16 = 183;
-const ARM: u16 = 40;
-const X86_64: u16 = 62;
+pub(crate) const AARCH64: u16 = 183;
+pub(crate) const ARM: u16 = 40;
+pub(crate) const X86_64: u16 = 62;
 
 /// What goes onto the card.
 #[derive(Clone, Debug)]
@@ -88,10 +88,8 @@ fn look(
         ));
     }
     let program = read(cargo.program)?;
-    let machine = program.get(18..20).map(|two| u16::from_le_bytes([two[0], two[1]]));
-    let elf = program.starts_with(b"\x7fELF");
     let runs = |kind: &str| profile.targets.iter().any(|target| target.starts_with(kind));
-    match machine.filter(|_| elf) {
+    match elf_machine(&program) {
         Some(AARCH64) if runs("aarch64") => {}
         Some(ARM) if runs("arm") => {}
         Some(X86_64) if runs("x86_64") => {}
@@ -125,6 +123,12 @@ fn look(
         return Err(format!("{why}; pass --config and --keys, or omit --enable"));
     }
     Ok(())
+}
+
+/// The `e_machine` of an ELF program.
+pub(crate) fn elf_machine(program: &[u8]) -> Option<u16> {
+    let field = program.get(18..20).filter(|_| program.starts_with(b"\x7fELF"))?;
+    Some(u16::from_le_bytes([field[0], field[1]]))
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, String> {

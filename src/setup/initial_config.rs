@@ -1,9 +1,8 @@
 //! The first `latido.toml` of a machine: short, complete, and explained.
 use super::Profile;
-use latido_config::toml_string;
-use std::fmt::Write as _;
+use latido_config::{per_node_value, toml_string};
 
-/// What the first configuration is to say.
+/// The choices for a first configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InitialConfig {
     /// The cluster's name.
@@ -12,7 +11,7 @@ pub struct InitialConfig {
     pub nodes: [String; 2],
     /// The network's interface.
     pub interface: String,
-    /// The address that moves, with its prefix length.
+    /// The floating address, with its prefix length.
     pub address: String,
     /// Whether there is a serial cable.
     pub serial: bool,
@@ -20,64 +19,112 @@ pub struct InitialConfig {
     pub keys: String,
 }
 
-/// The text of the file. Everything in it is checked by `latido check` like any other.
+/// The text of the file that `latido init` writes.
 pub fn first_config(profile: &Profile, wish: &InitialConfig) -> String {
-    let [one, other] = wish.nodes.each_ref().map(|node| toml_string(node));
-    let mut text = format!(
-        "# Latido on {title}; the same file on both nodes. Check it: latido check\n\
-         # Every key is explained in docs/configuration.md.\n\
-         [cluster]\n\
-         name  = {cluster}\n\
-         nodes = [{one}, {other}]   # as `uname -n` says; the first is preferred\n\n\
-         [timing]\n\
-         interval     = \"200ms\"\n\
-         warn         = \"1s\"\n\
-         dead         = \"2s\"      # `latido advise` recommends from what it has measured\n\
-         initial_dead = \"30s\"\n\n\
-         [quorum]\n\
-         # Two nodes that no third one judges: with every path cut, both will own everything.\n\
-         # A witness (rule = \"majority\") or a power switch (rule = \"fencing\") ends that.\n\
-         rule = \"assume-dead\"\n\n\
-         [keys]\n\
-         file = {keys}   # made by `latido keygen`, copied to the other node\n\n\
+    let (uart, interface) = (&profile.uart, toml_string(&wish.interface));
+    let begin = if wish.serial { "" } else { "# " };
+    let links = format!(
+        "# If a name differs between the nodes, give it for each one: {example}\n\
          [[link]]\n\
          udp       = \"broadcast\"\n\
-         interface = {interface}\n\n",
-        title = profile.title,
-        cluster = toml_string(&wish.cluster),
-        keys = toml_string(&wish.keys),
-        interface = toml_string(&wish.interface),
-    );
-    let uart = &profile.uart;
-    let begin = if wish.serial { "" } else { "# " };
-    let baud = uart.max.min(115_200);
-    // Cannot fail: a String takes everything.
-    let _ = write!(
-        text,
-        "# The cable that network trouble does not touch ({level}).\n\
+         interface = {interface}\n\n\
+         # A serial cable keeps working when the network fails ({level}).\n\
          # {pins}\n\
          {begin}[[link]]\n\
          {begin}serial = {device}\n\
          {begin}baud   = {baud}\n\n",
+        example = per_node_value(&[(&wish.nodes[0], "eth0"), (&wish.nodes[1], "eno1")]),
         level = uart.level,
         pins = uart.pins,
         device = toml_string(&uart.device),
+        baud = uart.max.min(115_200),
     );
-    let _ = write!(
-        text,
-        "[[group]]\n\
-         name      = \"web\"\n\
-         prefer    = [{one}, {other}]\n\
-         failback  = \"manual\"    # or \"auto\": back to {first} when it is stable again\n\
-         resources = [\n\
-         \x20 {{ address = {address}, interface = {interface} }},\n\
-         \x20 # {{ service = \"nginx\" }},\n\
-         ]\n",
-        first = wish.nodes[0],
-        address = toml_string(&wish.address),
-        interface = toml_string(&wish.interface),
-    );
-    text
+    let template = ConfigTemplate {
+        cluster: &wish.cluster,
+        nodes: [&wish.nodes[0], &wish.nodes[1]],
+        witness: None,
+        keys: &wish.keys,
+        links: &links,
+        address: &wish.address,
+        interface: &interface,
+        page: false,
+    };
+    template.text()
+}
+
+/// The file that `init` and `pair` write. Its settings are the documented defaults.
+pub(crate) struct ConfigTemplate<'a> {
+    pub(crate) cluster: &'a str,
+    pub(crate) nodes: [&'a str; 2],
+    pub(crate) witness: Option<&'a str>,
+    pub(crate) keys: &'a str,
+    /// `[[link]]` tables.
+    pub(crate) links: &'a str,
+    pub(crate) address: &'a str,
+    /// A TOML value.
+    pub(crate) interface: &'a str,
+    /// Whether the status page is on, or only shown as a comment.
+    pub(crate) page: bool,
+}
+
+impl ConfigTemplate<'_> {
+    pub(crate) fn text(&self) -> String {
+        let ConfigTemplate { links, interface, .. } = self;
+        let [one, other, cluster, keys, address] =
+            [self.nodes[0], self.nodes[1], self.cluster, self.keys, self.address].map(toml_string);
+        let quorum = match self.witness {
+            Some(name) => {
+                format!("rule = \"majority\"\n\n[[witness]]\nname = {}", toml_string(name))
+            }
+            None => "# If every link is cut, both nodes run the group (split brain).\n\
+                     # A witness or fencing prevents that: see docs/rules.md.\n\
+                     rule = \"assume-dead\""
+                .to_owned(),
+        };
+        let (host, any) = match self.address.split('/').next().unwrap_or_default() {
+            ipv6 if ipv6.contains(':') => (format!("[{ipv6}]"), "[::]"),
+            ipv4 => (ipv4.to_owned(), "0.0.0.0"),
+        };
+        let url = toml_string(&format!("http://{host}/"));
+        let page = if self.page { "" } else { "# " };
+        format!(
+            r#"# All nodes have this file. After editing it, run: latido apply
+# docs/configuration.md explains every key.
+[cluster]
+name  = {cluster}
+nodes = [{one}, {other}]   # host names, as `uname -n` prints them
+
+[timing]
+interval     = "100ms"   # between two heartbeats
+warn         = "500ms"   # a later heartbeat is logged
+dead         = "1s"      # a node that is silent this long is dead
+initial_dead = "30s"     # how long a starting node waits for its peer
+
+[quorum]
+{quorum}
+
+[keys]
+file = {keys}
+
+{links}[[group]]
+name      = "web"
+prefer    = [{one}, {other}]
+failback  = "auto"       # return to the preferred node; or "manual"
+resources = [
+  {{ address = {address}, interface = {interface} }},
+  # {{ service = "nginx", check = {{ http = {url} }} }},
+]
+
+# The status page. Anyone in the network can read it; changes need a login.
+{page}[page]
+{page}listen = "{any}:7694"
+
+# Notifications: see docs/notifications.md.
+# [[notify]]
+# webhook = "https://ntfy.sh/YOUR-TOPIC"
+"#
+        )
+    }
 }
 
 #[cfg(test)]
@@ -88,6 +135,33 @@ mod tests {
     use latido_testing::TempDir;
     use std::fs;
     use std::os::unix::fs::PermissionsExt;
+
+    #[test]
+    fn it_has_the_defaults_and_its_examples_work() {
+        let wish = InitialConfig {
+            cluster: "home".into(),
+            nodes: ["pi".into(), "laptop".into()],
+            interface: "eth0".into(),
+            address: "fd00::20/64".into(),
+            serial: false,
+            keys: "keys".into(),
+        };
+        let (dir, text) = (TempDir::new(), first_config(&all()[0], &wish));
+        let read = |text: &str| {
+            fs::write(dir.join("file"), text).expect("written");
+            let loaded = latido_config::load_draft(&dir.join("file"), "pi");
+            loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
+        };
+        let optional = ["interval", "warn", "dead", "initial_dead", "prefer", "failback"];
+        let bare =
+            optional.iter().fold(text.clone(), |it, key| it.replace(&format!("\n{key}"), "\n#"));
+        assert_eq!(read(&bare), read(&text));
+        let examples = ["[", "{", "serial", "listen", "webhook"];
+        let full =
+            read(&examples.iter().fold(text, |it, start| it.replace(&format!("# {start}"), start)));
+        assert_eq!((full.groups[0].resources[1].checks.len(), full.desk.notify.len()), (1, 1));
+        assert!(full.desk.page.is_some());
+    }
 
     #[test]
     fn what_is_written_passes_the_check_on_every_board() {

@@ -3,7 +3,7 @@
 //! `boards/NAME.toml` are the profiles; they are part of the program.
 pub(crate) mod card;
 pub(crate) mod doctor;
-mod initial_config;
+pub(crate) mod initial_config;
 
 pub use initial_config::{InitialConfig, first_config};
 

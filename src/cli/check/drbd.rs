@@ -10,7 +10,8 @@ const LIMIT: Duration = Duration::from_secs(5);
 
 /// A warning for each DRBD resource of this machine that lacks the handler.
 pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
-    let program = std::env::current_exe().unwrap_or_else(|_| "/usr/bin/latido".into());
+    let program = std::env::current_exe().ok().filter(|path| path.exists());
+    let program = program.unwrap_or_else(|| crate::cli::remote::PROGRAM.into());
     let resources = config.groups.iter().flat_map(|group| &group.resources);
     let found = resources.filter_map(|resource| {
         let ResourceSpec::Drbd(name) = &resource.kind else { return None };

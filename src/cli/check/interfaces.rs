@@ -11,11 +11,11 @@ const LOOPBACK: u32 = 1;
 
 /// This machine's network configuration.
 #[derive(Debug, Default)]
-pub(super) struct LocalNetwork {
-    pub(super) links: Vec<Interface>,
-    pub(super) addresses: Vec<netlink::IfAddress>,
+pub(in crate::cli) struct LocalNetwork {
+    pub(in crate::cli) links: Vec<Interface>,
+    pub(in crate::cli) addresses: Vec<netlink::IfAddress>,
     /// The default gateways.
-    pub(super) gateways: Vec<IpAddr>,
+    pub(in crate::cli) gateways: Vec<IpAddr>,
     /// Alternative interface names, with the interface index.
     pub(super) also: Vec<(String, u32)>,
     /// It answers ARP on every interface for the addresses of all others.
@@ -25,13 +25,18 @@ pub(super) struct LocalNetwork {
 impl LocalNetwork {
     /// Reads the current state; `None` if the netlink query fails.
     pub(super) fn look(config: &NodeConfig) -> Option<LocalNetwork> {
+        LocalNetwork::read(&named(config))
+    }
+
+    /// The same; `names` may be alternative names of interfaces.
+    pub(in crate::cli) fn read(names: &[&str]) -> Option<LocalNetwork> {
         let mut socket = NetlinkSocket::open().ok()?;
         let mut here = LocalNetwork {
             links: socket.links().ok()?,
             addresses: socket.addresses().ok()?,
             ..LocalNetwork::default()
         };
-        for name in named(config) {
+        for &name in names {
             if here.find(name).is_none()
                 && let Ok(Some(link)) = socket.link(name)
             {
@@ -53,7 +58,7 @@ impl LocalNetwork {
         self.links.iter().find(|link| link.name == name || also == Some(link.index))
     }
 
-    pub(super) fn by_index(&self, index: u32) -> Option<&Interface> {
+    pub(in crate::cli) fn by_index(&self, index: u32) -> Option<&Interface> {
         self.links.iter().find(|link| link.index == index)
     }
 
@@ -83,7 +88,7 @@ impl LocalNetwork {
 
     /// The local address with the longest prefix that contains `address`, on the given interface or
     /// any.
-    pub(super) fn neighbour(
+    pub(in crate::cli) fn neighbour(
         &self,
         address: IpAddr,
         on: Option<u32>,

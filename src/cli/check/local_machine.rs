@@ -17,6 +17,14 @@ pub(super) struct HostFinding {
     pub(super) cure: String,
 }
 
+/// Whether to probe the LAN for machines that use a floating address.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::cli) enum AddressProbe {
+    Send,
+    /// Another node may own the addresses.
+    Skip,
+}
+
 impl HostFinding {
     pub(super) fn warning(word: &str, message: impl Into<String>, cure: impl Into<String>) -> Self {
         let (message, cure) = (message.into(), cure.into());
@@ -69,7 +77,11 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
 
 /// Returns the errors and warnings for this machine, and informational notes. `node` is this
 /// machine's index.
-pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<String>) {
+pub(in crate::cli) fn look(
+    config: &NodeConfig,
+    node: usize,
+    probe: AddressProbe,
+) -> (Vec<Diagnostic>, Vec<String>) {
     let mut found = Vec::new();
     let mut notes = Vec::new();
     let own = match resource::find_own_address(config) {
@@ -82,7 +94,9 @@ pub(super) fn look(config: &NodeConfig, node: usize) -> (Vec<Diagnostic>, Vec<St
     if let Some(here) = interfaces::LocalNetwork::look(config) {
         found.extend(interfaces::look(config, &here));
         found.extend(direct_links::look(config, &here));
-        found.extend(duplicate_addresses::taken(config, node, &here));
+        if probe == AddressProbe::Send {
+            found.extend(duplicate_addresses::taken(config, node, &here));
+        }
         found.extend(uplink::look(config, node, &here));
         notes.extend(interfaces::on_loopback(config, &here));
     }

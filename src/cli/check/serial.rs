@@ -47,8 +47,8 @@ fn is_empty(device: &Path) -> bool {
 }
 
 /// The serial ports of this machine.
-fn ports() -> Vec<String> {
-    let Ok(all) = std::fs::read_dir(TERMINALS) else { return Vec::new() };
+pub(in crate::cli) fn ports() -> Vec<String> {
+    let Ok(all) = std::fs::read_dir("/dev") else { return Vec::new() };
     let names = all.flatten().map(|one| one.file_name().to_string_lossy().into_owned());
     let serial = names.filter(|name| PORTS.iter().any(|port| name.starts_with(port)));
     let devices = serial.map(|name| format!("/dev/{name}"));

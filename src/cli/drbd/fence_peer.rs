@@ -1,5 +1,6 @@
 //! `latido drbd fence-peer`: DRBD's handler. It forwards DRBD's request to the daemon, and exits
 //! with the code that the daemon returns.
+use crate::cli::durations;
 use latido_node::resource::drbd::{HANDLER_SOCKET, UNFENCED};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
@@ -24,8 +25,8 @@ pub(in super::super) struct FencePeerArgs {
     #[arg(short, long, value_name = "NODE")]
     peer: Option<String>,
     /// How long to wait for the node [default: 30 s more than the dead time].
-    #[arg(short, long, value_name = "SECONDS")]
-    timeout: Option<u16>,
+    #[arg(short, long, value_name = "TIME", value_parser = durations::seconds)]
+    timeout: Option<u32>,
 }
 
 /// The exit code for DRBD, and the reason.

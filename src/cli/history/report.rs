@@ -31,7 +31,7 @@ pub(in crate::cli) struct ReportArgs {
     #[arg(long, value_name = "YEAR-MONTH", value_parser = month, conflicts_with = "days")]
     month: Option<(i32, u32)>,
     /// Report on the last N days instead.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=3660))]
+    #[arg(long, value_name = "N", value_parser = crate::cli::durations::days)]
     days: Option<u32>,
     /// Print an HTML page.
     #[arg(long, conflicts_with_all = ["csv", "json"])]

@@ -2,12 +2,12 @@
 use super::SyncContext;
 use super::kept::{count, size};
 use crate::cli::command::CommandError;
+use crate::cli::prompt;
 use crate::cli::show;
 use latido_api::CopyReport;
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
 use latido_sync::GroupFiles;
-use std::io::IsTerminal;
 
 /// Shows what the first copy will do. Returns whether it replaces files on any node.
 pub(super) fn show_plan(cluster: &SyncContext) -> bool {
@@ -52,21 +52,7 @@ fn plan(files: &GroupFiles<'_>) -> bool {
     replaces
 }
 
-/// Whether the session is interactive.
-pub(super) fn is_terminal() -> bool {
-    std::io::stdin().is_terminal() && std::io::stdout().is_terminal()
-}
-
-/// Asks for confirmation on a terminal. Scripts continue without it, since no data is lost.
+/// Asks at a terminal. A script continues, because nothing is lost by that.
 pub(super) fn confirm() -> Result<(), CommandError> {
-    if !is_terminal() {
-        return Ok(());
-    }
-    show("Continue? [y/N] ");
-    let mut answer = String::new();
-    let _ = std::io::stdin().read_line(&mut answer);
-    match answer.trim().to_lowercase().as_str() {
-        "y" | "yes" | "s" | "si" | "sí" => Ok(()),
-        _ => Err(CommandError::Failed("not confirmed: nothing was changed".to_owned())),
-    }
+    if prompt::is_terminal() { prompt::ask().map_err(CommandError::Failed) } else { Ok(()) }
 }

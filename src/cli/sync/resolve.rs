@@ -1,8 +1,9 @@
 //! `latido sync resolve`: manual resolution of file conflicts.
 use super::SyncContext;
 use super::kept::{count, plain};
-use super::preview::{confirm, is_terminal};
+use super::preview::confirm;
 use crate::cli::command::CommandError;
+use crate::cli::prompt::is_terminal;
 use crate::cli::show;
 use latido_core::replica::Integrity;
 use latido_sync::{Conflicts, GroupFiles, RestoreStep};

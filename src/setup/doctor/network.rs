@@ -14,8 +14,7 @@ fn name(patient: &mut Diagnosis<'_>) {
     let Some(name) = patient.word("proc/sys/kernel/hostname") else { return };
     let bare = name.split('.').next().unwrap_or(&name).to_ascii_lowercase();
     if let Some(config) = patient.config {
-        let known = |node: &String| node.eq_ignore_ascii_case(&name);
-        if config.nodes.iter().any(known) {
+        if config.find_node(Some(&name)).is_ok() {
             patient.good("name", format!("this node is {name}"));
         } else {
             let what = format!("{name} is not a configured node");

@@ -1,0 +1,359 @@
+//! The plan of `latido pair`: the difference between what each machine has and what it needs. An
+//! interrupted run needs no record, because the next one finds what is still missing.
+use super::discovery::{self, Newcomer};
+use super::{PairArgs, install};
+use crate::cli::remote::{
+    AgentSession, ConfigDraft, ConfigSummary, FileContents, PROGRAM, Survey, progress,
+};
+use crate::setup::card::{SYSUSERS, UNIT};
+use crate::setup::initial_config::ConfigTemplate;
+use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, toml_string};
+
+const WITNESS_TOML: &str = "/etc/latido/witness.toml";
+const WITNESS_UNIT: &str = include_str!("../../../packaging/systemd/latido-witness.service");
+
+/// The state of one machine, and the changes that it needs.
+pub(super) struct MachinePlan<'a> {
+    pub(super) machine: &'a AgentSession,
+    pub(super) is_witness: bool,
+    pub(super) running: bool,
+    pub(super) enabled: bool,
+    /// Its present `latido.toml` or `witness.toml`.
+    config: Option<FileContents>,
+    /// The files to write, in this order.
+    pub(super) files: Vec<(String, FileContents)>,
+    /// Interfaces of links that are down.
+    pub(super) down: Vec<String>,
+}
+
+impl<'a> MachinePlan<'a> {
+    fn read(machine: &'a AgentSession, is_witness: bool) -> Result<Self, String> {
+        if !machine.test(&["test", "-d", "/run/systemd/system"])?.success {
+            return Err(machine.error("systemd is not running: set it up by hand (docs/setup.md)"));
+        }
+        let (unit, text) =
+            if is_witness { ("latido-witness", WITNESS_UNIT) } else { ("latido", UNIT) };
+        let systemctl = |verb| machine.test(&["systemctl", verb, unit]).map(|it| it.success);
+        let config = machine.read(if is_witness { WITNESS_TOML } else { LATIDO_TOML })?;
+        let status = machine.status()?;
+        if config.is_none() && machine.read(&format!("{HA_DIR}/ha.cf"))?.is_some() {
+            return Err(machine.error("it has Heartbeat's files: see docs/from-heartbeat.md"));
+        }
+        if let Some(source) = status.as_ref().map(|status| &status.config.source)
+            && (is_witness || config.is_none() || source != LATIDO_TOML)
+        {
+            return Err(machine.error(&format!("Latido is running with {source}: stop it first")));
+        }
+        let running = if is_witness { systemctl("is-active")? } else { status.is_some() };
+        let (enabled, files, down) = (systemctl("is-enabled")?, Vec::new(), Vec::new());
+        let mut plan = MachinePlan { machine, is_witness, running, enabled, config, files, down };
+        if !systemctl("cat")? {
+            if !is_witness {
+                plan.needs("/etc/sysusers.d/latido.conf", &FileContents::new(SYSUSERS, 0o644))?;
+            }
+            let path = format!("/etc/systemd/system/{unit}.service");
+            plan.needs(&path, &FileContents::new(text, 0o644))?;
+        }
+        Ok(plan)
+    }
+
+    pub(super) fn unit(&self) -> &'static str {
+        if self.is_witness { "latido-witness" } else { "latido" }
+    }
+
+    /// Plans to write a file, unless it already has these contents.
+    fn needs(&mut self, path: &str, file: &FileContents) -> Result<(), String> {
+        if self.machine.read(path)?.is_none_or(|old| old.bytes != file.bytes) {
+            self.files.push((path.to_owned(), file.clone()));
+        }
+        Ok(())
+    }
+
+    fn steps(&self) -> Vec<String> {
+        let mut steps = Vec::new();
+        steps.extend((!self.machine.installed).then(|| format!("install {PROGRAM}")));
+        steps.extend(self.files.iter().map(|(path, _)| format!("write {path}")));
+        steps
+            .extend(self.down.iter().map(|name| format!("bring {name} up whenever Latido starts")));
+        steps.extend((!self.running).then(|| format!("start {}.service", self.unit())));
+        steps.extend((!self.enabled).then(|| format!("enable {}.service", self.unit())));
+        steps
+    }
+}
+
+/// Everything that `latido pair` will do.
+pub(super) struct PairPlan<'a> {
+    /// This node, its peer, and the witness if there is one.
+    pub(super) machines: Vec<MachinePlan<'a>>,
+    /// The node that already has the configuration. `None`: the pair is new.
+    pub(super) source: Option<usize>,
+    pub(super) config: FileContents,
+    /// The configuration as each of the two nodes reads it.
+    pub(super) summaries: Vec<ConfigSummary>,
+    /// Whether a node gets more files from /etc/latido than the key and the configuration.
+    pub(super) copies_other_files: bool,
+}
+
+impl<'a> PairPlan<'a> {
+    pub(super) fn new(sessions: &'a [AgentSession], args: &PairArgs) -> Result<Self, String> {
+        let mut machines = Vec::new();
+        for (index, machine) in sessions.iter().enumerate() {
+            machines.push(MachinePlan::read(machine, index == 2)?);
+        }
+        let source = machines[..2].iter().position(|node| node.running);
+        let source = source.or(machines[..2].iter().position(|node| node.config.is_some()));
+        let config = source.and_then(|node| machines[node].config.clone()).unwrap_or_default();
+        let summaries = Vec::new();
+        let mut plan = PairPlan { machines, source, config, summaries, copies_other_files: false };
+        let address = plan.floating_address(args)?;
+        let mut surveys = Vec::new();
+        for machine in sessions {
+            let mut survey = machine.survey(&address)?;
+            if args.no_serial {
+                (survey.serial, survey.skipped) = (Vec::new(), Vec::new());
+            }
+            surveys.push(survey);
+        }
+        match source {
+            Some(source) => plan.join(source, sessions, &surveys[..2])?,
+            None => plan.config = new_config(sessions, &surveys, args)?,
+        }
+        plan.summarise()?;
+        plan.add_files(&surveys)?;
+        Ok(plan)
+    }
+
+    pub(super) fn draft(&self, node: usize) -> ConfigDraft {
+        let node = self.machines[node].machine.name.clone();
+        ConfigDraft { path: LATIDO_TOML.to_owned(), file: self.config.clone(), node }
+    }
+
+    fn summarise(&mut self) -> Result<(), String> {
+        let machine = self.machines[self.source.unwrap_or(0)].machine;
+        self.summaries =
+            vec![machine.summarise(&self.draft(0))?, machine.summarise(&self.draft(1))?];
+        Ok(())
+    }
+
+    /// Empty if an existing configuration has none.
+    fn floating_address(&mut self, args: &PairArgs) -> Result<String, String> {
+        let wanted = args.bare_address().map(str::to_owned);
+        let Some(source) = self.source else {
+            let required = "a new pair needs a floating address: add --address 192.168.0.20/24, \
+                            with an unused address of your LAN";
+            return wanted.ok_or_else(|| required.to_owned());
+        };
+        self.summarise()?;
+        let ConfigSummary { addresses, cluster, .. } = &self.summaries[source];
+        let other = wanted.as_ref().filter(|address| !addresses.contains(address));
+        if let Some(other) = other.or(args.cluster.as_ref().filter(|name| *name != cluster)) {
+            return Err(self.machines[source].machine.error(&format!(
+                "{LATIDO_TOML} already exists, and does not contain {other}. To change a pair, edit \
+                 that file and run `latido apply`"
+            )));
+        }
+        Ok(wanted.or(addresses.first().cloned()).unwrap_or_default())
+    }
+
+    /// Checks that the other node can join `source`, and adapts the file to its hardware.
+    fn join(
+        &mut self,
+        source: usize,
+        sessions: &[AgentSession],
+        surveys: &[Survey],
+    ) -> Result<(), String> {
+        let (index, original) = (1 - source, self.config.bytes.clone());
+        let (member, joiner, node) =
+            (&sessions[source], &self.machines[index], &self.summaries[index].node);
+        if let Some(status) = member.status()? {
+            if member.loaded_config()?.is_some_and(|loaded| loaded.bytes != original) {
+                return Err(member.error(&format!(
+                    "{LATIDO_TOML} has changed since Latido loaded it: run `latido apply` there \
+                     first, or `latido reload` if the other node is down"
+                )));
+            }
+            if !joiner.running && status.nodes.iter().any(|it| it.name == *node && it.is_heard()) {
+                return Err(format!("another machine is still running as {node}: switch it off"));
+            }
+        }
+        if !joiner.running {
+            let (links, peer_links) = (&self.summaries[index].links, &self.summaries[source].links);
+            let newcomer = Newcomer { index, links, peer_links };
+            let renamed = discovery::renamed_ports(sessions, surveys, &newcomer)?;
+            if !renamed.is_empty() {
+                let text = latido_config::rename_ports(&self.config.text(), node, &renamed);
+                self.config.bytes = text.into();
+            }
+        }
+        let differs = |own: &FileContents| own.bytes != original && own.bytes != self.config.bytes;
+        if joiner.config.as_ref().is_some_and(differs) {
+            return Err(format!(
+                "the machines have different versions of {LATIDO_TOML}: run `latido apply` on the \
+                 one with the right file, or stop Latido on the other one and remove its file"
+            ));
+        }
+        Ok(())
+    }
+
+    fn add_files(&mut self, surveys: &[Survey]) -> Result<(), String> {
+        let source = self.source.unwrap_or(0);
+        let key = self.key(source)?;
+        if self.source.is_some() && !self.machines[1 - source].running {
+            self.add_other_files(source)?;
+        }
+        for ((node, summary), survey) in self.machines.iter_mut().zip(&self.summaries).zip(surveys)
+        {
+            if !node.running {
+                let is_link = |name: &String| summary.links.iter().any(|it| it.device == *name);
+                let down = survey.interfaces.iter().filter(|it| !it.up && is_link(&it.name));
+                node.down = down.map(|port| port.name.clone()).collect();
+                if !node.down.is_empty() {
+                    node.needs(install::LINKS_DROP_IN, &install::links_drop_in(&node.down))?;
+                }
+                if let Some(path) = &summary.key_file {
+                    node.needs(path, &key)?;
+                }
+            }
+            node.needs(LATIDO_TOML, &self.config)?;
+        }
+        surveys.get(2).map_or(Ok(()), |survey| self.add_witness(survey, &key))
+    }
+
+    /// The key that a node already has, or a new one.
+    fn key(&self, source: usize) -> Result<FileContents, String> {
+        for node in [source, 1 - source] {
+            let MachinePlan { machine, running, .. } = &self.machines[node];
+            let Some(path) = &self.summaries[node].key_file else { continue };
+            match machine.read(path)? {
+                Some(key) => return Ok(FileContents { mode: 0o600, ..key }),
+                None if *running => return Err(machine.error(&format!("{path} is missing"))),
+                None => {}
+            }
+        }
+        Ok(FileContents::new(&crate::cli::keygen::new_key_file()?, 0o600))
+    }
+
+    /// Passwords, page users and scripts that the joining node lacks.
+    fn add_other_files(&mut self, source: usize) -> Result<(), String> {
+        let member = self.machines[source].machine;
+        let joiner = &mut self.machines[1 - source];
+        let found = member.run(&["find", "/etc/latido/", "-type", "f", "-print0"])?;
+        for path in found.split_terminator('\0') {
+            let is_key = self.summaries.iter().any(|it| it.key_file.as_deref() == Some(path));
+            if !is_key
+                && !path.starts_with(LATIDO_TOML)
+                && joiner.machine.read(path)?.is_none()
+                && let Some(file) = member.read(path)?
+            {
+                joiner.files.push((path.to_owned(), file));
+                self.copies_other_files = true;
+            }
+        }
+        Ok(())
+    }
+
+    fn add_witness(&mut self, survey: &Survey, key: &FileContents) -> Result<(), String> {
+        let (machine, summary) = (self.machines[2].machine, &self.summaries[0]);
+        let link = summary.links.iter().find_map(|link| link.udp_table.as_ref());
+        let Some(link) = link.filter(|_| summary.witnesses.contains(&machine.name)) else {
+            return Err(machine.error(
+                "the existing configuration has no witness of this name, or no UDP link. To add a \
+                 witness to a pair, see docs/witness.md",
+            ));
+        };
+        let status = self.machines[self.source.unwrap_or(0)].machine.status()?.unwrap_or_default();
+        let witness = &mut self.machines[2];
+        if !witness.running
+            && status.witnesses.iter().any(|it| it.name == machine.name && it.is_heard())
+        {
+            return Err(machine.error("another witness of this name is running: switch it off"));
+        }
+        if witness.config.is_some() && self.source.is_some() {
+            return Ok(());
+        }
+        let other_key = machine.read(KEYS_FILE)?.is_some_and(|own| own.bytes != key.bytes);
+        if witness.config.is_some() || other_key {
+            return Err(machine.error(
+                "its /etc/latido belongs to another cluster. To share a witness, see docs/witness.md",
+            ));
+        }
+        let text = format!(
+            "name = {}\n\n[[cluster]]\nname = {}\nkeys = \"{KEYS_FILE}\"\n\n{link}interface = {}\n",
+            toml_string(&machine.name),
+            toml_string(&summary.cluster),
+            toml_string(&discovery::lan_port(machine, survey, true)?.name),
+        );
+        witness.needs(KEYS_FILE, key)?;
+        witness.needs(WITNESS_TOML, &FileContents::new(&text, 0o644))
+    }
+
+    /// The witness, then the node that has the data, then the other one.
+    pub(super) fn start_order(&self) -> Vec<&MachinePlan<'a>> {
+        let source = self.source.unwrap_or(0);
+        [2, source, 1 - source].into_iter().filter_map(|index| self.machines.get(index)).collect()
+    }
+
+    /// A pair that is already in service is not interrupted for a test.
+    pub(super) fn tests_switchover(&self) -> bool {
+        let in_service = self.source.is_some() && self.machines[..2].iter().any(|it| it.enabled);
+        !in_service && !self.summaries[0].syncs_files
+    }
+
+    pub(super) fn changes_something(&self) -> bool {
+        self.machines.iter().any(|machine| !machine.steps().is_empty())
+    }
+
+    pub(super) fn show(&self) -> Result<(), String> {
+        if !self.changes_something() {
+            progress(format_args!("Everything is already installed and running."));
+            return Ok(());
+        }
+        match self.source.map(|source| self.machines[source].machine) {
+            None => progress(format_args!("\n{LATIDO_TOML}:\n\n{}", self.config.text())),
+            Some(member) => {
+                let diff = member.diff(LATIDO_TOML, &self.config)?;
+                progress(format_args!("\nUsing {LATIDO_TOML} from {}\n{diff}", member.name));
+            }
+        }
+        for plan in self.machines.iter().filter(|plan| !plan.steps().is_empty()) {
+            let steps = plan.steps().join("\n  ");
+            progress(format_args!("Planned on {}:\n  {steps}", plan.machine.name));
+        }
+        if self.tests_switchover() {
+            progress(format_args!("Then a switchover to the other node and back, as a test."));
+        }
+        Ok(())
+    }
+}
+
+fn new_config(
+    machines: &[AgentSession],
+    surveys: &[Survey],
+    args: &PairArgs,
+) -> Result<FileContents, String> {
+    let mut lan = Vec::new();
+    for (index, (machine, survey)) in machines.iter().zip(surveys).enumerate() {
+        if survey.has_address {
+            return Err(machine.error("--address is in use on this machine: choose an unused one"));
+        }
+        lan.push(discovery::lan_port(machine, survey, index == 2)?);
+    }
+    let mut address = args.address.clone().unwrap_or_default();
+    if let Some(prefix) = lan[0].lan_prefix.filter(|_| !address.contains('/')) {
+        address += &format!("/{prefix}");
+    }
+    let mut links = discovery::lan_link(machines, &lan)?;
+    links += &discovery::cable_links(machines, &surveys[..2], &lan)?;
+    let nodes = [machines[0].name.as_str(), &machines[1].name];
+    let template = ConfigTemplate {
+        cluster: &args.cluster.clone().unwrap_or_else(|| nodes.join("-")),
+        nodes,
+        witness: machines.get(2).map(|witness| witness.name.as_str()),
+        keys: KEYS_FILE,
+        links: &links,
+        address: &address,
+        interface: &discovery::for_both(machines, [&lan[0].name, &lan[1].name]),
+        page: cfg!(feature = "desk"),
+    };
+    Ok(FileContents::new(&template.text(), 0o644))
+}

@@ -1,0 +1,32 @@
+//! Changes to several machines over ssh, for `latido pair` and `latido apply`.
+//!
+//! The command starts `latido agent` as root on each machine, including this one, and sends it
+//! requests on its standard input. Names and paths travel in these requests, never through a shell.
+//! An agent undoes its changes unless the command commits them, so a lost connection or Ctrl-C
+//! leaves nothing half done.
+pub(super) mod agent;
+mod hosts;
+mod inspection;
+mod link_probe;
+mod protocol;
+mod session;
+mod shell;
+mod survey;
+mod transaction;
+
+pub(super) use hosts::{Destination, KnownHosts};
+pub(super) use inspection::{ConfigDraft, ConfigSummary, LinkEnd, Scrutiny};
+pub(super) use link_probe::{ProbePlan, Reception};
+pub(super) use protocol::FileContents;
+pub(super) use session::{AgentSession, finish, lock_all, wait_until};
+pub(super) use survey::{NetworkPort, Survey};
+
+/// The installed program, as the systemd units name it.
+pub(super) const PROGRAM: &str = "/usr/bin/latido";
+/// The running program.
+const THIS_PROGRAM: &str = "/proc/self/exe";
+
+/// Prints one line of progress.
+pub(super) fn progress(line: std::fmt::Arguments<'_>) {
+    super::show(&format!("{line}\n"));
+}
