@@ -25,10 +25,10 @@ stop-reason-contested = address conflict with another machine, possibly the peer
 stop-reason-failing = a resource failed here and restarts did not help: moving to another node
 stop-reason-condition = a required condition is bad here: moving to another node
 event-group-released = group { $group }: stopped here and released
-event-switchover-refused = group { $group }: switchover to node { $node } refused: its newest files could not
+event-switchover-refused = group { $group }: not handed over to node { $node }: its newest files could not
     be copied there; see `latido sync status`
-event-group-stopped-by-hand = group { $group }: stopped manually; it stays stopped on all nodes until
-    `latido start --group { $group }`
+event-group-stopped-by-hand = group { $group }: stopped by hand; it stays stopped on all nodes until `latido
+    start --group { $group }`
 event-group-may-run = group { $group }: may run again
 event-group-start-failed = group { $group }: start failed on this node; other nodes may take over. See the
     nearby log lines for the resource; fix it, then run `latido failback --group { $group }`
@@ -37,16 +37,16 @@ event-group-stop-failed = group { $group }: a resource could not be stopped here
 event-group-blocked = group { $group }: blocked: a resource could not be stopped here, and no other node may
     start it; stop it manually, then run `latido failback --group { $group }`
 event-group-reset = group { $group }: it could not be stopped in time: resetting this machine
-event-group-nowhere = group { $group }: no node is available to run it; see `latido status`
+event-group-nowhere = group { $group }: no node is able and willing to run it; see `latido status`
 event-held-back = group { $group }: { $why }. If { $node } is definitely off (unplug it), force the takeover:
     `latido confirm-dead { $node }`
-event-held-back-answers = heartbeats lost, but node { $node } still responds on its addresses: not taken over;
-    check the heartbeat links
+event-held-back-answers = heartbeats lost, but node { $node } still answers for its addresses: not taken
+    over; check the heartbeat links
 event-held-back-beats = heartbeats lost, but the heartbeat wire of node { $node } is still active, so its
     daemon is running; not taken over yet; check the links
-event-held-back-no-references = node { $node } has never been seen, and this node reaches none of its
-    reference hosts: the fault is local; not taken over. Check this node's network
+event-held-back-no-references = node { $node } was never heard, and this node reaches none of its reference
+    hosts: the fault is local; not taken over. Check this node's network
 event-held-back-references = heartbeats of node { $node } lost, but this node reaches { $ours } reference
     hosts and the peer reached { $theirs }: the fault is local; not taken over. Check this node's network
-event-split-brain = group { $group }: split brain: node { $node } owned it for { $theirs } while this node
-    owned it for { $ours }; term { $term } wins, the other node releases it. Were all links down?
+event-split-brain = group { $group }: node { $node } owned it at the same time as we did (split brain): for
+    { $theirs } there, { $ours } here; term { $term } wins, the other node releases it. Were all links down?
