@@ -460,14 +460,14 @@ mod tests {
             assert!(!answer.ok && answer.why.is_some() && answer.cure.is_some(), "{line}");
         }
         let answer = ask(r#"{"command":"takeover","groups":["ftp","mail"]}"#).expect_err("unknown");
-        assert_eq!(answer.why.as_deref(), Some("there is no group mail"));
+        assert_eq!(answer.why.as_deref(), Some("group mail does not exist"));
         assert_eq!(answer.cure.as_deref(), Some("the groups are: ftp, web"));
     }
 
     #[test]
     fn refusals_name_the_group_and_the_cure() {
         let answer = refusal(Refusal::NobodyToTake(GroupId::default()), &names());
-        assert_eq!(answer.why.as_deref(), Some("no other node can take ftp"));
+        assert_eq!(answer.why.as_deref(), Some("no other node can take over ftp"));
         let answer = refusal(Refusal::Blocked(GroupId::default()), &names());
         assert!(answer.cure.is_some_and(|cure| cure.contains("failback --group ftp")));
     }

@@ -178,9 +178,9 @@ mod tests {
     #[test]
     fn what_applies_is_named_with_its_bound() {
         for (applies, bound, kind, part) in [
-            (device(true), Some(10), "device", "/dev/watchdog0 (Broadcom) ends this machine 10"),
-            (Applies::Manager(std::time::Duration::from_secs(5)), Some(20), "manager", "resists"),
-            (Applies::Reboot, None, "reboot", "nothing ends it when Latido itself hangs"),
+            (device(true), Some(10), "device", "/dev/watchdog0 (Broadcom) resets this machine 10"),
+            (Applies::Manager(std::time::Duration::from_secs(5)), Some(20), "manager", "be killed"),
+            (Applies::Reboot, None, "reboot", "nothing resets it when Latido itself hangs"),
         ] {
             let report = WatchdogReport::of(&board(applies, bound));
             assert_eq!(report.kind, kind);
@@ -200,6 +200,6 @@ mod tests {
         assert!(told(&board(Applies::Reboot, None)).contains("a is held by b"));
         let broken = board(device(true), Some(10));
         broken.note(5);
-        assert!(told(&broken).contains("could not be petted"));
+        assert!(told(&broken).contains("cannot feed the watchdog"));
     }
 }

@@ -400,7 +400,7 @@ mod tests {
         for pause in [FIRST_PAUSE, 2 * FIRST_PAUSE].map(format_duration) {
             let (waits, wrong) = exit(Duration::ZERO);
             let wrong = wrong.expect("a defect");
-            assert!(waits && wrong.contains("keeps ending") && wrong.ends_with(&pause), "{wrong}");
+            assert!(waits && wrong.contains("keeps exiting") && wrong.ends_with(&pause), "{wrong}");
         }
         assert_eq!(exit(SETTLED), (false, None));
     }

@@ -216,7 +216,7 @@ mod tests {
         let (mut watch, mut now) = watch();
         assert!(feel(&mut watch, &mut now, &degrees(90), 8).is_empty(), "a moment");
         assert!(feel(&mut watch, &mut now, &degrees(60), 8).is_empty());
-        assert_eq!(feel(&mut watch, &mut now, &degrees(90), 20), ["it is 90 °C hot"]);
+        assert_eq!(feel(&mut watch, &mut now, &degrees(90), 20), ["overheating (90 °C)"]);
         // Between the threshold and five degrees below nothing changes.
         assert!(!feel(&mut watch, &mut now, &degrees(82), 300).is_empty());
         assert!(!feel(&mut watch, &mut now, &degrees(70), 40).is_empty());
@@ -231,7 +231,10 @@ mod tests {
                 "under-voltage",
             ),
             (HealthSample { read_only: vec!["/".into()], ..HealthSample::default() }, "read-only"),
-            (HealthSample { disk_errors: Some(9), ..HealthSample::default() }, "met 2 errors"),
+            (
+                HealthSample { disk_errors: Some(9), ..HealthSample::default() },
+                "2 file system errors",
+            ),
         ] {
             let (mut watch, mut now) = watch();
             let before = HealthSample { disk_errors: Some(7), ..HealthSample::default() };

@@ -38,11 +38,13 @@ fn a_node_that_is_cut_off_says_so_once_and_nothing_of_the_others() {
     assert!(all.iter().any(|one| one.is(ids::problem_node_dead)), "{all:?}");
     assert!(all.iter().any(|one| one.is(ids::problem_group_no_candidate)), "{all:?}");
     report.cut_off = true;
-    for (up, sign) in [(true, "reaches 0 of 1 references; eth1: no carrier"), (false, "no link")] {
+    for (up, sign) in
+        [(true, "reaches 0 of 1 reference hosts; eth1: no carrier"), (false, "no link")]
+    {
         report.links[0].up = up;
         let all = problem_messages(&report);
         let [one] = &all[..] else { panic!("{all:?}") };
-        assert!(one.starts_with("alfa is cut off: ") && one.contains(sign), "{one}");
+        assert!(one.starts_with("alfa is isolated: ") && one.contains(sign), "{one}");
         assert!(one.render(Language::Spanish).starts_with("alfa está aislado: "));
     }
 }

@@ -148,7 +148,7 @@ mod tests {
             ..Record::new("group-running", "notice", "group web: running here, term 4/pi")
         };
         let text = line(&record, false, Language::English);
-        let end = "pi         group web: running here, term 4/pi (nobody served it for 1.25 s)\n";
+        let end = "pi         group web: running here, term 4/pi (unavailable for 1.25 s)\n";
         assert!(text.starts_with("    12  (clock not set)") && text.ends_with(end), "{text}");
         let json: serde_json::Value =
             serde_json::from_str(&line(&record, true, Language::Spanish)).expect("JSON");

@@ -288,7 +288,7 @@ mod tests {
         assert!(spanish.contains("\n  imprevistas  1 interrupción, 20 s\n"), "{spanish}");
         let text = text(&"2026-10".into(), known, &groups, Language::English);
         assert!(text.contains("99.9800 % (3.7 nines)"), "{text}");
-        assert!(text.contains("99.900 % reached") && text.contains("its node died"), "{text}");
+        assert!(text.contains("99.900 % met") && text.contains("its node died"), "{text}");
         let json: serde_json::Value =
             serde_json::from_str(&json("x", known, &groups, &[])).expect("JSON");
         assert_eq!(json["groups"][0]["unplanned_s"], 20.0);

@@ -69,7 +69,7 @@ mod tests {
             "\nFENCING          DEVICE\n\
              pi               plug: ready, tested 2 min ago\n\
              pi               relay: FAILED its self-test 2 min ago: no such device\n\
-             pi               board: is being tested\n\
+             pi               board: self-test running\n\
              pi               fenced 3.00 s ago by plug\n"
         );
     }

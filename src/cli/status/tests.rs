@@ -35,7 +35,7 @@ fn well() -> Report {
         quorum: Quorum {
             rule: "assume-dead".into(),
             safe: false,
-            why: "when every path between the nodes is cut, both take all groups".into(),
+            why: "if all links between the nodes fail, both run all groups (split brain)".into(),
             ..Quorum::default()
         },
         nodes: vec![
@@ -78,8 +78,8 @@ fn well() -> Report {
 fn all_is_well_on_one_screen_without_colour() {
     let expected = "\
 pi (this node), ready, up 3 h 12 min, latido 0.1.0
-quorum assume-dead: NOT safe: when every path between the nodes is cut, both
-  take all groups
+quorum assume-dead: NOT safe: if all links between the nodes fail, both run all
+  groups (split brain)
 
 NODE             STATE      LINKS (round trip ± jitter, loss, last frame)
 debian           alive      eth0 broadcast 310 µs, /dev/ttyUSB0 12 ms
@@ -89,7 +89,7 @@ GROUP            STATE      OWNER            TERM
 ftp              running    pi               3/pi
   192.168.0.20/24, vsftpd
 
-LAST EVENTS
+RECENT EVENTS
 12:00:01.123 group ftp: running here, term 3/pi
 ";
     assert_eq!(screen(&well(), true), expected);
@@ -107,13 +107,13 @@ fn problems_stand_first_with_what_to_do() {
     let text = screen(&report, false);
     let expected = "\
 PROBLEMS
-  ! ftp is blocked on pi: a resource could not be stopped, so nobody may start
-    it. Stop it there by hand, then there: `latido failback --group ftp`
-  ! debian is dead: silent on every link for 12 s. Look at its power and its
-    cables; until it is back it cannot take over. If it runs: look at the
-    firewalls (UDP port 694, if no other is configured), at the key and at the
-    [cluster] name.
-  ! link /dev/ttyUSB0 is down here: No such file or directory. Look at its cable
+  ! ftp is blocked on pi: a resource could not be stopped, so no node may start
+    the group. Stop the resource manually, then run
+    `latido failback --group ftp` there
+  ! debian is dead: no heartbeat on any link for 12 s. Check its power and
+    cables; until it is back it cannot take over. If it is running, check the
+    firewalls (UDP port 694 by default), the key and the [cluster] name.
+  ! link /dev/ttyUSB0 is down here: No such file or directory. Check its cable
     and its name.
 ";
     assert!(text.starts_with(expected), "{text}");
@@ -169,15 +169,15 @@ fn every_state_that_needs_somebody_is_a_problem() {
         (|report| report.nodes[1].standby = true, "pi is in standby"),
         (|report| report.groups[0].failed_here = true, "latido resource clear ftp"),
         (|report| report.groups[0].able = false, "LAN cable"),
-        (|report| report.groups[0].owner = None, "runs nowhere"),
+        (|report| report.groups[0].owner = None, "not running on any node"),
         (|report| report.nodes[0].config_differs = true, "latido reload"),
         (|report| report.nodes[0].state = "seen".into(), "firewall"),
         (|report| report.nodes[0].state = "left".into(), "Start it again"),
-        (|report| report.nodes[0].state = "unknown".into(), "never heard"),
+        (|report| report.nodes[0].state = "unknown".into(), "never been seen"),
         (|report| report.nodes[0].links[0].state = "one-way".into(), "one way only"),
         (|report| report.log_trouble = Some("log file /x: full".into()), "/x"),
         (|report| report.defects.push("cannot note it: use --state-dir".into()), "--state-dir"),
-        (|report| report.supervisor_gone = true, "supervisor is gone"),
+        (|report| report.supervisor_gone = true, "supervisor has exited"),
         (|report| report.namesake = Some("12:00".into()), "Rename one"),
         (|report| report.realtime.warnings.push("no real-time priority".into()), "real-time"),
     ];
@@ -194,11 +194,12 @@ fn every_state_that_needs_somebody_is_a_problem() {
 fn a_node_that_does_not_hear_us_may_own_what_it_likes() {
     let mut report = well();
     report.nodes[0].state = "seen".into();
-    assert!(problems(&report)[0].contains("it may own what runs here, too"));
+    assert!(problems(&report)[0].contains("it may also own the groups running here"));
     report.groups[0].owner = None;
     let found = problems(&report);
-    assert!(found[0].contains("debian, which does not hear us, may still run it"), "{found:?}");
-    assert!(found[1].contains("this node takes nothing over"), "{found:?}");
+    let expected = "debian, which is not receiving our heartbeats, may still be running it";
+    assert!(found[0].contains(expected), "{found:?}");
+    assert!(found[1].contains("this node will not take over"), "{found:?}");
     // With more voters the others decide.
     report.quorum.rule = "majority".into();
     assert!(problems(&report)[1].ends_with("its firewall."), "{:?}", problems(&report));
@@ -214,11 +215,11 @@ fn links_that_are_taken_for_each_other_are_one_problem() {
     let found = problems(&report);
     assert_eq!(found.len(), 1, "{found:?}");
     assert!(names.iter().all(|name| found[0].contains(name)), "{found:?}");
-    assert!(found[0].contains("another order") && found[0].contains("latido check"), "{found:?}");
+    assert!(found[0].contains("different order") && found[0].contains("latido check"), "{found:?}");
     // One that works proves nothing of the others; one that is silent is silent.
     report.nodes[0].links[0].state = "up".into();
     let found = problems(&report);
-    assert!(found.iter().all(|problem| problem.contains("Look at its cable")), "{found:?}");
+    assert!(found.iter().all(|problem| problem.contains("Check its cable")), "{found:?}");
 }
 
 #[test]
@@ -245,7 +246,10 @@ fn frames_under_another_key_and_another_configuration_are_the_first_suspects() {
     report.groups[0].owner = None;
     report.nodes[0].config_differs = true;
     let found = problems(&report);
-    assert!(found[0].contains("latido reload") && found[1].contains("runs nowhere"), "{found:?}");
+    assert!(
+        found[0].contains("latido reload") && found[1].contains("not running on any node"),
+        "{found:?}"
+    );
 }
 
 /// What the screen says, in one line.
@@ -266,11 +270,11 @@ fn another_machine_with_our_address_is_told_to_its_owner() {
         gateway: false,
     });
     let text = told(&report);
-    assert!(text.contains("another machine has 192.168.0.20 of ftp, too: 02:be:ef"), "{text}");
+    assert!(text.contains("another machine is also using 192.168.0.20 of ftp: 02:be:ef"), "{text}");
     report.rivals[0].gateway = true;
     let text = told(&report);
     assert!(text.contains("192.168.0.20 of ftp is the address of this network's router"), "{text}");
-    assert!(text.contains("leave the router as it is, write an address that no machine"), "{text}");
+    assert!(text.contains("leave the router unchanged, configure an unused address"), "{text}");
     // Whoever does not run the group has nothing to defend.
     report.groups[0].owner = Some("debian".into());
     assert!(problems(&report).is_empty());
@@ -281,16 +285,16 @@ fn a_node_whose_own_links_are_down_blames_nobody_else() {
     let mut report = well();
     report.nodes[0].state = "dead".into();
     report.groups[0].owner = Some("debian".into());
-    report.groups[0].held_back = Some("debian still answers for its addresses".into());
+    report.groups[0].held_back = Some("debian still responds on its addresses".into());
     for link in &mut report.links {
         (link.up, link.error) = (false, Some("eth0 has no carrier".into()));
     }
     let text = told(&report);
-    assert!(text.contains("no link of this node works, so it cannot hear debian"), "{text}");
+    assert!(text.contains("no link of this node works, so it cannot reach debian"), "{text}");
     assert!(!text.contains("debian is dead"), "{text}");
     // The cable may go straight to a machine that is off.
     assert!(
-        text.contains("Look at this node's network cable and switch. To take it over"),
+        text.contains("Check this node's network cable and switch. To force the takeover"),
         "{text}"
     );
     // One that works hears: then the other node is the silent one.
@@ -302,10 +306,10 @@ fn a_node_whose_own_links_are_down_blames_nobody_else() {
 #[test]
 fn a_node_whose_frames_come_is_neither_dead_nor_stopped() {
     for (why, words) in [
-        ("key", "our key does not open its frames"),
-        ("cluster", "calls its cluster by another name"),
-        ("nodes", "its file has other node names"),
-        ("name", "another machine sends with our key as pi: most likely that is debian"),
+        ("key", "its frames fail authentication"),
+        ("cluster", "has a different cluster name"),
+        ("nodes", "is configured with different node names"),
+        ("name", "another machine is sending as pi with our key: most likely that is debian"),
     ] {
         for state in ["dead", "left", "unknown"] {
             let mut report = well();
@@ -315,7 +319,10 @@ fn a_node_whose_frames_come_is_neither_dead_nor_stopped() {
             report.namesake = (why == "name").then(|| "12:00".into());
             let text = told(&report);
             assert!(text.contains(words), "{why}, {state}: {text}");
-            assert!(!text.contains("debian is dead") && !text.contains("on purpose"), "{text}");
+            assert!(
+                !text.contains("debian is dead") && !text.contains("stopped cleanly"),
+                "{text}"
+            );
             // By another list of nodes it may be another cluster, whose file was copied.
             assert_eq!(text.contains("confirm-dead"), why == "nodes" && state != "left", "{text}");
         }
@@ -327,7 +334,7 @@ fn an_owner_without_a_node_to_follow_says_so() {
     let mut report = well();
     report.groups[0].candidates = vec!["pi".into()];
     let text = told(&report);
-    assert!(text.contains("No other node could take over ftp: debian says that it"), "{text}");
+    assert!(text.contains("No other node could take over ftp: debian reports that it"), "{text}");
     report.nodes[0].standby = true;
     assert!(!told(&report).contains("No other node could"), "its standby is said");
 }
@@ -338,8 +345,8 @@ fn what_a_node_has_left_running_is_stopped_before_it_is_started_again() {
     report.nodes[0].state = "left".into();
     report.groups[0].may_still_run_on = vec!["debian".into()];
     let text = told(&report);
-    assert!(text.contains("ftp may run twice, on debian and on pi"), "{text}");
-    assert!(text.contains("Stop it there by hand, then start Latido there again"), "{text}");
+    assert!(text.contains("ftp may be running on both debian and pi"), "{text}");
+    assert!(text.contains("Stop the resource manually, then start Latido there again"), "{text}");
     assert!(!text.contains("latido failback"), "nobody answers there: {text}");
 }
 
@@ -362,7 +369,7 @@ ftp              failing    pi               3/pi
     assert!(text.contains(expected), "{text}");
     let text = super::screen(&report, false, Language::Spanish);
     let expected = "
-GRUPO            ESTADO     DUEÑO            MANDATO
+GRUPO            ESTADO     PROPIETARIO      MANDATO
 ftp              fallando   pi               3/pi
   192.168.0.20/24, vsftpd
   salud: fallando desde hace 42 s: vsftpd no pasa su comprobación en pi
@@ -377,7 +384,7 @@ fn a_node_that_is_cut_off_calls_no_other_dead() {
     report.nodes[0].state = "dead".into();
     assert!(told(&report).contains("debian dead eth0"));
     report.cut_off = true;
-    assert!(told(&report).contains("debian not heard eth0"));
+    assert!(told(&report).contains("debian no contact eth0"));
 }
 
 #[test]

@@ -154,16 +154,17 @@ mod tests {
         let nodes = ("nodes", "nodes", Some("alfa, beta"), Some("alfa, beta.lan"));
         let prefer = ("group", "prefer of group web", Some("alfa"), Some("beta.lan"));
         for problem in said(&[nodes, prefer]) {
-            assert!(problem.contains("`latido stop` there, then start it again"), "{problem}");
+            assert!(problem.contains("`latido stop` and start it again"), "{problem}");
         }
         // Where a rule asks for a witness, the reload is refused because of that one.
         let rule = ("rule", "rule", Some("assume-dead"), Some("majority"));
         let witnesses = ("nodes", "witnesses", Some(""), Some("pico"));
         let found = said(&[rule, witnesses]);
-        assert!(found.iter().all(|one| one.contains("then start it again")), "{found:?}");
-        let nodes = "witnesses is none here and `pico` on beta. Until they agree neither's vote";
+        assert!(found.iter().all(|one| one.contains("and start it again")), "{found:?}");
+        let nodes = "witnesses is none here and `pico` on beta. Until they match, the nodes \
+                     ignore each other's votes";
         assert!(found[0].contains(nodes), "{found:?}");
-        assert!(said(&[prefer])[0].ends_with("then `latido reload` where you changed it."));
+        assert!(said(&[prefer])[0].ends_with("then run `latido reload` on the changed node."));
         let failback = ("nothing", "failback of group web", Some("auto"), Some("manual"));
         let found = said(&[prefer, failback]);
         assert!(found[1].contains("failback of group web is `auto` here"), "{found:?}");
@@ -179,10 +180,10 @@ mod tests {
             ("references", "references (ping)", Some(""), Some("10.0.0.1")),
         ]);
         assert_eq!(found.len(), 2, "{found:?}");
-        assert!(found[0].contains("group web here and the group www on beta have 10.0.0.20"));
+        assert!(found[0].contains("Group web here and group www on beta share 10.0.0.20"));
         assert!(found[1].contains("references (ping) is none here and `10.0.0.1` on beta"));
         let found = said(&[("group", &web, Some("10.0.0.20"), None)]);
-        assert!(found[0].starts_with("Only the file of alfa has the groups web"), "{found:?}");
+        assert!(found[0].starts_with("Groups web are configured only on alfa"), "{found:?}");
     }
 
     #[test]
@@ -218,10 +219,13 @@ mod tests {
         report.quorum.rule = "majority".into();
         let said = |report: &Report| latido_api::problems(report).join("\n");
         let found = said(&report);
-        let beta = "beta never takes over the groups dns: its file lacks them, that of alfa has";
-        assert!(found.contains(beta) && found.contains("dns runs nowhere yet"), "{found}");
+        let beta = "beta will never take over groups dns: they are configured on alfa but not on";
+        assert!(
+            found.contains(beta) && found.contains("dns is not running on any node yet"),
+            "{found}"
+        );
         report.nodes[2] = node("gamma", true);
         let found = said(&report);
-        assert!(found.contains("lacks it gives none (beta, gamma). Write it"), "{found}");
+        assert!(found.contains("configured (beta, gamma) do not vote for it. Add it"), "{found}");
     }
 }

@@ -123,7 +123,7 @@ mod tests {
         let told = text(&snapshot);
         assert!(told.contains("most likely beta") && told.contains("alfa, beta"), "{told}");
         snapshot.status.nodes[1].state = NodeState::Alive;
-        assert!(text(&snapshot).contains("another cluster is on this network"));
+        assert!(text(&snapshot).contains("another cluster on this network"));
         // With our voters, under another name: the node itself, since it was heard last.
         stranger.same_voters = true;
         stranger.at = Instant::from_micros(9_000_000);

@@ -119,7 +119,7 @@ mod tests {
     fn without_the_word_one_is_told_what_it_means() {
         let answer = ask(Order::ConfirmDead, Some("laptop"), false).expect_err("not sure");
         let why = answer.why.expect("why");
-        assert!(why.contains("you confirm that laptop is off"), "{why}");
+        assert!(why.contains("you are confirming that laptop is off"), "{why}");
         assert!(answer.cure.expect("cure").contains("confirm-dead laptop --yes-really"));
         let node = NodeId::new(0).expect("in range");
         assert_eq!(
@@ -127,11 +127,11 @@ mod tests {
             Ok(Command::ConfirmDead(node)),
             "names are lower-case"
         );
-        for (node, why) in [(Some("pc"), "there is no node pc"), (None, "no node is named")] {
+        for (node, why) in [(Some("pc"), "node pc does not exist"), (None, "no node specified")] {
             let answer = ask(Order::Fence, node, true).expect_err("no node");
             assert_eq!(answer.why.as_deref(), Some(why));
         }
         let answer = ask(Order::Fence, Some("laptop"), true).expect_err("no device");
-        assert!(answer.why.expect("why").contains("no [[fence]] device names it"));
+        assert!(answer.why.expect("why").contains("no [[fence]] device is configured for it"));
     }
 }

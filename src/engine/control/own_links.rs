@@ -104,10 +104,10 @@ mod tests {
         assert_eq!(in_the_way("eth0", Some(&eth0), None), None);
         assert_eq!(in_the_way("eth0", Some(&eth0), Some(&vrf)), None);
         for (link, master, words) in [
-            (None, None, "there is no interface eth0"),
+            (None, None, "interface eth0 does not exist"),
             (Some(link("eth0", None, false, false)), None, "ip link set eth0 up"),
             (Some(link("eth0", None, true, false)), None, "no carrier"),
-            (Some(eth0), Some(bridge), "write br0 in its place"),
+            (Some(eth0), Some(bridge), "use br0 instead"),
         ] {
             let why = in_the_way("eth0", link.as_ref(), master.as_ref()).expect("something");
             assert!(why.contains(words), "{why}");

@@ -216,7 +216,9 @@ mod tests {
         assert_eq!(said(200, "good"), [Ok(()), Ok(())], "one line for all");
         let [first, second] = &said(200, "good 1.2.3.4\nnohost\n")[..] else { panic!("two") };
         assert_eq!(first, &Ok(()));
-        assert!(matches!(second, Err(DdnsError::Refused(why)) if why.contains("no such name")));
+        assert!(
+            matches!(second, Err(DdnsError::Refused(why)) if why.contains("not in your account"))
+        );
         for word in ["badauth", "badagent", "!donator", "abuse", "notfqdn", "numhost", "!yours"] {
             let all = said(200, word);
             assert!(all.iter().all(|one| matches!(one, Err(DdnsError::Refused(_)))), "{word}");

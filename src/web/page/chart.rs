@@ -51,6 +51,6 @@ mod tests {
         assert!(chart.contains("d=\"M81 20h2v-15h-2zM87 20h2v-1h-2z\""), "{chart}");
         assert!(chart.contains("class=\"failed\" d=\"M84 20h2v-20h-2z\""), "{chart}");
         assert_eq!(draw(&[Some(0); 100]).matches('z').count(), BARS);
-        assert!(draw(&[None]).contains("all bad") && draw(&[]).is_empty());
+        assert!(draw(&[None]).contains("all failed") && draw(&[]).is_empty());
     }
 }

@@ -90,7 +90,8 @@ pub(super) fn watched() -> Overview {
             { "name": "servers", "hosts": ["www.lan", "mail.lan"], "services": [well("http"), {
                 "name": "imap", "description": "Mailboxes", "state": "failing",
                 "summary": "mail.lan",
-                "detail": "mail.lan: connection refused: nobody listens there", "last": now - 5,
+                "detail": "mail.lan: connection refused: nothing is listening on that port",
+                "last": now - 5,
                 "next_in_s": 55, "failing_since": now - 600, "acknowledged": "ana: on my way",
                 "times_us": ([&times_us(30_000)[20..], &[None; 10]].concat()),
             }] },

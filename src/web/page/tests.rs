@@ -28,14 +28,20 @@ fn the_first_sentence_says_what_matters_most() {
     let said = |view: &View, language| first_sentence(&whole(view, language));
     assert_eq!(said(&samples::well(), English), "All is well.");
     assert_eq!(said(&samples::well(), Spanish), "Todo va bien.");
-    assert_eq!(said(&samples::dead_node(), English), "Everything runs, but debian is missing.");
+    assert_eq!(
+        said(&samples::dead_node(), English),
+        "All services are running, but debian is offline."
+    );
     assert_eq!(said(&samples::failing_service(), English), "web is failing.");
-    assert_eq!(said(&samples::two_owners(), English), "web runs twice: on pi and debian.");
+    assert_eq!(
+        said(&samples::two_owners(), English),
+        "Split brain: web is running on pi and debian."
+    );
     let mut silent = samples::well();
     silent.age = Duration::from_secs(60);
-    assert_eq!(said(&silent, English), "The daemon on pi does not answer.");
+    assert_eq!(said(&silent, English), "The daemon on pi is not responding.");
     silent.status = None;
-    assert_eq!(said(&silent, English), "The daemon on pi does not answer.");
+    assert_eq!(said(&silent, English), "The daemon on pi is not responding.");
 }
 
 #[test]
@@ -50,13 +56,13 @@ fn a_report_from_before_a_takeover_is_no_second_owner() {
         served.began.insert("pi".into(), view.now - 2.0);
     }
     let page = whole(&view, English);
-    assert_eq!(first_sentence(&page), "Everything runs, but debian is missing.");
+    assert_eq!(first_sentence(&page), "All services are running, but debian is offline.");
     assert!(shown(&page).contains("web on pi"), "{}", shown(&page));
 
     // Its engine hangs, while its desk goes on telling what it knew last.
     let mut view = samples::two_owners();
     view.others[0].age = Duration::from_secs(60);
-    assert!(!whole(&view, English).contains("twice"));
+    assert!(!whole(&view, English).contains("Split brain"));
 }
 
 #[test]
@@ -64,9 +70,9 @@ fn nobody_is_told_to_confirm_the_death_of_a_node_that_answers() {
     let mut view = samples::two_owners();
     let owner = Arc::make_mut(view.status.as_mut().expect("a report"));
     (owner.groups[0].owner, owner.groups[0].local) = (None, Phase::Stopped.into());
-    owner.groups[0].held_back = Some("debian still answers for its addresses".into());
+    owner.groups[0].held_back = Some("debian still responds on its addresses".into());
     let text = shown(&whole(&view, English));
-    assert!(text.contains("debian runs and answers this page"), "{text}");
+    assert!(text.contains("debian is running and its status page responds"), "{text}");
     assert!(!text.contains("confirm-dead") && !text.contains("is dead"), "{text}");
 }
 
@@ -99,7 +105,7 @@ fn what_runs_nowhere_is_down_and_what_was_stopped_on_purpose_is_not() {
     assert_eq!(first_sentence(&whole(&view, English)), "web is down.");
     change(&mut view, true);
     assert_eq!(first_sentence(&whole(&view, English)), "All is well.");
-    assert!(shown(&whole(&view, Spanish)).contains("web detenido a propósito"));
+    assert!(shown(&whole(&view, Spanish)).contains("web detenido manualmente"));
 }
 
 #[test]
@@ -111,8 +117,8 @@ fn all_is_well_only_while_every_group_serves_or_is_stopped() {
         (Starting, false, "web is starting on debian."),
         (Failing, false, "web is failing."),
         (Down, false, "web is down."),
-        (Down, true, "web is interrupted for a moment, as planned."),
-        (Unknown, false, "The state of web is not known."),
+        (Down, true, "web is briefly unavailable, as planned."),
+        (Unknown, false, "The state of web is unknown."),
     ] {
         let mut view = samples::well();
         let status = Arc::make_mut(view.status.as_mut().expect("a report"));
@@ -126,9 +132,9 @@ fn all_is_well_only_while_every_group_serves_or_is_stopped() {
 #[test]
 fn a_node_that_is_cut_off_claims_nothing_about_the_others() {
     let page = whole(&samples::cut_off(), English);
-    assert_eq!(first_sentence(&page), "pi is cut off.");
+    assert_eq!(first_sentence(&page), "pi is isolated.");
     let text = shown(&page);
-    assert!(text.contains("web not known") && text.contains("debian not known"), "{text}");
+    assert!(text.contains("web unknown") && text.contains("debian unknown"), "{text}");
     assert!(!text.contains("is dead"), "{text}");
 }
 
@@ -239,8 +245,8 @@ fn the_question_says_what_will_happen() {
     let page = confirm(&samples::logged_in(), English, &action);
     let text = shown(&page);
     assert!(text.contains("Move mail to debian?"), "{text}");
-    assert!(text.contains("mail is stopped on pi and then started on debian."), "{text}");
-    assert!(text.contains("The last time that took 0.6 s."), "{text}");
+    assert!(text.contains("mail will stop on pi and then start on debian."), "{text}");
+    assert!(text.contains("Last time this took 0.6 s."), "{text}");
     assert!(
         page.contains("action=\"/do?lang=en\"") && page.contains("value=\"takeover\""),
         "{page}"
@@ -271,6 +277,6 @@ fn watched_services_stand_in_minotaurs_order_and_can_be_filtered() {
     assert_eq!(rows(page(&[])), "servers:imap servers:http printer:ipp backup:night routers:ping");
     assert_eq!(rows(page(&[("only", "on")])), "servers:imap printer:ipp backup:night");
     assert_eq!(rows(page(&[("find", "FIBRE")])), "routers:ping");
-    assert!(page(&[]).contains("well again") && !page(&[("hours", "1")]).contains("well again"));
+    assert!(page(&[]).contains("recovered") && !page(&[("hours", "1")]).contains("recovered"));
     assert!(page(&[]).contains("href=\"http://www.lan/\"") && !page(&[]).contains("javascript:"));
 }

@@ -73,8 +73,8 @@ fn majority_is_safe_when_everything_is_known_to_be_well() {
     let basis = basis();
     let judged = judge(&well(&basis));
     assert!(judged.safe && judged.warnings.is_empty() && judged.urgent.is_empty(), "{judged:?}");
-    assert!(judged.why.contains("all 3 voters are heard and agree"), "{judged:?}");
-    assert!(judged.why.contains("each node vouches for its own gate"), "{judged:?}");
+    assert!(judged.why.contains("all 3 voters are reachable and agree"), "{judged:?}");
+    assert!(judged.why.contains("each node verifies its own gate"), "{judged:?}");
     let mut late = well(&basis);
     late.voters[0].state = NodeState::Late;
     assert!(judge(&late).safe, "it is still heard");
@@ -86,14 +86,19 @@ fn every_single_thing_that_is_not_well_counts() {
     let changes: [(Change, &str, &str, bool); 14] = [
         (
             |it| it.voters[1].state = NodeState::Dead,
-            "2 of 3 voters are heard: tower is",
+            "2 of 3 voters are reachable: tower is",
             "ca",
             false,
         ),
-        (|it| it.voters[0].state = NodeState::Unknown, "laptop was never heard", "its key", false),
+        (
+            |it| it.voters[0].state = NodeState::Unknown,
+            "laptop has never been seen",
+            "and key",
+            false,
+        ),
         (
             |it| it.voters[0].state = NodeState::Seen,
-            "laptop does not hear this node",
+            "laptop is not receiving this node's heartbeats",
             "cables",
             false,
         ),
@@ -103,19 +108,34 @@ fn every_single_thing_that_is_not_well_counts() {
                 it.voters[1] =
                     VoterFacts { witness: true, state: NodeState::Dead, ..voter("ground") }
             },
-            "witness ground is silent",
+            "witness ground is unreachable",
             "cables",
             false,
         ),
-        (|it| it.voters[0].other_voters = true, "laptop has another list", "start Latido", true),
-        (|it| it.voters[0].differs = true, "laptop has another configuration", "copy", false),
-        (|it| it.voters[0].doubts.lied = true, "its fence device lied", "latido fence", true),
+        (
+            |it| it.voters[0].other_voters = true,
+            "laptop has a different list",
+            "restart Latido",
+            true,
+        ),
+        (|it| it.voters[0].differs = true, "laptop has a different configuration", "copy", false),
+        (
+            |it| it.voters[0].doubts.lied = true,
+            "fence device wrongly reported",
+            "latido fence",
+            true,
+        ),
         (|it| it.voters[0].doubts.elsewhere = true, "another machine", "--node", true),
-        (|it| it.voters[0].doubts.twins = true, "two machines", "stop one", true),
-        (|it| it.in_force = false, "not every voter has been heard", "start Latido on all", true),
-        (|it| it.unsaved = true, "state cannot be written", "make room", true),
-        (|it| it.slew = Ok(Slew { ppm: 83_300 }), "8.3 % wrong", "maxslewrate", true),
-        (|it| it.slew = Err("EPERM".into()), "is not known (EPERM)", "adjtimex", false),
+        (|it| it.voters[0].doubts.twins = true, "two machines", "stop or rename one", true),
+        (
+            |it| it.in_force = false,
+            "not every voter has confirmed it",
+            "start Latido on every",
+            true,
+        ),
+        (|it| it.unsaved = true, "cannot write this node's state", "free up space", true),
+        (|it| it.slew = Ok(Slew { ppm: 83_300 }), "slewed by 8.3 %", "maxslewrate", true),
+        (|it| it.slew = Err("EPERM".into()), "clock slew rate (EPERM)", "adjtimex", false),
     ];
     for (change, what, cure, urgent) in changes {
         let basis = basis();
@@ -129,7 +149,7 @@ fn every_single_thing_that_is_not_well_counts() {
     }
     let two = basis();
     let two = Evidence { voters: vec![voter("laptop")], ..well(&two) };
-    unsafe_because(&two, "2 voters have no majority", "a third", false);
+    unsafe_because(&two, "with 2 voters, a majority requires both", "a third", false);
 }
 
 #[test]
@@ -139,7 +159,7 @@ fn an_address_needs_the_gate_or_a_lease_that_waits() {
     let gated = basis();
     unsafe_because(
         &Evidence { gate: gaps.clone(), ..well(&gated) },
-        "not on eth1",
+        "not attached to eth1",
         "restart",
         true,
     );
@@ -169,11 +189,16 @@ fn an_address_needs_the_gate_or_a_lease_that_waits() {
 fn what_is_no_address_needs_a_watchdog_or_a_power_fence() {
     let others = vec!["httpd".to_owned(), "disk".to_owned()];
     let with = Basis { others: others.clone(), ..basis() };
-    unsafe_because(&well(&with), "nothing ends httpd and 1 more", "watchdog", false);
+    unsafe_because(&well(&with), "nothing stops httpd and 1 more", "watchdog", false);
     let watched = Basis { watchdog: true, ..with.clone() };
     assert!(judge(&well(&watched)).safe);
     let released = Basis { releases: true, ..watched };
-    unsafe_because(&well(&released), "httpd and 1 more may run twice", "stop_failure", false);
+    unsafe_because(
+        &well(&released),
+        "httpd and 1 more may run on two nodes",
+        "stop_failure",
+        false,
+    );
     let fencing = Basis { rule: Rule::Fencing, ..with };
     assert!(judge(&fenced(&fencing)).safe);
     let released = Basis { releases: true, ..basis() };
@@ -188,20 +213,20 @@ fn fencing_is_as_safe_as_its_devices() {
     let with = |power| Evidence { power, ..fenced(&basis) };
     let failed = Test::Failed("no route to it".into());
     let what = "no device could fence it (relay: no route to it)";
-    unsafe_because(&with(power(failed.clone())), what, "look at the device", false);
+    unsafe_because(&with(power(failed.clone())), what, "check the device", false);
     unsafe_because(
         &with(power(Test::Pending)),
-        "relay: its self-test has not ended",
-        "look",
+        "relay: its self-test has not finished",
+        "check",
         false,
     );
     unsafe_because(&with(Vec::new()), "none is configured", "device", false);
     let mut second = power(failed);
     second[0].devices.push(device("board", Test::Good));
     assert!(judge(&with(second)).safe, "one that works is enough");
-    let hollow = vec![("stonith null".to_owned(), "it switches nothing: it is made for tests")];
+    let hollow = vec![("stonith null".to_owned(), "it is a test agent and does not cut power")];
     let dummy = Basis { hollow, ..basis.clone() };
-    unsafe_because(&fenced(&dummy), "stonith null proves nothing", "an outlet", false);
+    unsafe_because(&fenced(&dummy), "stonith null cannot confirm power-off", "outlet", false);
     // A silent node is what the devices are for.
     let mut silent = fenced(&basis);
     silent.voters[0].state = NodeState::Dead;
@@ -211,9 +236,9 @@ fn fencing_is_as_safe_as_its_devices() {
 #[test]
 fn assume_dead_and_open_frames_are_never_safe() {
     let rule = Basis { rule: Rule::AssumeDead, ..basis() };
-    unsafe_because(&well(&rule), "every path between the nodes is cut", "third voter", false);
+    unsafe_because(&well(&rule), "all links between the nodes fail", "third voter", false);
     let open = Basis { sealed: false, ..basis() };
-    unsafe_because(&well(&open), "frames are not sealed", "keygen", false);
+    unsafe_because(&well(&open), "frames are not authenticated", "keygen", false);
     assert!(!judge(&well(&Basis::default())).safe, "nothing is known");
 }
 
@@ -225,6 +250,6 @@ fn all_that_stands_against_it_is_told_most_important_first() {
     evidence.slew = Ok(Slew { ppm: 50_000 });
     let judged = judge(&evidence);
     assert_eq!(judged.warnings.len(), 4, "{judged:?}");
-    assert!(judged.why.contains("laptop is silent"), "{judged:?}");
+    assert!(judged.why.contains("laptop is unreachable"), "{judged:?}");
     assert_eq!(judged.urgent.len(), 1, "{judged:?}");
 }

@@ -168,7 +168,7 @@ fn an_engine_that_hangs_is_reported_within_seconds() {
     let scene = scene(|_| None);
     let started = Instant::now();
     let error = scene.client().order(Order::Stop, &[]).expect_err("no answer");
-    assert!(error.to_string().contains("has not answered for 2 s"), "{error}");
+    assert!(error.to_string().contains("has not responded for 2 s"), "{error}");
     assert!(started.elapsed() < Duration::from_secs(8));
     scene.finish();
 }

@@ -229,7 +229,7 @@ fn a_takeover_is_one_message_and_its_end_another() {
     assert_eq!(message.importance, Importance::Trouble);
     let paragraphs: Vec<&str> = message.text.split("\n\n").collect();
     assert_eq!(paragraphs.len(), 3, "{}", message.text);
-    assert!(paragraphs[0].ends_with("\nClients were without web for 2.30 s."), "{}", message.text);
+    assert!(paragraphs[0].ends_with("\nweb was unavailable for 2.30 s."), "{}", message.text);
     assert!(paragraphs[1].contains("pi: takeover 4"), "{}", message.text);
     assert_eq!(paragraphs[2], "Cluster home, sent by pi.");
     pair.back();
@@ -296,7 +296,7 @@ fn it_is_repeated_until_somebody_takes_care_of_it() {
     let mut pair = Pair::new(&Notify { repeat, ..notify() });
     pair.takeover(4);
     pair.pass(1300.0);
-    let still = "still: web runs on pi now: laptop is dead";
+    let still = "ongoing: web runs on pi now: laptop is dead";
     assert_eq!(pair.titles()[1..], [still, still]);
     assert!(pair.desks[0].told[0].1.text.contains("sudo latido notify ack 'node:laptop'"));
     assert_eq!(pair.desks[0].notices.open().len(), 1);
@@ -454,7 +454,7 @@ fn who_may_still_serve_is_not_said_to_be_dead() {
     pair.pass(10.0);
     let told = &pair.desks[0].told;
     assert_eq!(told.len(), 1);
-    assert_eq!(told[0].1.title, "laptop is silent but seems to live, so web stays there");
+    assert_eq!(told[0].1.title, "laptop is unreachable but seems alive, so web stays there");
     assert_eq!(told[0].1.importance, Importance::Urgent);
 }
 

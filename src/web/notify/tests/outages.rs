@@ -72,7 +72,7 @@ fn two_owners_are_notified_again_when_the_term_is_the_same_after_a_reboot() {
 fn a_node_that_stays_off_is_notified_and_one_that_is_cut_off_blames_nobody() {
     for (cut_off, event, title) in [
         (false, "node-left", "laptop is still off, and cannot take over"),
-        (true, "node-dead", "pi is cut off: it hears no other node"),
+        (true, "node-dead", "pi is isolated: no peer is reachable"),
     ] {
         let nodes = serde_json::json!([{ "name": "pi", "me": true }, { "name": "laptop" }]);
         let report = serde_json::json!({ "node": "pi", "nodes": nodes, "cut_off": cut_off });
