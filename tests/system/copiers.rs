@@ -80,7 +80,7 @@ fn each_option_of_scp() {
         for letter in letters.chars() {
             let line = format!("/srv/www IN_MODIFY scp -{letter} {value} $@/$# b:/srv/www/\n");
             let mut copied = read(Copier::Incron, &line);
-            copied.diagnostics.retain(|it| !it.message.contains("what was deleted"));
+            copied.diagnostics.retain(|it| !it.message.contains("deletions were not replicated"));
             match letter {
                 'r' | 'p' => is_plain(&copied, part),
                 'l' => assert_eq!(copied.syncs[0].bwlimit, Some(100)),
@@ -154,7 +154,7 @@ fn each_key_of_lsyncd() {
     }
     for before in ["n = 5 default.rsync.delete = false", "n = f() default.rsync.delete = false"] {
         let copied = read(Copier::Lsyncd, &format!("{before}\n{}", sync("")));
-        assert_eq!(said(&copied), ["this is a program, and it is not run here"], "{before}");
+        assert_eq!(said(&copied), ["this Lua code is not executed"], "{before}");
     }
 }
 
@@ -188,7 +188,8 @@ fn migrate_prints_what_is_not_carried_over_and_no_password() {
     std::fs::write(directory.join("root"), line).expect("written");
     let file = directory.join("root").display().to_string();
     let (code, text, _) = crate::world::run(&["migrate", "--incron", &file]);
-    let named = ["`-L` has no counterpart", "`-e`", "`--delete`", "the files went to backup;"];
+    let named =
+        ["`-L` has no equivalent", "`-e`", "`--delete`", "the files were copied to backup;"];
     assert!(code == 0 && named.iter().all(|words| text.contains(words)), "{text}");
     assert!(!text.contains("secret"), "{text}");
 }

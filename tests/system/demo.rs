@@ -33,7 +33,8 @@ fn the_story_is_told_and_nothing_is_left_behind() {
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{errors}");
     let story = String::from_utf8_lossy(&output.stdout);
-    for part in ["null-modem", "on purpose", "plug of pi", "switched on again", "longest silence"] {
+    let steps = ["Planned switchover", "pi loses power", "switched on again"];
+    for part in steps.into_iter().chain(["null-modem", "longest outage"]) {
         assert!(story.contains(part), "no {part:?} in:\n{story}");
     }
     assert!(!left_behind(pid));
@@ -128,8 +129,8 @@ fn an_unknown_fault_is_a_usage_error_that_names_the_faults() {
 fn a_wrong_configuration_is_refused_before_anything_starts() {
     let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures");
     for (name, message) in [
-        ("web-two-routers-slides", "there is no method `sha`"),
-        ("pi-and-laptop-mistyped", "there is no agent `IPadrrs`"),
+        ("web-two-routers-slides", "unknown method `sha`"),
+        ("pi-and-laptop-mistyped", "unknown agent `IPadrrs`"),
         ("web-two-vms", "the nodes differ in preferred nodes of group 172.23.19.48"),
     ] {
         let dir = fixtures.join(name);

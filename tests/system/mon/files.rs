@@ -15,7 +15,7 @@ fn the_founding_clusters_file_works_and_means_the_same_as_toml() {
     let file = fixture("web-mail-dns").join("mon.cf");
     let (code, text) = check(&file);
     assert!(code == 0 && text.contains("watches   4, with 8 services"), "{text}");
-    assert!(text.contains("lets everybody who reaches that port switch alerts off"), "{text}");
+    assert!(text.contains("lets anyone who can reach that port disable alerts"), "{text}");
     let (code, tables, _) = run(&["migrate", "--mon", &file.to_string_lossy()]);
     assert_eq!(code, 0);
     assert_eq!(plan_of(&tables), Ok(read_mon_cf(&file).0.standing_alone()), "{tables}");
@@ -53,14 +53,14 @@ fn each_mistake_is_said_with_its_line_and_the_rest_is_watched() {
     assert_eq!(code, 1);
     for (line, words) in [
         (1, "has no effect"),
-        (2, "mon has no variable `maxproc`"),
-        (5, "`90` cannot be the value of `interval`"),
-        (6, "there is no program nothing.monitor"),
-        (7, "mon 1.3.6 cannot read this"),
-        (7, "there is no service a:c"),
-        (8, "is no period"),
+        (2, "unknown variable `maxproc`"),
+        (5, "invalid value `90` for `interval`"),
+        (6, "program nothing.monitor does not exist"),
+        (7, "mon 1.3.6 cannot parse this"),
+        (7, "unknown service a:c"),
+        (8, "invalid period"),
         (11, "mon 1.3.6 sends it"),
-        (13, "nothing counts"),
+        (13, "to the next empty line is ignored"),
     ] {
         let found = said
             .split("\n\n")
@@ -80,9 +80,9 @@ fn each_mistake_is_said_with_its_line_and_the_rest_is_watched() {
 fn another_file_is_not_taken_for_one_without_watches() {
     let directory = Directory::new();
     let (code, said) = check(&directory.write("mon.cf", "root:x:0:0:root:/root:/bin/sh\n"));
-    assert!(code == 1 && said.contains("no service can be read in it"), "{said}");
+    assert!(code == 1 && said.contains("no valid service found"), "{said}");
     let (code, said) = check(&directory.write("mon.cf", "# Nothing yet.\nmaxprocs = 5\n"));
-    assert!(code == 0 && said.contains("it watches nothing"), "{said}");
+    assert!(code == 0 && said.contains("no services are defined"), "{said}");
 }
 
 #[test]
@@ -93,6 +93,6 @@ fn a_restart_of_a_resource_that_nobody_has_is_said() {
     site.write_mon_cf(&format!("watch a\nservice b\ntraptimeout 1h\nperiod\n{alerts}"));
     let file = site.scene.lab.node("pi").dir().join("latido.toml").display().to_string();
     let said = site.shell("pi", &format!("{PROGRAM} check --config {file} 2>&1"));
-    assert!(said.contains("`restart.alert htpd` names no resource"), "{said}");
-    assert_eq!(said.matches("names no resource").count(), 1, "{said}");
+    assert!(said.contains("`restart.alert htpd` matches no resource"), "{said}");
+    assert_eq!(said.matches("matches no resource").count(), 1, "{said}");
 }

@@ -140,7 +140,7 @@ fn each_server_that_stops_is_one_mail_and_its_alert_starts_it_again() {
     let calm = seen(&site, "well.png");
     assert_eq!(
         (&calm["first"], &calm["coloured"]),
-        (&"Nothing fails.".into(), &serde_json::json!([]))
+        (&"No failures.".into(), &serde_json::json!([]))
     );
     assert_eq!(site.shared.read("mails"), "");
 
@@ -173,7 +173,7 @@ fn each_server_that_stops_is_one_mail_and_its_alert_starts_it_again() {
     let file = site.shell("pi", "cat /usr/alertas/alerta_imap");
     assert!(
         file.starts_with("failure cluster imap ")
-            && file.ends_with("nothing listens on that port\n.\n"),
+            && file.ends_with("nothing is listening on that port\n.\n"),
         "{file}"
     );
 }
@@ -201,13 +201,13 @@ fn look_and_acknowledge(site: &Site) {
     assert!(page().contains("acknowledged by ana: &lt;b&gt;disk full"));
     let shown = seen(site, "failing.png");
     assert!(
-        shown["first"] == "cluster/imap fails." || shown["first"] == "2 services fail.",
+        shown["first"] == "cluster/imap is failing." || shown["first"] == "2 services are failing.",
         "{shown}"
     );
     assert!(
         shown["rows"][0]
             .as_str()
-            .is_some_and(|row| row.contains("imap") && row.contains("fails clusternodo1")),
+            .is_some_and(|row| row.contains("imap") && row.contains("failing clusternodo1")),
         "{shown}"
     );
     assert!(shown["coloured"].as_array().is_some_and(|cells| cells.len() >= 4), "{shown}");

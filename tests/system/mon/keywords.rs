@@ -74,7 +74,7 @@ fn a_line_or_a_word_without_effect_is_named() {
             (1, "no more than 128 monitors"),
             (2, "this `histlength` has no effect: line 3 replaces it"),
             (4, "`authtype = ldap`"),
-            (5, "only Perl understands `(?!10).*`"),
+            (5, "`(?!10).*` requires Perl"),
             (7, "this `hostgroup` has no effect"),
             (10, "`x` has no effect"),
             (13, "this `monitor` has no effect: line 14"),
@@ -105,9 +105,15 @@ fn each_rule_of_auth_cf_counts_or_is_named() {
         says(&found, if is_guarded { &[] } else { &named });
     }
     let text = "akc: ana\nack: ana luis\nhost ana sec:ret\ntrap section\n10.0.0.1 * *\n* * *\n";
-    let expected =
-        [(1, "no command `akc`"), (2, "names no user"), (3, "of this name"), (5, "the host `*`")];
-    says(&rules(text).1, &expected);
+    let expected = [
+        (1, "unknown command `akc`"),
+        (2, "invalid user name"),
+        (3, "unknown command"),
+        (5, "host `*` overrides it"),
+    ];
+    let found = rules(text).1;
+    says(&found, &expected);
+    assert!(found[2].message.ends_with("unknown command"), "it may be a password: {found:?}");
 }
 
 #[test]
@@ -145,8 +151,8 @@ fn a_macro_that_loops_does_not_hang_the_check() {
     let (plan, found) = expand("define(`NAME', `web')dnl\nwatch NAME\nservice s\n");
     assert!(plan.service("web", "s").is_some() && found.is_empty(), "{found:?}");
     for (text, words) in [
-        (format!("define(`a', `{} a')a", "-".repeat(9999)), "m4 makes more than 4 MiB"),
-        ("define(`a', `a')a".to_owned(), "m4 is not done after 10 s"),
+        (format!("define(`a', `{} a')a", "-".repeat(9999)), "m4 output exceeds 4 MiB"),
+        ("define(`a', `a')a".to_owned(), "m4 timed out after 10 s"),
         ("`open".to_owned(), "end of file in string"),
     ] {
         let found = expand(&text).1;

@@ -36,8 +36,8 @@ fn monitors_that_hang_fork_or_print_garbage_hold_up_nothing_and_leave_nothing() 
     }
     site.start();
     for (name, words) in [
-        ("hangs", "was not done after 3s"),
-        ("floods", "was not done after 3s"),
+        ("hangs", "timed out after 3s"),
+        ("floods", "timed out after 3s"),
         ("dies", "killed by signal 9"),
         ("garbage", " [2J\u{fffd} <b>"),
         ("tells", "daemon a b host red host CapEff: 0000000000000000"),
@@ -50,7 +50,7 @@ fn monitors_that_hang_fork_or_print_garbage_hold_up_nothing_and_leave_nothing() 
     site.shared.write("calm", "host\n");
     site.alerted("failure calm host @pi");
     let said = |status: &serde_json::Value| {
-        status["problems"].to_string().contains("there is no program absent.alert")
+        status["problems"].to_string().contains("program absent.alert does not exist")
     };
     site.scene.wait_status("pi", "the alert that is missing", |it| said(it).then_some(()));
     let listed = site.as_client("moncmd -s 10.77.0.1 list failures");

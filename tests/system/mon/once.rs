@@ -62,7 +62,7 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
     );
     assert_eq!(site.list("pi")["history"].as_array().map(Vec::len), Some(5));
     let (_, status) = site.scene.latido("pi", &["status"]);
-    assert!(status.contains("watched services fail: host/later, host/owed"), "{status}");
+    assert!(status.contains("watched services are failing: host/later, host/owed"), "{status}");
     let report = site.done("pi", &["report", "--json"]);
     let report: serde_json::Value = serde_json::from_str(&report).expect("JSON");
     let told = report["services"]
@@ -139,7 +139,7 @@ check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 
         it["node"] == "laptop" && it["summary"] == "10.77.0.1"
     });
     let told = |text: &str| web.got().iter().filter(|got| got.body.contains(text)).count();
-    let fails = "the service printer/printer fails: 10.77.0.1: connection refused";
+    let fails = "service printer/printer is failing: 10.77.0.1: connection refused";
     site.scene.wait("a notification", || (told(fails) > 0).then_some(()));
 
     site.shared.write("full-pi", "");
@@ -149,7 +149,7 @@ check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 
     });
     site.asked_again("pi", "printer");
     site.done("laptop", &["monitor", "disable", "10.77.0.1"]);
-    site.scene.wait("its end", || (told("printer/printer is well again") > 0).then_some(()));
+    site.scene.wait("its end", || (told("printer/printer has recovered") > 0).then_some(()));
     assert_eq!(told(fails), 1);
 }
 

@@ -53,7 +53,7 @@ fn notifications_checks_and_watches_find_what_getent_finds() {
     let web = Web::start(&scene, 8000, well);
     scene.start("pi");
     let text = tested(&scene, |_, text| text.matches("works   ").count() == 3);
-    assert!(text.contains("write the name that its certificate has"), "{text}");
+    assert!(text.contains("use the host name in the certificate"), "{text}");
 
     let [option, path] = scene.config_args("pi");
     pi.run([PROGRAM, "check", "--now", "--node", "pi", &option, &path], SOON).expect("it ends");

@@ -43,7 +43,7 @@ fn a_takeover_is_one_message_though_the_way_was_cut_and_the_desk_has_died() {
     let got: Vec<u16> = web.got().iter().map(|one: &Got| one.status).collect();
     assert_eq!(got, [0, 0, 500, 200]);
     let text = &web.got()[3].body;
-    assert!(text.contains("Clients were without web for") && text.contains("look at its power"));
+    assert!(text.contains("web was unavailable for") && text.contains("check its power"));
 
     let again = || (titles(&web, "/a").len() > 1).then(|| titles(&web, "/a"));
     wait::never(LATER, "it is told again", again).expect("once");

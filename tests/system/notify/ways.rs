@@ -147,12 +147,12 @@ fn acknowledged(scene: &Scene) {
     let (code, text) = scene.latido("laptop", &["notify", "list"]);
     assert!(code == 0 && text.contains("node:pi  web runs on laptop now: pi is dead"), "{text}");
     let (code, text) = scene.latido("laptop", &["notify", "ack", "node:lap"]);
-    assert!(code == 1 && text.contains("several things: node:pi"), "{text}");
+    assert!(code == 1 && text.contains("open now: node:pi"), "{text}");
     let (code, text) = scene.latido("laptop", &["notify", "ack", "pi"]);
     assert_eq!(code, 0, "{text}");
     scene.wait("who takes care of it", || {
         let (_, text) = scene.latido("laptop", &["notify", "list"]);
-        text.contains("takes care of it").then_some(())
+        text.contains("acknowledged by").then_some(())
     });
 }
 
@@ -169,13 +169,13 @@ fn what_does_not_work_says_why_and_what_to_do() {
     let text = scene.wait("both to fail", || {
         let (code, text) = scene.latido("pi", &["notify", "test"]);
         assert_eq!(code, 1, "{text}");
-        text.contains("signed by nobody").then_some(text)
+        text.contains("signed by an unknown authority").then_some(text)
     });
-    assert!(text.contains("name the authority's certificate: `ca ="), "{text}");
+    assert!(text.contains("specify the CA certificate: `ca ="), "{text}");
     assert!(text.contains("webhook to 10.77.0.3:81: ") && text.contains("refused"), "{text}");
-    let problem = scene.wait_status("pi", "notifications cannot be delivered", |status| {
+    let problem = scene.wait_status("pi", "cannot deliver notifications", |status| {
         let mut all = status["problems"].as_array()?.iter().filter_map(Value::as_str);
-        all.find(|one| one.contains("notifications cannot be delivered")).map(str::to_owned)
+        all.find(|one| one.contains("cannot deliver notifications")).map(str::to_owned)
     });
     assert!(problem.contains("mail to other@example.org"), "{problem}");
 }
@@ -233,7 +233,7 @@ fn this_machines_own_sendmail_takes_it_from_a_user_without_rights() {
     let mail = scene.wait("a mail", || {
         let entries = fs::read_dir(own.join("box/new")).ok()?.flatten();
         let mut mails = entries.filter_map(|entry| fs::read_to_string(entry.path()).ok());
-        mails.find(|mail| mail.contains("Subject: [home] a test by pi"))
+        mails.find(|mail| mail.contains("Subject: [home] test from pi"))
     });
     assert!(mail.contains("From: Latido <latido@pi>"), "{mail}");
 }
@@ -253,8 +253,8 @@ fn what_is_missing_is_said_before_it_is_needed() {
     assert_eq!(exit, Exit::Code(0), "{text}");
     for words in [
         format!("{dir}/none: No such file"),
-        format!("everybody on this machine can read or change {dir}/open"),
-        format!("there is no program {dir}/tell on this machine"),
+        format!("{dir}/open contains a secret, but all local users can read or change it"),
+        format!("program {dir}/tell does not exist on this machine"),
     ] {
         assert!(text.contains(&words), "{words}: {text}");
     }

@@ -46,7 +46,7 @@ await page.keyboard.type(password);
 await follow('Log in', 'Password');
 await follow(`Move to ${node}`, group);
 console.log(await page.textContent('main'));
-await follow('Yes');
+await follow('Confirm');
 const there = `${group} on ${node}`;
 await page.waitForFunction(
   (there) => [...document.querySelectorAll('h3')].some((one) => one.textContent === there),

@@ -125,8 +125,8 @@ fn an_open_page_follows_a_takeover_and_goes_on_without_its_node() {
     let other = pages.until(shared, "that laptop answers", |line| {
         line["from"] == "seen from laptop" && lost(line).is_empty()
     });
-    assert_eq!(other["first"], "Everything runs, but pi is missing.");
-    assert!(other["title"].as_str().is_some_and(|title| title.contains("pi is missing")));
+    assert_eq!(other["first"], "All services are running, but pi is offline.");
+    assert!(other["title"].as_str().is_some_and(|title| title.contains("pi is offline")));
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn an_open_page_goes_to_a_nodes_own_address_when_the_groups_is_gone() {
     pages.until(0, "that nothing comes", |line| line["lost"] != "");
     let line = pages.until(0, "another address", |line| line["address"] != SHARED);
     assert!(NODES.iter().any(|at| line["address"] == *at), "{line}");
-    assert!(shows_group(&line, "web stopped on purpose"), "{line}");
+    assert!(shows_group(&line, "web stopped manually"), "{line}");
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn a_page_whose_node_is_cut_off_says_so_and_comes_back() {
     scene.lab.node("laptop").set_cable("lan", false).expect("pulled");
     let said = pages.until(0, "that nothing comes", |line| line["lost"] != "");
     let text = said["lost"].as_str().expect("a text");
-    assert!(text.starts_with("Connection lost, trying again."), "{text}");
+    assert!(text.starts_with("Connection lost, retrying."), "{text}");
     scene.lab.node("laptop").set_cable("lan", true).expect("plugged in");
     pages.until(0, "that it is back", |line| line["lost"] == "");
 }
@@ -172,7 +172,7 @@ fn nodes_whose_heartbeats_alone_are_blocked_are_not_called_dead() {
         let done = scene.lab.node(node).run(["nft", rules], SOON).expect("nft runs");
         assert_eq!(done.0, Exit::Code(0), "{done:?}");
     }
-    let expected = "Everything runs, but laptop and pi do not hear each other.";
+    let expected = "All services are running, but laptop and pi cannot exchange heartbeats.";
     let line = pages.until(0, expected, |line| line["first"] == expected);
     assert!(shows_group(&line, "web on pi"), "{line}");
 }

@@ -88,7 +88,7 @@ fn without_a_daemon_commands_say_so() {
 #[test]
 fn a_node_in_standby_takes_nothing_until_failback() {
     let scene = two_groups("10s");
-    done(&scene, "pi", &["standby"], "web handed over to laptop");
+    done(&scene, "pi", &["standby"], "web moved to laptop");
     assert_eq!(now(&scene, "laptop", "web"), runs_on("laptop"));
     assert_eq!(scene.holders(super::WEB), ["laptop"]);
     scene.wait_status("laptop", "pi in standby", |status| {
@@ -107,13 +107,13 @@ fn a_node_in_standby_takes_nothing_until_failback() {
 #[test]
 fn one_group_moves_by_hand_and_stays() {
     let scene = two_groups("10s");
-    done(&scene, "pi", &["standby", "--group", "web"], "web handed over to laptop");
+    done(&scene, "pi", &["standby", "--group", "web"], "web moved to laptop");
     assert_eq!(now(&scene, "laptop", "web"), runs_on("laptop"));
     // failback = "auto" with a delay of 200 ms must not undo what a person did.
     let away = || (scene.holders(super::WEB) != ["laptop"]).then(|| scene.holders(super::WEB));
     wait::never(Duration::from_secs(1), "web moves by itself", away).unwrap();
     // pi stands back from it until it says otherwise itself.
-    let words = ["no node that web prefers", "`latido failback` there"];
+    let words = ["no preferred node of web", "`latido failback` on that node"];
     refused(&scene, "laptop", &["failback", "--group", "web"], &words);
     done(&scene, "pi", &["failback", "--group", "web"], "web runs on pi");
     assert_eq!(now(&scene, "laptop", "web"), runs_on("pi"));
@@ -138,10 +138,10 @@ fn one_group_moves_by_hand_and_stays() {
 fn refused_commands_say_why_and_change_nothing() {
     let scene = two_groups("10s");
     for command in ["standby", "takeover", "failback"] {
-        let words = ["there is no group ftp", "web, mail"];
+        let words = ["group ftp does not exist", "web, mail"];
         refused(&scene, "pi", &[command, "--group", "ftp"], &words);
     }
-    done(&scene, "laptop", &["stop"], "laptop has ended");
+    done(&scene, "laptop", &["stop"], "laptop has stopped");
     assert_eq!(now(&scene, "pi", "mail"), runs_on("pi"), "stop waited for the handover");
     refused(&scene, "pi", &["standby"], &["no other node can take", "must be alive"]);
     refused(&scene, "pi", &["standby", "--group", "mail"], &["no other node can take mail"]);
@@ -183,7 +183,7 @@ fn nothing_is_handed_to_a_node_that_has_just_fallen_silent() {
 fn latido_run_ends_in_order_when_it_is_told_to() {
     for signal in [Signal::TERM, Signal::INT] {
         let scene = two_groups("10s");
-        done(&scene, "pi", &["stop"], "pi has ended");
+        done(&scene, "pi", &["stop"], "pi has stopped");
         let [option, path] = scene.config_args("pi");
         std::thread::scope(|scope| {
             let running = scope.spawn(|| scene.latido("pi", &["run", &option, &path]));
@@ -191,7 +191,7 @@ fn latido_run_ends_in_order_when_it_is_told_to() {
             scene.signal("pi", signal);
             let (code, text) = running.join().expect("no panic");
             assert_eq!(code, 0, "{text}");
-            assert!(text.contains("asked to end"), "{text}");
+            assert!(text.contains("shutdown requested"), "{text}");
         });
         scene.wait_for_end("pi");
         assert_eq!(scene.holders(super::WEB), ["laptop"]);
@@ -216,7 +216,7 @@ fn a_starting_node_refuses_until_it_has_heard_its_peer() {
 fn stop_hands_over_and_leaves_nothing() {
     let scene = two_groups("20s");
     let begun = Instant::now();
-    done(&scene, "pi", &["stop"], "pi has ended");
+    done(&scene, "pi", &["stop"], "pi has stopped");
     assert!(begun.elapsed() < Duration::from_secs(10), "it did not wait for the dead time");
     scene.wait_for_end("pi");
     scene.settled("web", "laptop");
@@ -225,7 +225,7 @@ fn stop_hands_over_and_leaves_nothing() {
     assert_eq!(scene.latido("pi", &["status"]).0, 3);
     done(&scene, "pi", &["stop"], "nothing to do");
     // The last one leaves nothing either.
-    done(&scene, "laptop", &["stop"], "laptop has ended");
+    done(&scene, "laptop", &["stop"], "laptop has stopped");
     scene.wait_for_end("laptop");
     for address in [super::WEB, super::MAIL] {
         scene.wait(format!("{address} to be gone everywhere"), || {
@@ -240,7 +240,7 @@ fn a_second_daemon_on_the_same_directory_is_refused() {
     let config = scene.lab.node("pi").dir().join("latido.toml").display().to_string();
     let (code, text) = scene.latido("pi", &["run", "--config", &config]);
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("another latido runs on"), "{text}");
+    assert!(text.contains("another latido is running on"), "{text}");
     assert_eq!(scene.holders(super::WEB), ["pi"], "what the first one runs stays");
     assert_eq!(now(&scene, "laptop", "web"), runs_on("pi"));
 }
@@ -268,11 +268,16 @@ fn what_people_say_holds_until_they_say_otherwise() {
             let status = scene.status(node);
             assert_eq!(group_of(&status, "web").expect("it")["stopped_by_hand"], true, "{why}");
             let (_, text) = scene.latido(node, &["status"]);
-            assert!(text.contains("stopped on purpose") && !text.contains("PROBLEMS"), "{text}");
+            assert!(text.contains("stopped manually") && !text.contains("PROBLEMS"), "{text}");
         }
     };
     stays("at once");
-    refused(&scene, "pi", &["takeover", "--group", "web"], &["on purpose", "latido start"]);
+    refused(
+        &scene,
+        "pi",
+        &["takeover", "--group", "web"],
+        &["was stopped manually", "latido start"],
+    );
     for node in ["pi", "laptop"] {
         let engine = scene.lab.node(node).engine().expect("it runs");
         scene.lab.node(node).signal(engine.pid, Signal::KILL).expect("it runs");
@@ -280,15 +285,15 @@ fn what_people_say_holds_until_they_say_otherwise() {
     scene.wait("new engines", || scene.lab.node("pi").status().ok());
     scene.met();
     stays("after a crash");
-    done(&scene, "laptop", &["standby"], "mail handed over to pi");
+    done(&scene, "laptop", &["standby"], "mail moved to pi");
     reboot(&scene);
     scene.settled("mail", "pi");
     let (_, text) = scene.latido("pi", &["status"]);
-    assert!(text.contains("takes nothing while another node can"), "{text}");
+    assert!(text.contains("accepts no groups that another node can run"), "{text}");
     done(&scene, "laptop", &["failback"], "mail runs on laptop");
     stays("after a reboot");
     // The other one is away, and learns it when it is back.
-    done(&scene, "laptop", &["stop"], "laptop has ended");
+    done(&scene, "laptop", &["stop"], "laptop has stopped");
     done(&scene, "pi", &["start", "--group", "web"], "web runs on pi");
     done(&scene, "pi", &["stop", "--group", "web"], "web is stopped");
     done(&scene, "pi", &["start", "--group", "web"], "web runs on pi");
@@ -310,13 +315,14 @@ fn a_stop_that_hangs_is_told_as_that() {
         scene.write(node, "init.d/httpd", script);
     }
     scene.start_and_settle();
-    let words = ["web runs on laptop now", "could not be stopped here", "may run twice"];
+    let words = ["web runs on laptop now", "failed to stop here", "may be running twice"];
     refused(&scene, "pi", &["standby", "--group", "web"], &words);
-    for (node, place) in [("pi", "here"), ("laptop", "there")] {
+    for (node, place) in [("pi", "this"), ("laptop", "that")] {
         scene.wait_status(node, "it may run twice", |status| {
             let problem = status["problems"].as_array()?.first()?.as_str()?;
-            let twice = problem.contains("web may run twice, on pi and on laptop");
-            (twice && problem.contains(&format!("Stop it {place} by hand"))).then_some(())
+            let twice = problem.contains("web may be running on both pi and laptop");
+            (twice && problem.contains(&format!("Stop it manually, then run on {place} node")))
+                .then_some(())
         });
         let (_, text) = scene.latido(node, &["status"]);
         assert!(!text.contains("has failed on"), "{text}");

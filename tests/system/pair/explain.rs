@@ -38,7 +38,7 @@ fn a_takeover_is_explained_and_replayed_to_the_same_decisions() {
     let scene = two_groups("1s");
     let (code, text, _) = explain(&scene, "laptop", &["--list"]);
     assert_eq!(code, 0);
-    assert!(text.contains("there is no record"), "{text}");
+    assert!(text.contains("no record in"), "{text}");
     scene.wait_status("laptop", "pi was heard on each link", |status| {
         let links = node_of(status, "pi")?["links"].as_array()?;
         links.iter().all(|link| link["sent"].as_u64() > Some(10)).then_some(())
@@ -92,7 +92,7 @@ fn an_exported_record_replays_from_the_file_alone_and_has_no_key_in_it() {
     assert_eq!(code, 0, "{text}{errors}");
     let (code, _, errors) = explain(&scene, "laptop", &["--export", &path]);
     assert_eq!(code, 1);
-    assert!(errors.contains("is there already"), "{errors}");
+    assert!(errors.contains("already exists"), "{errors}");
 
     let dir = scene.lab.node("laptop").dir();
     let bytes = fs::read(&file).expect("written");
@@ -133,7 +133,7 @@ fn a_lease_that_ended_is_explained() {
     }
     let told = told(&scene, "pi", "group web: stopped here and released");
     let why = told["reasons"][0]["text"].as_str().expect("a reason");
-    assert!(why.contains("our lease is over"), "{why}");
+    assert!(why.contains("the lease expired"), "{why}");
     let (code, text, errors) = explain(&scene, "pi", &[]);
     assert_eq!(code, 0, "{text}{errors}");
     println!("{text}");
@@ -162,7 +162,7 @@ fn a_takeover_that_was_held_back_is_explained() {
     assert_eq!(code, 0, "{text}{errors}");
     println!("{text}");
     let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    for words in ["pi was last heard at", "an answer came at", "Rule 14"] {
+    for words in ["pi was last heard at", "a reply arrived at", "Rule 14"] {
         assert!(line.contains(words), "{words} is missing in {text}");
     }
 }

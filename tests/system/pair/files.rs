@@ -336,11 +336,11 @@ fn a_copied_file_makes_no_peers() {
     for node in ["pi", "laptop"] {
         scene.wait_status(node, "the copy", |status| {
             let all = status["problems"].to_string();
-            let named = all.contains("another cluster") && all.contains("Ethernet address");
+            let named = all.contains("another cluster") && all.contains("MAC address");
             named.then_some(())
         });
     }
-    scene.logged("pi", 0, &["the other cluster", "10.77.0.4", "Ethernet address"]);
+    scene.logged("pi", 0, &["the other cluster", "10.77.0.4", "MAC address"]);
     let fine = || {
         let at = |address, node: &str| owner(&scene, address).as_deref() == Some(node);
         (at(WEB, "pi") && at(MAIL, "laptop")).then_some(())

@@ -90,7 +90,7 @@ fn a_reload_waits_until_a_new_engine_knows_what_it_has() {
     let said = scene.wait("the answer", || {
         std::fs::read_to_string(node.log("reload")).ok().filter(|said| said.ends_with('\n'))
     });
-    assert!(said.contains("in force") && said.contains("stopped: web/worker"), "{said}");
+    assert!(said.contains("applied") && said.contains("stopped: web/worker"), "{said}");
     assert!(!node.dir().join("worker").exists());
     scene.settled("web", "pi");
 }

@@ -54,7 +54,7 @@ fn a_broken_file_changes_nothing_and_is_told() {
     // Not even the engine's death makes the bad file count: its successor goes on by the good one.
     let engine = scene.lab.node("pi").engine().expect("it runs");
     scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
-    scene.logged("pi", from, &["going on by the last good configuration"]);
+    scene.logged("pi", from, &["using the last good configuration"]);
     scene.wait("a new engine answers", || {
         let status = scene.lab.node("pi").status().ok()?;
         (status["pid"] != pid && status["config"]["digest"] == before).then_some(())
@@ -85,7 +85,7 @@ fn an_unchanged_file_is_no_restart() {
     let pid = scene.status("pi")["pid"].clone();
     let (code, text) = scene.latido("pi", &["reload"]);
     assert_eq!(code, 0, "{text}");
-    assert!(text.contains("nothing in it has changed"), "{text}");
+    assert!(text.contains("no changes"), "{text}");
     assert_eq!(scene.status("pi")["pid"], pid);
 }
 
@@ -130,7 +130,7 @@ fn what_would_part_the_nodes_is_refused_with_what_comes_first() {
     let elsewhere = now.replace("\ninterface", "\nport = 7777\ninterface");
     for (changed, cure) in [
         (now.replace("name = \"test\"", "name = \"other\""), "change the name everywhere"),
-        (elsewhere.replace("115200", "57600"), "beside an old one"),
+        (elsewhere.replace("115200", "57600"), "alongside an old one"),
     ] {
         scene.write("pi", "latido.toml", &changed);
         let (code, text) = scene.latido("pi", &["reload"]);
@@ -150,7 +150,7 @@ fn an_engine_that_dies_takes_no_file_that_nobody_reloaded() {
     let from = scene.log("pi").len();
     let engine = scene.lab.node("pi").engine().expect("it runs");
     scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
-    scene.logged("pi", from, &["latido.toml was edited and is not in force", "latido reload"]);
+    scene.logged("pi", from, &["latido.toml was edited but not reloaded", "latido reload"]);
     assert_ne!(scene.status("pi")["pid"], pid);
     assert_eq!(digest(&scene, "pi"), before);
     undisturbed(&scene, since, calls);

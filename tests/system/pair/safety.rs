@@ -79,7 +79,7 @@ fn three_nodes_are_safe_until_one_is_not_heard() {
             let (safe, why) = quorum(status);
             safe.then_some(why)
         });
-        assert!(why.contains("all 3 voters are heard and agree"), "{why}");
+        assert!(why.contains("all 3 voters are reachable and agree"), "{why}");
         let (code, text) = scene.latido(node, &["status"]);
         assert!(code == 0 && text.contains("quorum majority: safe: one owner"), "{text}");
         assert!(!text.contains("PROBLEMS"), "all is well: {text}");
@@ -89,7 +89,7 @@ fn three_nodes_are_safe_until_one_is_not_heard() {
         let (safe, why) = quorum(status);
         (!safe).then_some(why)
     });
-    assert!(why.contains("2 of 3 voters are heard: tower is silent"), "{why}");
+    assert!(why.contains("2 of 3 voters are reachable: tower is unreachable"), "{why}");
     let (_, text) = scene.latido("pi", &["status"]);
     assert!(text.contains("quorum majority: NOT safe: 2 of 3 voters"), "{text}");
     // Not safe is not gone: the majority goes on.
@@ -107,15 +107,15 @@ fn services_and_another_configuration_are_named() {
     );
     let scene = three(&service);
     let (safe, why) = quorum(&scene.status("pi"));
-    assert!(!safe && why.contains("nothing ends httpd"), "{why}");
+    assert!(!safe && why.contains("nothing stops httpd"), "{why}");
     // The address is the other node's now in another group: nobody could call that safe.
     scene.write("tower", "latido.toml", &service.replace("name = \"web\"", "name = \"www\""));
     let (code, text) = scene.latido("tower", &["reload"]);
     assert_eq!(code, 0, "{text}");
-    scene.wait_status("pi", "tower has another configuration", |status| {
+    scene.wait_status("pi", "tower has a different configuration", |status| {
         let warnings = status["quorum"]["warnings"].as_array()?;
         let named = |one: &Value| {
-            one.as_str().is_some_and(|text| text.contains("tower has another configuration"))
+            one.as_str().is_some_and(|text| text.contains("tower has a different configuration"))
         };
         warnings.iter().any(named).then_some(())
     });

@@ -8,17 +8,17 @@ use std::path::Path;
 type Complaint = (&'static str, &'static str, &'static str, &'static str);
 
 const MISTYPED: &[Complaint] = &[
-    ("error", "haresources:1:", "there is no agent `IPadrrs`", "did you mean `IPaddr`?"),
-    ("error", "haresources:1:", "`vsftpd`", "separate resources with a blank"),
+    ("error", "haresources:1:", "unknown agent `IPadrrs`", "did you mean `IPaddr`?"),
+    ("error", "haresources:1:", "`vsftpd`", "separate resources with a space"),
 ];
 const SLIDES: &[Complaint] = &[
-    ("error", "authkeys:2:", "there is no method `sha`", "did you mean `sha1`?"),
-    ("warning", "authkeys:3:", "letters outside ASCII", "copy the file"),
+    ("error", "authkeys:2:", "unknown method `sha`", "did you mean `sha1`?"),
+    ("warning", "authkeys:3:", "the secret is not ASCII", "copy the file"),
 ];
 const LOCALO: &[Complaint] =
-    &[("warning", "ha.cf:3:", "no syslog facility `localo`", "did you mean `local0`?")];
+    &[("warning", "ha.cf:3:", "unknown syslog facility `localo`", "did you mean `local0`?")];
 const UDP: &[Complaint] =
-    &[("warning", "ha.cf:8:", "the same link as in line 5", "remove this line")];
+    &[("warning", "ha.cf:8:", "duplicate of the link on line 5", "remove this line")];
 
 /// The diagnostics of an output: each begins with its severity and ends at an empty line.
 fn diagnostics(text: &str) -> Vec<&str> {
@@ -91,7 +91,7 @@ fn silently_strict_and_silently_lax_lines_are_understood_or_refused() {
     // One mistake is one error, not another one for what follows from it.
     let (code, text) = edited("deadtime 30", "deadtime thirty");
     assert_eq!(code, 1, "{text}");
-    assert_said(&[("error", "ha.cf:3:", "`deadtime thirty` is not a time", "")], &text);
+    assert_said(&[("error", "ha.cf:3:", "invalid duration in `deadtime thirty`", "")], &text);
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn what_is_not_there_is_said() {
     for args in [["run", "--ha-dir"], ["run", "--config"]] {
         let (code, text) = scene.latido("pi", &[args[0], args[1], &dir]);
         assert_eq!(code, 1, "{text}");
-        assert!(text.contains("nothing") && text.contains("no such file"), "{text}");
+        assert!(text.contains("nothing") && text.contains("the file does not exist"), "{text}");
     }
     // A node that the configuration does not name.
     scene.toml(&config("10s").replace("\"pi\"", "\"debian\""));
@@ -160,7 +160,7 @@ fn without_systemd_a_service_is_an_init_script_and_a_missing_one_moves_the_group
     // pi is preferred, but lacks the service: it says so, and leaves the group to laptop.
     scene.settled("web", "laptop");
     assert_eq!(scene.acted("laptop", "start", 0), ["httpd"]);
-    let line = scene.logged("pi", 0, &["there is no service httpd"]);
+    let line = scene.logged("pi", 0, &["service httpd not found"]);
     assert!(line.contains("/etc/init.d") && line.contains("systemd"), "{line}");
     scene.logged("pi", 0, &["group web: start failed on this node"]);
     assert!(!scene.log("pi").contains("group web: running here"), "{}", scene.log("pi"));

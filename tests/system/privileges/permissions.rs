@@ -121,9 +121,9 @@ fn a_tool_that_others_can_change_and_a_program_with_a_companions_user_are_named(
     let scene = Scene::pair();
     let program = "[[program]]\ncommand = [\"/bin/true\"]\nuser = \"latido-web\"\n";
     scene.toml(&format!("{}{program}", crate::world::PAIR));
-    assert!(check(&scene).contains("can read the files of one of Latido's processes"));
+    assert!(check(&scene).contains("can read the files of a Latido process"));
     assert!(!check(&scene).contains("as root"));
     shell(&scene, "install -o daemon /bin/true tool; mount --bind tool /usr/bin/m4");
     let said = check(&scene);
-    assert!(said.contains("m4 is not run") && said.contains("root /usr/bin/m4"), "{said}");
+    assert!(said.contains("m4 was not run") && said.contains("root /usr/bin/m4"), "{said}");
 }

@@ -138,7 +138,7 @@ check = { exec = ["{dir}/init.d/probe", "check"], every = "500ms", fall = 3 }
     probed(&scene, "check");
     let launcher = named(&scene, "latido-programs")[0];
     scene.node("pi").signal(launcher, Signal::KILL).expect("killed");
-    scene.logged("pi", 0, &["the checks are not run", "`latido programs` has ended"]);
+    scene.logged("pi", 0, &["checks are not running", "`latido programs` process exited"]);
     shell(&scene, "rm notes/check");
     probed(&scene, "check");
     scene.signal("pi", Signal::TERM);
