@@ -12,13 +12,13 @@ const RULES: [(u8, &str); 10] = [
     (8, "Everything is stopped when the lease ends"),
     (9, "A proof covers one incarnation and no more"),
     (11, "A majority is more than half, and each voter counts once"),
-    (12, "A term never comes again"),
-    (13, "Nothing is started beside what still runs"),
-    (14, "Who speaks is not dead"),
-    (15, "What fails does not go round"),
+    (12, "Terms are never reused"),
+    (13, "A group starts only after it has stopped elsewhere"),
+    (14, "A node whose frames arrive is not presumed dead"),
+    (15, "A failing group does not flap between nodes"),
     (16, "A group runs on the best copy of its files"),
     (17, "A switchover completes or does not happen"),
-    (3, "A grant names the frame that set its end"),
+    (3, "A lease expires on the owner first"),
 ];
 
 /// The peer that an event concerns, if any.
