@@ -236,10 +236,10 @@ mod tests {
     #[test]
     fn an_answer_is_understood() {
         let fine = |question: &[u8]| vec![answered(question, 0)];
-        assert_eq!(asked(None, fine).as_deref(), Ok("www.example.org is 192.0.2.7"));
+        assert_eq!(asked(None, fine).as_deref(), Ok("www.example.org resolves to 192.0.2.7"));
         assert!(asked(Some("192.0.2.7"), fine).is_ok());
         let other = asked(Some("192.0.2.8"), fine);
-        assert_eq!(other, bad("www.example.org is 192.0.2.7, not 192.0.2.8"));
+        assert_eq!(other, bad("www.example.org resolves to 192.0.2.7, expected 192.0.2.8"));
         for (code, word) in [(2, "SERVFAIL"), (3, "NXDOMAIN"), (5, "REFUSED")] {
             let answer = asked(None, move |question| vec![answered(question, code)]);
             assert!(
@@ -251,7 +251,7 @@ mod tests {
 
     #[test]
     fn silence_garbage_and_strangers_are_no_answer() {
-        assert_eq!(asked(None, |_| Vec::new()), bad("no answer within 300ms"));
+        assert_eq!(asked(None, |_| Vec::new()), bad("no response within 300ms"));
         let garbage = |question: &[u8]| {
             let fine = answered(question, 0);
             let mut all: Vec<Vec<u8>> = (0..fine.len()).map(|end| fine[..end].to_vec()).collect();
@@ -260,7 +260,7 @@ mod tests {
             all.push(question.to_vec());
             all
         };
-        assert_eq!(asked(None, garbage), bad("no answer within 300ms"));
+        assert_eq!(asked(None, garbage), bad("no response within 300ms"));
         // What comes after it is waited for.
         let late = move |question: &[u8]| [garbage(question), vec![answered(question, 0)]].concat();
         assert!(asked(None, late).is_ok());

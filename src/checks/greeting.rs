@@ -169,9 +169,9 @@ mod tests {
         let wordy = [Protocol::Smtp, Protocol::Imap, Protocol::Pop3, Protocol::Ftp, Protocol::Ssh];
         for protocol in wordy {
             for (act, word) in [
-                (Act::Silence, "no answer within 300ms"),
+                (Act::Silence, "no response within 300ms"),
                 (Act::Say("554 too busy\r\n"), ""),
-                (Act::Say(""), "hung up"),
+                (Act::Say(""), "connection closed"),
                 (Act::Forever(b"\x00\xff garbage without any end of a line"), ""),
                 (Act::Forever(b"220-more\r\n"), ""),
             ] {

@@ -252,7 +252,7 @@ mod tests {
             HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n\
             5;a=b\r\nwelco\r\n6\r\nme all\r\n0\r\n\r\n";
         let (answer, heard) = asked(&[Hear, Say(CHUNKED)], None, Some("lcome a"));
-        assert_eq!(answer.as_deref(), Ok("200 OK, with `lcome a`"));
+        assert_eq!(answer.as_deref(), Ok("200 OK, contains `lcome a`"));
         assert!(heard.starts_with("GET /?a=b HTTP/1.1\r\nHost: 127.0.0.1:"), "{heard}");
         // The size of a piece is no part of the page.
         let (answer, _) = asked(&[Hear, Say(CHUNKED)], None, Some("welco\r\n6"));
@@ -264,7 +264,7 @@ mod tests {
         assert!(asked(&[Hear, Say(failed)], Some(500), None).0.is_ok());
         let moved = "HTTP/1.1 301 Moved\r\nLocation: https://web/\r\nContent-Length: 0\r\n\r\n";
         assert!(asked(&[Hear, Say(moved)], None, None).0.is_ok());
-        assert_eq!(asked(&[Hear, Say(moved)], Some(200), None).0, bad("301 Moved, not 200"));
+        assert_eq!(asked(&[Hear, Say(moved)], Some(200), None).0, bad("301 Moved, expected 200"));
     }
 
     #[test]
@@ -272,14 +272,17 @@ mod tests {
         use Act::{Forever, Hear, Say, Silence};
         let fine = Say("HTTP/1.1 200 OK\r\n");
         for (acts, word) in [
-            (vec![Silence], "no answer within 300ms"),
-            (vec![Hear], "hung up"),
+            (vec![Silence], "no response within 300ms"),
+            (vec![Hear], "connection closed"),
             (vec![Hear, Say("SSH-2.0-OpenSSH\r\n")], "not a web server: SSH-2.0-OpenSSH"),
             (vec![Hear, Forever(b"\xff\0garbage")], "not a web server"),
-            (vec![Hear, fine, Silence], "no answer within 300ms"),
-            (vec![Hear, fine, Forever(b"a: b\r\n")], "does not end"),
-            (vec![Hear, fine, Say("Content-Length: 9\r\n\r\n"), Silence], "no answer within"),
-            (vec![Hear, fine, Say("Transfer-Encoding: chunked\r\n\r\nxyz\r\n")], "hung up"),
+            (vec![Hear, fine, Silence], "no response within 300ms"),
+            (vec![Hear, fine, Forever(b"a: b\r\n")], "header too long"),
+            (vec![Hear, fine, Say("Content-Length: 9\r\n\r\n"), Silence], "no response within"),
+            (
+                vec![Hear, fine, Say("Transfer-Encoding: chunked\r\n\r\nxyz\r\n")],
+                "connection closed",
+            ),
         ] {
             let (answer, _) = asked(&acts, None, Some("welcome"));
             let Err(CheckError::Bad(why)) = answer else { panic!("{acts:?}: {answer:?}") };

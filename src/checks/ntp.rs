@@ -63,15 +63,15 @@ mod tests {
 
     #[test]
     fn a_server_must_know_the_time() {
-        assert_eq!(asked(&[]).as_deref(), Ok("it knows the time (stratum 2)"));
-        assert_eq!(asked(&[(0, 0xe4)]), bad("it does not know the time itself"));
-        assert_eq!(asked(&[(1, 16)]), bad("it does not know the time itself"));
-        assert_eq!(asked(&[(0, 0xe4), (1, 0)]), bad("it does not know the time itself"));
+        assert_eq!(asked(&[]).as_deref(), Ok("synchronised (stratum 2)"));
+        assert_eq!(asked(&[(0, 0xe4)]), bad("server not synchronised"));
+        assert_eq!(asked(&[(1, 16)]), bad("server not synchronised"));
+        assert_eq!(asked(&[(0, 0xe4), (1, 0)]), bad("server not synchronised"));
         let begins = asked(&[(1, 0), (12, b'I'), (13, b'N'), (14, b'I'), (15, b'T')]);
-        assert_eq!(begins, bad("it does not know the time itself"));
+        assert_eq!(begins, bad("server not synchronised"));
         let kiss = asked(&[(1, 0), (12, b'R'), (13, b'A'), (14, b'T'), (15, b'E')]);
-        assert_eq!(kiss, bad("it refuses: RATE"));
+        assert_eq!(kiss, bad("request refused: RATE"));
         // Another one's answer, or a question.
-        assert_eq!(asked(&[(0, REQUEST)]), bad("no answer within 300ms"));
+        assert_eq!(asked(&[(0, REQUEST)]), bad("no response within 300ms"));
     }
 }

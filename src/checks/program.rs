@@ -125,11 +125,11 @@ mod tests {
         assert_eq!(asked("echo OK - fine; echo more", soon).as_deref(), Ok("OK - fine"));
         assert_eq!(
             asked("echo WARNING - hot; exit 1", soon).as_deref(),
-            Ok("WARNING - hot (exit code 1: a warning, which counts as good)")
+            Ok("WARNING - hot (exit code 1: warning, treated as success)")
         );
         assert_eq!(asked("echo CRITICAL; exit 2", soon), bad("CRITICAL (exit code 2)"));
         assert_eq!(asked("exit 3", soon), bad("exit code 3"));
-        assert_eq!(asked("kill -9 $$", soon), bad("it was killed by signal 9"));
+        assert_eq!(asked("kill -9 $$", soon), bad("killed by signal 9"));
         assert!(asked("yes | head -c 10000000", soon).is_ok());
         let asked_at = Instant::now();
         assert_eq!(asked("echo fine; sleep 5 &", soon).as_deref(), Ok("fine"));
@@ -144,7 +144,7 @@ mod tests {
         let asked_at = Instant::now();
         let script = format!("sleep {mark} & sleep {mark}");
         let answer = asked(&script, Duration::from_millis(300));
-        assert_eq!(answer, bad("no answer within 300ms"));
+        assert_eq!(answer, bad("no response within 300ms"));
         assert!(asked_at.elapsed() < Duration::from_secs(20));
         let runs = || {
             let all = std::fs::read_dir("/proc").expect("procfs").flatten();

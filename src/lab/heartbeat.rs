@@ -577,7 +577,7 @@ client: eth0 10.0.0.3/24
         (
             "web-two-vms",
             "ens18 is the LAN, with 172.23.19.46 and 172.23.19.47; \
-             the address 172.23.19.48/24 moves.
+             floating address: 172.23.19.48/24.
 Recorded instead of run: apache2.
 LAN (ens18)
 master-cluster first, dead after 5s, returns: true

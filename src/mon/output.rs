@@ -62,7 +62,10 @@ mod tests {
         let refused = msg!(labelled, label = "a", text = msg!(answer_reset));
         let messages = OutputMessages::of([refused]);
         for (output, reason) in [
-            ("a b\na: it reset the connection\nb: 500\n", "a: ha cortado la conexión; b: 500"),
+            (
+                "a b\na: connection reset\nb: 500\n",
+                "a: conexión restablecida por el servidor; b: 500",
+            ),
             ("disk\n\n9% free\x1b\n", "disk (9% free)"),
             ("disk\n", "disk"),
         ] {

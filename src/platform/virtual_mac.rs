@@ -261,7 +261,7 @@ mod as_root {
         let (mut socket, parent) = lab();
         socket.add_link(&name(ONE), LinkKind::Macvlan { parent: parent.index }).expect("made");
         let refused = ensure(&mut socket, &parent, ONE, IpAddr::from([192, 0, 2, 20]), None);
-        assert!(refused.is_err_and(|why| why.contains("not ours")));
+        assert!(refused.is_err_and(|why| why.contains("does not belong to Latido")));
         assert_eq!(remove(&mut socket, ONE), Ok(false));
         assert!(socket.link(&name(ONE)).expect("asked").is_some());
     }

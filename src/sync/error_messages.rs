@@ -231,13 +231,13 @@ mod tests {
             other => panic!("{part}: {other:?}"),
         };
         let full = "rsync: [receiver] write failed on \"/srv/a\": No space left on device (28)";
-        all(&[full], OutputEnd::Exited(11), "MiB free): make room");
+        all(&[full], OutputEnd::Exited(11), "MiB free): free up space");
         let fixed = "rsync: [receiver] mkstemp \"/srv/.a.x\" failed: Read-only file system (30)";
         all(&[fixed], OutputEnd::Exited(23), "see `dmesg`");
         let root = "rsync: [sender] change_dir \"/srv\" failed: No such file or directory (2)";
-        all(&[root], OutputEnd::Exited(23), "is not there on pi");
+        all(&[root], OutputEnd::Exited(23), "does not exist on pi");
         let refused = "ssh: connect to host pi port 7695: Connection refused";
-        all(&[refused], OutputEnd::Exited(255), "broke: ssh: connect to host pi");
+        all(&[refused], OutputEnd::Exited(255), "connection to pi: ssh: connect to host pi");
         all(&["sh: rsync: not found"], OutputEnd::Exited(127), "apt install rsync");
         all(&[], OutputEnd::Exited(2), "are incompatible");
         all(&[], OutputEnd::Exited(30), "pi has sent nothing for an hour");

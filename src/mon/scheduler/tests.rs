@@ -237,7 +237,7 @@ fn a_certificate_that_expires_soon_is_a_problem_and_one_event() {
         }
         (events, problems.concat())
     };
-    let soon = "the certificate of the service w/w expires on 2027-01-28: renew it".to_owned();
+    let soon = "the certificate of service w/w expires on 2027-01-28: renew it".to_owned();
     assert_eq!(look(&mut site, 15), (0, String::new()));
     assert_eq!(look(&mut site, 13), (1, soon.clone()));
     site.kill(0);

@@ -160,7 +160,7 @@ mod tests {
         let ActionResult::Failed(why) = relay.act(FenceAction::Off, late, &never) else {
             panic!("proven")
         };
-        assert!(why.contains("still says power"), "{why}");
+        assert!(why.contains("still detects power"), "{why}");
         let (follower, driver) = (sense.clone(), coil.clone());
         let thread = std::thread::spawn(move || {
             while !driver.is_active() {
@@ -204,7 +204,7 @@ mod tests {
         let ActionResult::Failed(why) = relay.act(FenceAction::Off, soon(), &never) else {
             panic!("proven")
         };
-        assert!(why.contains("cannot be switched"), "{why}");
+        assert!(why.contains("cannot switch the relay"), "{why}");
         let mut relay =
             GpioRelay::new(Settings { pin: "no-such-line".into(), ..settings(None, false) });
         assert!(matches!(relay.act(FenceAction::Monitor, soon(), &never), ActionResult::Failed(_)));

@@ -222,7 +222,7 @@ fn when_every_device_fails_or_hangs_that_is_told_and_nothing_is_left() {
     let report = reports.recv_timeout(SOON).expect("a report");
     assert_eq!(report, FenceResult { node: b(), request: JobId(3), confirmed: false });
     let why = fences.board().of(b()).last.expect("an outcome").outcome.expect_err("it failed");
-    assert!(why.contains("`off` was not done within 500ms"), "{why}");
+    assert!(why.contains("`off` timed out after 500ms"), "{why}");
     let child = fs::read_to_string(bench.dir.join("child")).expect("its child");
     let gone = || {
         let stat = fs::read_to_string(format!("/proc/{}/stat", child.trim())).unwrap_or_default();
@@ -235,7 +235,7 @@ fn when_every_device_fails_or_hangs_that_is_told_and_nothing_is_left() {
     assert!(!reports.recv_timeout(SOON).expect("a report").confirmed);
     let state = fences.board().of(b());
     let why = state.last.expect("an outcome").outcome.expect_err("it failed");
-    assert!(why.contains("exit code 1: no answer from the plug"), "{why}");
+    assert!(why.contains("exited with code 1: no answer from the plug"), "{why}");
     assert_eq!((state.count, state.since), (2, None));
     assert!(!bench.record().iter().any(|line| line.contains(" on b ")), "not off, not on");
 }
@@ -263,7 +263,7 @@ fn a_self_test_tells_when_a_device_breaks_and_when_it_is_mended() {
         "[[fence]]\nnodes = [\"a\", \"b\"]\nagent = \"{dir}/agent\"\ntest_every = \"20ms\"\n",
     );
     let Test::Failed(why) = tested(&fences, 0) else { panic!("it cannot be used") };
-    assert!(why.contains("`status` ended with exit code 1: Failed: unable to connect"), "{why}");
+    assert!(why.contains("`status` exited with code 1: Failed: unable to connect"), "{why}");
     bench.remove("broken-status");
     let good = || (fences.board().of(b()).devices[0].test == Test::Good).then_some(());
     wait_for(SOON, "the mended device", good);
@@ -290,7 +290,7 @@ fn a_missing_program_is_a_failed_test() {
     let (fences, reports) =
         bench.start("[[fence]]\nnodes = [\"a\", \"b\"]\nagent = \"fence_no_such_agent\"\n");
     let Test::Failed(why) = tested(&fences, 0) else { panic!("it cannot be used") };
-    assert!(why.contains("could not be run"), "{why}");
+    assert!(why.contains("cannot run `"), "{why}");
     fences.fence(b(), JobId(1));
     assert!(!reports.recv_timeout(SOON).expect("a report").confirmed);
 }
@@ -324,7 +324,7 @@ fn stonith_is_called_as_its_manual_says_and_shows_no_password() {
     assert_eq!(line, "-t baytech -F /dev/stdin -T reset b");
     assert_eq!(told, "10.0.0.3 u s\n");
     let listed = baytech.unknown(b"a c\n").expect("it does not know b");
-    assert!(listed.contains("does not switch b") && listed.contains("a, c"), "{listed}");
+    assert!(listed.contains("does not control b") && listed.contains("a, c"), "{listed}");
     assert_eq!(baytech.unknown(b"a\nB\n"), None);
 }
 
@@ -394,5 +394,5 @@ fn passwords_do_not_show() {
     let open = bench.dir.join("latido.toml");
     fs::set_permissions(&open, fs::Permissions::from_mode(0o644)).expect("mode");
     let loaded = latido_config::load(&ConfigSource::Latido(open));
-    assert!(loaded.diagnostics.iter().any(|found| found.message.contains("password is in it")));
+    assert!(loaded.diagnostics.iter().any(|found| found.message.contains("device's password")));
 }

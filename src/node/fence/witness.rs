@@ -187,9 +187,9 @@ mod tests {
     #[test]
     fn what_is_refused_to_the_end_says_why() {
         for (answers, why) in [
-            (&[][..], "has not answered"),
-            (&[SwitchOutcome::NotHolder], "obeys only a node that holds a lease"),
-            (&[SwitchOutcome::Cutting, SwitchOutcome::StillOn], "still says power"),
+            (&[][..], "no response"),
+            (&[SwitchOutcome::NotHolder], "from a node whose lease it voted for"),
+            (&[SwitchOutcome::Cutting, SwitchOutcome::StillOn], "still detects power"),
             (&[SwitchOutcome::NoRelay], "no relay for this node"),
         ] {
             let (deed, _) = played(FenceAction::Reset, 300, answers);

@@ -68,6 +68,6 @@ mod tests {
         let text = other_cluster(stranger("office", true), &names);
         assert!(text.contains(&format!("{:08x}", tag_of("office"))), "{text}");
         let text = other_cluster(stranger("office", false), &names);
-        assert!(text.starts_with("another machine has") && text.contains("of its own"), "{text}");
+        assert!(text.starts_with("another machine has") && text.contains("its own key"), "{text}");
     }
 }

@@ -384,7 +384,7 @@ mod tests {
         assert!(complaints.is_empty() && sinks.trouble().is_none());
         sinks.write(line(Level::Info, "lost"));
         let trouble = sinks.trouble().expect("told");
-        assert!(trouble.contains("/dev/full") && trouble.contains("make room"), "{trouble}");
+        assert!(trouble.contains("/dev/full") && trouble.contains("free up space"), "{trouble}");
         sinks.file = LogFile::new(Some("/dev/null".into()));
         sinks.file.open();
         sinks.write(line(Level::Info, "there"));

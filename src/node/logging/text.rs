@@ -185,7 +185,7 @@ mod tests {
             (
                 Event::NodeDead(node(0), Duration::from_millis(1040)),
                 Level::Error,
-                "node debian is dead: silent on every link for 1.04 s; look at its power and its \
+                "node debian is dead: no heartbeat on any link for 1.04 s; check its power and \
                  cables",
             ),
             (
@@ -196,13 +196,14 @@ mod tests {
             (
                 Event::PeerLink(node(0), link, LinkState::OneWay),
                 Level::Warning,
-                "link /dev/ttyUSB0 to debian works one way only: look at its cable and firewalls; \
-                 if several do at once, at the order of the links in both configurations",
+                "link /dev/ttyUSB0 to debian works one way only: check its cable and firewalls; \
+                 if several links are affected, check the order of the links in both \
+                 configurations",
             ),
             (
                 Event::Stopping(group, StopReason::Rival(node(0))),
                 Level::Notice,
-                "group ftp: stopping here: node debian owns it by a higher term",
+                "group ftp: stopping here: node debian owns it with a higher term",
             ),
         ];
         for (input, level, text) in cases {
@@ -326,7 +327,7 @@ mod tests {
         let group = GroupId::default();
         for (input, cure) in [
             (Event::StopFailed(group, false), "latido failback --group ftp"),
-            (Event::StopFailed(group, true), "stop it by hand"),
+            (Event::StopFailed(group, true), "stop it manually"),
             (Event::StartFailed(group), "latido failback --group ftp"),
             (Event::ConfigurationDiffers(node(0)), "latido reload"),
             (Event::Clone(node(0)), "stop one of them"),

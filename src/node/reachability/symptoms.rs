@@ -99,11 +99,11 @@ mod tests {
         let lost = Symptoms { references: 2, ..asked() };
         let cases = [
             (asked(), SilenceCause::Silent, "10.77.0.1 answers neither ICMP nor ARP"),
-            (Symptoms::default(), SilenceCause::Silent, "its address is not known"),
+            (Symptoms::default(), SilenceCause::Silent, "its address is unknown"),
             (
                 Symptoms { reached: 1, ..lost.clone() },
                 SilenceCause::Silent,
-                "1 of our 2 references",
+                "1 of 2 reference hosts",
             ),
             (
                 Symptoms { echoed: address.clone(), ..asked() },
@@ -129,17 +129,17 @@ mod tests {
             (
                 Symptoms { noise: lines.clone(), ..asked() },
                 SilenceCause::Noise,
-                "bytes come on /dev/ttyUSB0",
+                "data arrives on /dev/ttyUSB0",
             ),
             (
                 Symptoms { noise: lines.clone(), no_carrier: carrier.clone(), ..asked() },
                 SilenceCause::Noise,
-                "no frames",
+                "no valid frames",
             ),
             (
                 Symptoms { unsealed: Some("eth0".into()), echoed: address.clone(), ..asked() },
                 SilenceCause::Key,
-                "come on eth0, but our key",
+                "on eth0 fail authentication",
             ),
             // What says more comes first.
             (
@@ -151,7 +151,7 @@ mod tests {
             (
                 Symptoms { no_carrier: carrier.clone(), all_carriers: true, ..asked() },
                 SilenceCause::Us,
-                "the fault is on this side",
+                "the fault is local",
             ),
             (
                 Symptoms { no_carrier: carrier, lines_down: lines, ..asked() },

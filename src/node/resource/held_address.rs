@@ -188,6 +188,6 @@ mod tests {
         assert_eq!(culprit(me).as_str(), format!("by {} (process {me})", comm.trim_end()));
         assert!(culprit(0).starts_with("by the kernel"));
         assert!(culprit(u32::MAX - 4000).contains("another program"));
-        assert!(culprit(PROCESS_MAX).contains("which has ended"));
+        assert!(culprit(PROCESS_MAX).contains("which has exited"));
     }
 }

@@ -207,7 +207,7 @@ fn a_pretimeout_is_asked_for_only_where_there_is_one() {
 fn what_is_no_watchdog_says_what_it_takes() {
     let wanted = WatchdogRequest { device: "/dev/no-such-watchdog".into(), ..wanted(10, None) };
     let why = open(&wanted).err().expect("refused").to_string();
-    assert!(why.contains("is not there") && why.contains("modprobe softdog"), "{why}");
+    assert!(why.contains("does not exist") && why.contains("modprobe softdog"), "{why}");
     // A terminal takes no part in this protocol, and is not harmed.
     let (_ours, device) = terminal();
     let why = open(&WatchdogRequest { device, ..wanted }).err().expect("refused").to_string();

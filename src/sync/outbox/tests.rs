@@ -371,7 +371,7 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
         }
         let (_, welcome) = Receiver::connect(&outbox, "pi");
         let refused = welcome.refused.expect("refused");
-        assert!(refused.contains("is not there"), "{refused}");
+        assert!(refused.contains("does not exist"), "{refused}");
         assert_eq!(outbox.troubles(), [&*refused]);
         fs::rename(ground.path("away"), ground.path("www")).expect("renamed");
         until(|| outbox.troubles().is_empty());

@@ -194,7 +194,7 @@ fn other_directories_and_refusals_are_told() {
     rig.sync.exclude.clear();
     let receiver = rig.receive();
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
-    until("it is told", || why().iter().any(|text| text.contains("its `exclude` of [[sync]]")));
+    until("it is told", || why().iter().any(|text| text.contains("`exclude` in [[sync]]")));
     receiver.stop();
     let nowhere = OwnerLink {
         node: "pi".into(),
@@ -220,7 +220,7 @@ fn nothing_is_taken_from_an_ownership_that_is_over() {
         yields: false,
     });
     let why = || lock(&receiver.shared.standing).troubles(Instant::now() + Duration::from_secs(60));
-    let old = "it sends by term 7, and the present one is 8";
+    let old = "it is sending with term 7, but the current term is 8";
     until("it is told", || why().iter().any(|text| text.contains(old)));
     assert!(receiver.behind(Duration::from_secs(60)).is_some());
     receiver.stop();

@@ -205,7 +205,10 @@ fn a_device_that_comes_back_is_opened_again() {
 
     let (id, absent) = await_opened(&mut opener);
     let absent = absent.expect_err("not plugged in").to_string();
-    assert!(absent.contains("there is no") && absent.contains("plug the adapter in"), "{absent}");
+    assert!(
+        absent.contains("does not exist") && absent.contains("plug the adapter in"),
+        "{absent}"
+    );
 
     for mark in 0..3 {
         let line = Line::new();
@@ -239,7 +242,7 @@ fn what_is_no_free_serial_line_is_named() {
     assert!(error.contains("not a serial device"), "{error}");
     let null = link("null", rs232("/dev/null".as_ref()));
     let error = Port::open(&null, &FILTER).expect_err("no line").to_string();
-    assert!(error.contains("cannot be set up"), "{error}");
+    assert!(error.contains("cannot set up"), "{error}");
 }
 
 /// Random numbers that are the same each time.

@@ -68,8 +68,7 @@ fn what_a_script_prints_and_why_it_failed_is_in_the_log() {
         "INFO web/chatty: to stdout",
         "INFO web/chatty: to stderr",
         "INFO web/chatty: unfinished",
-        "ERROR web/chatty: start failed: ran out of time and was killed; it had printed last: \
-         unfinished",
+        "ERROR web/chatty: start failed: timed out and was killed; last output: unfinished",
         "INFO web/chatty: bye",
         "INFO web/chatty: stopped",
     ] {

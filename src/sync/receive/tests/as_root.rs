@@ -45,7 +45,7 @@ fn everything_is_compared_first() {
         [("link/in the way", "x"), ("mine/deep/work", "of a night"), ("tool", "my own tool")];
     assert_eq!(kept, expected);
     let told = rig.told();
-    assert!(told.len() == 1 && told[0].contains("3 files that pi has never received"), "{told:?}");
+    assert!(told.len() == 1 && told[0].contains("3 files that pi never received"), "{told:?}");
 }
 
 #[test]
@@ -294,7 +294,7 @@ fn a_disk_that_takes_nothing_is_told_and_made_up_for() {
     fs::write(rig.there.join("large"), vec![b'x'; 6 << 20]).expect("written");
     let receiver = rig.receive();
     let told = |part: &str| receiver.troubles().iter().any(|text| text.contains(part));
-    until("it is full", || told("is full (") && told("make room there"));
+    until("it is full", || told("is full (") && told("free up space there"));
     assert!(!rig.here.join("large").exists(), "half a file is not seen");
     mount("remount,size=64m");
     until("it is made up for", || rig.reports().iter().any(|report| report.compared));

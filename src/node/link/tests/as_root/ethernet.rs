@@ -290,12 +290,12 @@ fn what_cannot_carry_frames_is_named_with_the_cure() {
         one.run(move || Port::open(&link, &FILTER)).expect_err("refused").to_string()
     };
     let why = refused("eth7");
-    assert!(why.contains("no interface eth7") && why.contains("ip link"), "{why}");
+    assert!(why.contains("interface eth7 does not exist") && why.contains("ip link"), "{why}");
     let why = refused("lo");
-    assert!(why.contains("lo is no Ethernet") && why.contains("link/ether"), "{why}");
+    assert!(why.contains("lo is not an Ethernet") && why.contains("link/ether"), "{why}");
     one.ip("link set eth0 mtu 1283");
     let why = refused("eth0");
-    assert!(why.contains("1283 bytes (its MTU)") && why.contains("1284"), "{why}");
+    assert!(why.contains("MTU of eth0 is 1283 bytes") && why.contains("1284"), "{why}");
     assert!(why.contains("`ip link set eth0 mtu 1500`"), "{why}");
     one.ip("link set eth0 mtu 1284");
     one.open(&broadcast());

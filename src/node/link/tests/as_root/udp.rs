@@ -266,7 +266,10 @@ fn an_interface_may_come_later() {
     for _ in 0..3 {
         let (_, result) = await_opened(&mut opener);
         let error = result.expect_err("there is no interface").to_string();
-        assert!(error.contains("no interface eth0") && error.contains("ip link"), "{error}");
+        assert!(
+            error.contains("interface eth0 does not exist") && error.contains("ip link"),
+            "{error}"
+        );
     }
     cable(&one, &two);
     let mut ports = [None, None, None];

@@ -154,7 +154,7 @@ fn options_are_those_of_the_program_mount() {
     }
     let it = Mount { options: "nonsense".into(), ..disk.mount() };
     let why = mount::start(&it, ALONE, soon()).expect_err("nobody knows it");
-    assert!(why.contains("options is unknown") && disk.is_free(), "{why}");
+    assert!(why.contains("unknown option") && disk.is_free(), "{why}");
     let it = Mount { device: format!("/{}", disk.device), ..disk.mount() };
     mount::start(&it, ALONE, soon()).expect("a slash too many makes no share of a disk");
     assert_eq!(mount::status(&it, ALONE, soon()), Ok(NativeState::Running));
@@ -374,7 +374,7 @@ fn a_route_is_there_while_its_group_is() {
     let way = lab.socket.route_to(ip("9.9.9.9"), None).expect("asked").expect("there");
     assert_eq!(way.gateway, Some(ip("192.168.7.254")));
     let why = route::start(&to("10.8.0.0/24 via 172.16.0.1")).expect_err("not on a network");
-    assert!(why.contains("must be on a network"), "{why}");
+    assert!(why.contains("must be on a local network"), "{why}");
 }
 
 /// The address that a connection to `towards` would come from.
@@ -394,7 +394,7 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
     ] {
         let it = ip(moves);
         let why = source::start(it).expect_err("there is no default route");
-        assert!(why.contains("no default route"), "{why}");
+        assert!(why.contains("default route can use"), "{why}");
         lab.socket.add_default_route(ip(gateway), lab.veth).expect("added");
         let why = source::start(it).expect_err("there is no such address");
         assert!(why.contains(&format!("address = \"{moves}\"")), "{why}");

@@ -269,14 +269,17 @@ fn a_claim_is_judged_by_what_ownership_rests_on() {
     };
     for rule in [Rule::Majority, Rule::Fencing] {
         let text = said(&wanted, rule, false);
-        assert!(text.contains("02:00:00:00:00:09") && text.contains("we are right"), "{text}");
-        assert!(text.contains("3 times or more"), "{text}");
+        assert!(
+            text.contains("02:00:00:00:00:09") && text.contains("excludes another owner"),
+            "{text}"
+        );
+        assert!(text.contains("at least 3 more times"), "{text}");
     }
     let text = said(&wanted, Rule::AssumeDead, false);
-    assert!(text.contains("the other node owns the group as well"), "{text}");
+    assert!(text.contains("the peer also owns the group"), "{text}");
     let text = said(&wanted, Rule::AssumeDead, true);
-    assert!(text.contains("the other node is heard") && !text.contains("cut"), "{text}");
+    assert!(text.contains("the peer is reachable") && !text.contains("links are down"), "{text}");
     wanted.virtual_mac = Some(claim.mac);
     let text = said(&wanted, Rule::Majority, true);
-    assert!(text.contains("the other node has it, too"), "{text}");
+    assert!(text.contains("the peer also has the address"), "{text}");
 }

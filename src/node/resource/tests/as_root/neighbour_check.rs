@@ -141,7 +141,7 @@ fn the_gateway_and_the_named_are_asked_a_few_times_and_then_given_up() {
     }
     assert_eq!(far.pings(), 0);
     let (warning, text) = results[0].told(OURS.into());
-    assert!(warning && text.contains("does not answer"), "{text}");
+    assert!(warning && text.contains("answers neither ARP nor ping"), "{text}");
 }
 
 #[test]
