@@ -45,12 +45,17 @@ fn what_the_group_says_holds_unless_the_address_says_something_else() {
 fn wrong_ones_are_named_with_the_cure() {
     for (group, address, message, cure) in [
         ("reannounce = \"10ms\"", "", "`reannounce` is out of range", "0 for never"),
-        ("reannounce = 60", "", "`reannounce = 60` is not a time", "60s"),
-        ("", "reannounce = true", "`reannounce` is true or false", "time"),
-        ("neighbours = [\"router\"]", "", "`router` is no IPv4 address", "192.168.0.1"),
-        ("", "virtual_mac = \"02:00:00:00:00:01\"", "`virtual_mac` is a text", "true or false"),
-        ("", "virtual_mac = true, label = \"eth0:0\"", "a label names the interface", "remove"),
-        ("virtual_mac = true", "", "[[group]] has no key `virtual_mac`", ""),
+        ("reannounce = 60", "", "`reannounce = 60` is not a valid duration", "60s"),
+        ("", "reannounce = true", "`reannounce` is true or false", "duration"),
+        ("neighbours = [\"router\"]", "", "`router` is not a valid IPv4 address", "192.168.0.1"),
+        ("", "virtual_mac = \"02:00:00:00:00:01\"", "`virtual_mac` is a string", "true or false"),
+        (
+            "",
+            "virtual_mac = true, label = \"eth0:0\"",
+            "a label conflicts with `virtual_mac`",
+            "remove",
+        ),
+        ("virtual_mac = true", "", "unknown key `virtual_mac` in [[group]]", ""),
     ] {
         let said = said(&with(group, address));
         assert!(said.contains(message) && said.contains(cure), "{group}{address}: {said}");
@@ -58,10 +63,10 @@ fn wrong_ones_are_named_with_the_cure() {
     let v6 = TOML.replacen("192.168.0.20/24", "2001:db8::20/64", 1);
     let v6 = v6.replacen("interface = \"eth0\" }", "neighbours = [\"10.0.0.1\"] }", 1);
     let said = said(&Dir::toml(&v6).1);
-    assert!(said.contains("`neighbours` means nothing for an IPv6 address"), "{said}");
+    assert!(said.contains("`neighbours` does not apply to an IPv6 address"), "{said}");
     let service = TOML.replacen("service = \"vsftpd\"", "service = \"x\", virtual_mac = true", 1);
     let said = super::said(&Dir::toml(&service).1);
-    assert!(said.contains("`virtual_mac` means nothing for a service"), "{said}");
+    assert!(said.contains("`virtual_mac` does not apply to a service"), "{said}");
 }
 
 #[test]

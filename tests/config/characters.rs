@@ -77,10 +77,10 @@ fn what_nobody_can_see_is_named() {
     let (_dir, loaded) = changed("\"ftp\"\nnodes", "\"ftp”\nnodes");
     only_error(&loaded, 2, "” is a typographic quote", "`name  = \"ftp\"`");
     let (_dir, loaded) = changed("assume-dead", "assume–dead");
-    only_error(&loaded, 12, "there is no rule", "is an en dash (U+2013): type -; did you mean");
+    only_error(&loaded, 12, "unknown rule", "is an en dash (U+2013): type -; did you mean");
     let (_dir, loaded) = changed("[\"pi\", \"debian\"]\n\n", "[\"pi\u{200b}\", \"debian\"]\n\n");
     assert!(
-        find(&loaded, "is no node name").cure.contains("a zero-width space"),
+        find(&loaded, "is not a valid node name").cure.contains("a zero-width space"),
         "{}",
         said(&loaded)
     );
@@ -95,7 +95,7 @@ fn what_nobody_can_see_is_named() {
     let dir = Dir::heartbeat(None, Some("alpha 10.1.1.5/24/\u{200b}eth0\n"), None);
     assert_eq!(find(&dir.load(), "a zero-width space (U+200B) is hidden here").column, 19);
     let dir = Dir::heartbeat(Some(&HA_CF.replace("alpha", "аlpha")), None, None);
-    assert!(find(&dir.load(), "is no node name").cure.contains("a Cyrillic letter"));
+    assert!(find(&dir.load(), "invalid node name").cure.contains("a Cyrillic letter"));
 }
 
 #[test]
@@ -104,6 +104,6 @@ fn a_letter_of_latin_1_in_a_name_is_named() {
     let bytes: Vec<u8> = text.bytes().map(|b| if b == b'?' { 0xf1 } else { b }).collect();
     let (_dir, loaded) = toml(&bytes);
     good(&loaded);
-    let found = find(&loaded, "not UTF-8 but, it seems, Latin-1");
+    let found = find(&loaded, "not UTF-8, probably Latin-1");
     assert_eq!((found.line, found.column), (2, 10));
 }

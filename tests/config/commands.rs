@@ -12,7 +12,7 @@ fn check_says_what_a_good_one_means() {
         "192.168.0.20: pi, then debian",
         "192.168.0.20/24 on eth0 → service vsftpd",
         "at most 32s",
-        "assume-dead: NOT SAFE in a partition. With every path cut, both nodes will own every",
+        "assume-dead: NOT SAFE in a partition. If all links fail, both nodes own every",
         "frames    unauthenticated",
         "works; 0 errors and",
     ] {
@@ -33,7 +33,7 @@ fn different_keys_are_a_difference() {
     assert!(differences(good(&one), good(&two)).is_empty(), "each accepts the other's");
     let lines = differences(good(&one), good(&three));
     assert_eq!(lines.len(), 1, "{lines:?}");
-    assert!(lines[0].contains("does not accept the key"), "{lines:?}");
+    assert!(lines[0].contains("does not accept the active key"), "{lines:?}");
 }
 
 #[test]
@@ -48,7 +48,7 @@ fn keygen_makes_a_private_file_once() {
     assert_eq!(mode & 0o777, 0o600);
     let first = fs::read(&path).unwrap();
     let error = keygen::generate(&path, false).unwrap_err();
-    assert!(error.contains("is there already; --force"), "{error}");
+    assert!(error.contains("already exists; --force"), "{error}");
     assert_eq!(fs::read(&path).unwrap(), first);
     keygen::generate(&path, true).unwrap();
     assert_ne!(fs::read(&path).unwrap(), first);
@@ -72,7 +72,11 @@ fn a_short_dead_time_is_named_beside_the_lifetime_in_the_kernel() {
         let (dir, _) = Dir::toml(&TOML.replace("\"1s\"", &format!("\"{dead}\"")));
         let outcome = check::check(vec![ConfigSource::Latido(dir.0.join("latido.toml"))]);
         let text = outcome.text(false);
-        assert_eq!(text.contains("owner stays\n          up to about 1.3 s"), said, "{text}");
+        assert_eq!(
+            text.contains("owner keeps the address for\n          up to about 1.3 s"),
+            said,
+            "{text}"
+        );
     }
 }
 
@@ -86,7 +90,7 @@ fn this_machine_is_looked_for_among_the_nodes() {
     };
     dir.write("nodeinfo", "gamma\n");
     let text = outcome(None).text(false);
-    assert!(text.contains("this machine is called gamma"), "{text}");
+    assert!(text.contains("this machine (gamma) is not in the list"), "{text}");
     assert!(text.contains("works; 0 errors and 1 warning"), "{text}");
     assert!(!outcome(None).failed(), "files may have been copied here");
     assert!(outcome(Some("gamma")).failed());
@@ -143,12 +147,12 @@ fn check_shows_where_each_part_of_a_lease_comes_from() {
         "dead               1s  [timing] dead",
         "interval        100ms  [timing] interval",
         "round trip      100ms",
-        "stop               9s  9s to kill what runs; the lease gate silences addresses",
-        "takeover  ftp: at most 10.618s after a power cut, and what its services need to start",
+        "stop               9s  9s to kill processes; the lease gate blocks addresses",
+        "takeover  ftp: at most 10.618s after a power cut, plus service start-up time",
         "slow clock  ",
         "safety    NOT SAFE: 1 reason",
-        "nothing ends vsftpd when the lease is over, if the daemon was killed or hangs",
-        "taken for granted; it was not tried here",
+        "nothing stops vsftpd when the lease expires, if the daemon was killed or hangs",
+        "assumed available; not tested here",
     ] {
         assert!(text.contains(line), "`{line}` is missing:\n{text}");
     }
@@ -174,9 +178,9 @@ fn addresses_alone_are_quick_and_safe_behind_the_gate() {
     let text = outcome.text(false);
     for line in [
         "lease     ftp: 1.225s",
-        "stop               0s  nothing but addresses; the lease gate silences addresses",
+        "stop               0s  addresses only; the lease gate blocks addresses",
         "on a node without the lease gate: lease 2.553s, takeover at most 2.678s",
-        "safety    safe as configured, while all voters hear each other",
+        "safety    safe as configured, while all voters reach each other",
     ] {
         assert!(text.contains(line), "`{line}` is missing:\n{text}");
     }
@@ -187,7 +191,7 @@ fn addresses_alone_are_quick_and_safe_behind_the_gate() {
     for line in [
         "lease     ftp: 2.553s",
         "stop             1.3s  no lease gate: 1.3s until the kernel drops an address",
-        "gate      not on this machine: cannot load it: not permitted",
+        "gate      unavailable here: cannot load it: not permitted",
         "safety    safe as configured",
     ] {
         assert!(text.contains(line), "`{line}` is missing:\n{text}");
@@ -201,7 +205,7 @@ fn a_takeover_that_takes_too_long_is_refused_with_what_takes_long() {
     let (_dir, loaded) = Dir::toml(&three(&service, limit));
     let found = find(&loaded, "longer than 5s");
     assert!(loaded.config.is_none() && found.is_error());
-    assert!(found.message.contains("most of it: stop 1m (1m to kill"), "{}", found.message);
+    assert!(found.message.contains("largest part: stop 1m (1m to kill"), "{}", found.message);
     assert!(found.cure.contains("kill_timeout"), "{}", found.cure);
     let (_dir, loaded) = Dir::toml(&three(ADDRESS, limit));
     assert_eq!(said(&loaded), "");
@@ -209,10 +213,10 @@ fn a_takeover_that_takes_too_long_is_refused_with_what_takes_long() {
     let found = find(&loaded, "without the lease gate a takeover takes up to 2.678s");
     assert!(loaded.config.is_some() && !found.is_error());
     let (_dir, loaded) = Dir::toml(&three(ADDRESS, "takeover_max = \"soon\""));
-    assert!(find(&loaded, "is not a time").is_error());
+    assert!(find(&loaded, "is not a valid duration").is_error());
     let (_dir, loaded) =
         Dir::toml(&TOML.replace("\"assume-dead\"", "\"assume-dead\"\ntakeover_max = \"1s\""));
-    assert!(find(&loaded, "most of it: dead 1s").cure.contains("[timing] dead"));
+    assert!(find(&loaded, "largest part: dead 1s").cure.contains("[timing] dead"));
 }
 
 /// Both languages: the complete configuration, and the tables that the page adds to it.
@@ -229,8 +233,8 @@ fn what_the_readme_shows_works() {
         let said = outcome.text(false);
         assert!(!outcome.failed(), "{said}");
         for expected in [
-            "files     ftp: the owner's go to the other nodes: /srv/ftp\n",
-            "internet  by the best way that works: fibre (eth0), mobile (eth1)\n",
+            "files     ftp: copied from the owner to the other nodes: /srv/ftp\n",
+            "internet  via the best working uplink: fibre (eth0), mobile (eth1)\n",
         ] {
             assert!(said.contains(expected), "`{expected}` is missing:\n{said}");
         }

@@ -53,7 +53,11 @@ fn nodes_that_never_hear_each_other_are_an_error_with_both_values() {
         ("baud 9600\nserial /dev/ttyS0", "serial /dev/ttyS1", &["9600 baud", "19200", "`baud`"]),
         ("bcast eth0", "mcast eth0 225.0.0.1 694 1 0", &["broadcast,", "multicast", "same kind"]),
         ("bcast eth0", "serial /dev/ttyS0", &["eth0 broadcast", "/dev/ttyS0", "same kind"]),
-        ("ucast eth0 10.1.1.2", "ucast eth0 10.1.1.2", &["10.1.1.2 alone", "itself", "both nodes"]),
+        (
+            "ucast eth0 10.1.1.2",
+            "ucast eth0 10.1.1.2",
+            &["only to 10.1.1.2", "own address", "both nodes"],
+        ),
     ] {
         let (outcome, _dirs) = heartbeats(one, other);
         assert!(outcome.failed(), "{one} | {other}");

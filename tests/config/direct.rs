@@ -42,12 +42,12 @@ fn the_nodes_files_may_differ_in_it() {
 fn what_cannot_be_a_cable_is_named_with_the_cure() {
     let three = "peers = [\"52:54:00:12:34:01\", \"52:54:00:12:34:02\", \"52:54:00:12:34:03\"]";
     for (link, message, severity) in [
-        (format!("ethernet = \"eth1\"\n{three}"), "`peers` names 3 machines", Severity::Error),
+        (format!("ethernet = \"eth1\"\n{three}"), "`peers` lists 3", Severity::Error),
         (
             "udp = \"unicast\"\ninterface = \"eth1\"\n\
              peers = [\"10.0.0.1\", \"10.0.0.2\", \"10.0.0.3\"]"
                 .to_owned(),
-            "`peers` names 3 machines",
+            "`peers` lists 3",
             Severity::Error,
         ),
         ("ethernet = \"eth0\"".to_owned(), "clients reach 192.168.0.20", Severity::Warning),

@@ -65,7 +65,7 @@ fn check_tells_who_switches_whom_and_how_long_a_takeover_takes() {
     for words in [
         "pi: /usr/local/sbin/plug (off and on, 2 x 4s, tested every 10m), then fence_ipmilan",
         "debian: fence_ipmilan 10.0.0.5 7 (off, stays off, 1 x 3s, tested every 1h); at most 3s",
-        "the owner of the first group shoots at once, the other node 12.2s later",
+        "the owner of the first group fences immediately, the other node 12.2s later",
         "takeover  ftp: at most 24.3s after",
     ] {
         assert!(text.contains(words), "no `{words}` in\n{text}");
@@ -87,7 +87,7 @@ fn a_delay_that_is_too_short_is_computed_for_the_reader() {
     );
     let (_dir, loaded) = fencing("fence_delay = \"12s\"", DEVICES);
     good(&loaded);
-    assert_eq!(find(&loaded, "shorter than the longest fence").line, at);
+    assert_eq!(find(&loaded, "shorter than the longest fencing time").line, at);
     let (_dir, loaded) = fencing("fence_delay = \"12.2s\"", DEVICES);
     assert_eq!(said(&loaded), "");
 }
@@ -101,33 +101,38 @@ fn what_is_wrong_with_a_device_is_named_with_the_cure() {
     let rest = "[[fence]]\nnodes = [\"pi\", \"debian\"]\ncommand = [\"/p\"]\n";
     let first = TOML.lines().count() + 1;
     for (device, line, message, cure) in [
-        ("", 1, "this device has no kind", "agent = "),
-        ("agent = \"a\"\ncommand = [\"/p\"]", 1, "not command and agent at once", "[[fence]]"),
-        ("command = [\"/p\"]\ntris = 2", 4, "has no key `tris`", "did you mean `tries`?"),
-        ("command = [\"plug\"]", 3, "`plug` is not a full path", "/"),
-        ("command = []", 3, "an empty command", "full path"),
-        ("command = [\"/p\"]\noptions = { a = 1 }", 4, "`options` means nothing", "remove"),
-        ("agent = \"fence x\"", 3, "`fence x` is no agent", "fence_ipmilan"),
-        ("agent = \"a\"\noptions = { action = \"on\" }", 4, "`action` among the options", "remove"),
+        ("", 1, "this fence device has no type", "agent = "),
+        ("agent = \"a\"\ncommand = [\"/p\"]", 1, "one type, found command and agent", "[[fence]]"),
+        ("command = [\"/p\"]\ntris = 2", 4, "unknown key `tris`", "did you mean `tries`?"),
+        ("command = [\"plug\"]", 3, "`plug` is not an absolute path", "/"),
+        ("command = []", 3, "`command` is empty", "absolute path"),
+        ("command = [\"/p\"]\noptions = { a = 1 }", 4, "`options` does not apply", "remove"),
+        ("agent = \"fence x\"", 3, "`fence x` is not a valid fence agent", "fence_ipmilan"),
+        ("agent = \"a\"\noptions = { action = \"on\" }", 4, "`action` is reserved", "remove"),
         ("agent = \"a\"\noptions = { x = \"a\\nb\" }", 4, "`x` contains a control", "remove"),
-        ("agent = \"fence_scsi\"", 1, "fence_scsi takes disks away", "cuts power"),
-        ("stonith = \"-x\"", 3, "`-x` is no stonith plug-in", "external/ipmi"),
-        ("stonith = \"x\"\nparams = \"a\"\noptions = {}", 4, "either options or params", "names"),
+        ("agent = \"fence_scsi\"", 1, "fence_scsi revokes disk access", "cuts power"),
+        ("stonith = \"-x\"", 3, "`-x` is not a valid stonith plug-in", "external/ipmi"),
+        (
+            "stonith = \"x\"\nparams = \"a\"\noptions = {}",
+            4,
+            "only one of options or params",
+            "names",
+        ),
         ("command = [\"/p\"]\ntries = 0", 4, "`tries = 0` is out of range", "from 1"),
         ("command = [\"/p\"]\ntimeout = \"2h\"", 4, "`timeout` is out of range", "1h"),
         ("command = [\"/p\"]\nmethod = \"rest\"", 4, "method cannot be", "did you mean `reset`?"),
-        ("command = [\"/p\"]\nmethod = \"reset\"\non = true", 5, "`on` means nothing", "remove"),
+        ("command = [\"/p\"]\nmethod = \"reset\"\non = true", 5, "`on` does not apply", "remove"),
     ] {
         let device = format!("[[fence]]\nnode = \"pi\"\n{device}\n");
         let (_dir, loaded) = fencing("", &format!("{device}{rest}"));
         only_error(&loaded, first + line, message, cure);
     }
     let (_dir, loaded) = fencing("", "[[fence]]\nnode = \"pj\"\ncommand = [\"/p\"]\n");
-    only_error(&loaded, first + 2, "there is no node pj", "did you mean `pi`?");
+    only_error(&loaded, first + 2, "unknown node pj", "did you mean `pi`?");
     let (_dir, loaded) = fencing("", "[[fence]]\ncommand = [\"/p\"]\n");
-    only_error(&loaded, first + 1, "nothing says whose power", "node = ");
+    only_error(&loaded, first + 1, "has no target node", "node = ");
     let (_dir, loaded) = fencing("", "[[fence]]\nnode = \"pi\"\ncommand = [\"/p\"]\n");
-    only_error(&loaded, line_of_rule(), "nothing can switch debian off", "[[fence]]");
+    only_error(&loaded, line_of_rule(), "node debian has no fence device", "[[fence]]");
     // An option's value never shows, not even in the line that is wrong.
     let agent = "agent = \"a\"\noptions = { passwd = \"hunter2\", action = \"x\" }";
     let (_dir, loaded) = fencing("", &format!("[[fence]]\nnode = \"pi\"\n{agent}\n{rest}"));
@@ -152,24 +157,24 @@ fn what_cannot_be_stopped() {
     only_error(
         &with("stop_failure = \"reset\"", ""),
         line,
-        "nothing says how this machine resets",
+        "no reset method is configured",
         "[self_fence]",
     );
     only_error(
         &with("stop_failure = \"fence\"", ""),
         line,
-        "stop_failure = \"fence\" needs the rule fencing",
+        "stop_failure = \"fence\" requires the rule fencing",
         "reset",
     );
     only_error(
         &with("fence_delay = \"1m\"", ""),
         line,
-        "`fence_delay` means nothing without the rule fencing",
+        "`fence_delay` requires the rule fencing",
         "rule = \"fencing\"",
     );
     let loaded = with("", DEVICES);
     good(&loaded);
-    find(&loaded, "used only by hand");
+    find(&loaded, "used only manually");
 }
 
 fn stonith(lines: &str) -> Loaded {
@@ -207,18 +212,18 @@ fn each_node_shoots_with_its_last_device() {
     let config = good(&loaded);
     let shot: Vec<_> = config.fencing.devices.iter().map(|one| one.nodes.as_slice()).collect();
     assert_eq!(shot, [&[1][..], &[0]], "alpha's device shoots beta, and the reverse");
-    assert_eq!(find(&loaded, "gamma is no node").line, 9);
+    assert_eq!(find(&loaded, "unknown node gamma").line, 9);
     let loaded = stonith("stonith_host * null a\nstonith_host * baytech 10.0.0.3 u hunter2");
     assert_eq!(good(&loaded).fencing.devices.len(), 1);
-    assert_eq!(find(&loaded, "the last device that a node has is its only one").line, 7);
+    assert_eq!(find(&loaded, "a node uses only its last device").line, 7);
     assert!(!said(&loaded).contains("hunter2"));
     only_error(
         &stonith("stonith_host alpha baytech 10.0.0.3 u hunter2"),
         7,
-        "beta has no device",
+        "beta has no fence device",
         "stonith_host beta",
     );
     assert!(!said(&stonith("stonith_host alpha baytech 10.0.0.3 u hunter2")).contains("hunter2"));
-    only_error(&stonith("stonith_host *"), 7, "names no type of device", "stonith_host * TYPE");
-    only_error(&stonith("stonith baytech"), 7, "stonith names no file", "/path/to/file");
+    only_error(&stonith("stonith_host *"), 7, "requires a device type", "stonith_host * TYPE");
+    only_error(&stonith("stonith baytech"), 7, "stonith requires a file", "/path/to/file");
 }

@@ -49,12 +49,12 @@ fn pi_and_laptop_mistyped() {
     let loaded = Dir::fixture("pi-and-laptop-mistyped").load();
     assert!(loaded.config.is_none());
     assert_eq!(errors(&loaded).len(), 2, "{}", said(&loaded));
-    let agent = find(&loaded, "there is no agent `IPadrrs`");
+    let agent = find(&loaded, "unknown agent `IPadrrs`");
     assert_eq!((agent.line, agent.column), (1, 4));
     assert!(agent.cure.contains("did you mean `IPaddr`?"));
-    let glued = find(&loaded, "`vsftpd` is no broadcast address");
+    let glued = find(&loaded, "expected a broadcast address, found `vsftpd`");
     assert_eq!((glued.line, glued.column, glued.length), (1, 34, 6));
-    assert!(glued.cure.contains("blank: `pi IPaddr::192.168.0.20/24/eth0 vsftpd`"));
+    assert!(glued.cure.contains("space: `pi IPaddr::192.168.0.20/24/eth0 vsftpd`"));
     let text = glued.render(false);
     assert!(text.contains("haresources:1:34"), "{text}");
     assert!(text.contains("pi IPadrrs::192.168.0.20/24/eth0/vsftpd"), "{text}");
@@ -77,7 +77,7 @@ fn web_mail_dns() {
     assert_eq!(config.log.file.as_deref(), Some(Path::new("/var/log/ha-log")));
     assert_eq!(config.log.debug_file.as_deref(), Some(Path::new("/var/log/ha-debug")));
     assert_eq!(config.log.syslog, None);
-    let typo = find(&loaded, "there is no syslog facility `localo`");
+    let typo = find(&loaded, "unknown syslog facility `localo`");
     assert_eq!((typo.line, typo.column, typo.cure.as_str()), (3, 13, "did you mean `local0`?"));
     assert!(find(&loaded, "auto_failback is not set").cure.contains("auto_failback on"));
     assert!(!loaded.diagnostics.iter().any(|one| one.message.contains("single path")));
@@ -124,7 +124,7 @@ fn web_two_routers() {
     assert!(found.cure.contains(order), "{found}");
     assert_eq!(find(&loaded, "a secret of 12 bytes").line, 2);
     assert!(!said(&loaded).contains("clavesecreta"), "a secret is never shown");
-    let found = find(&loaded, "`pingcheck` may be no longer needed");
+    let found = find(&loaded, "`pingcheck` may no longer be needed");
     let ways = "uplink = [{ name = \"first\", interface = \"eth0\", gateway = \"192.168.1.1\" }, \
                 { name = \"second\", interface = \"eth0\", gateway = \"192.168.2.1\", \
                 address = \"192.168.2.10/24\" }]";
@@ -140,8 +140,8 @@ fn web_two_routers() {
 #[test]
 fn web_two_routers_slides() {
     let loaded = Dir::fixture("web-two-routers-slides").load();
-    only_error(&loaded, 2, "there is no method `sha`", "did you mean `sha1`?");
-    assert_eq!(find(&loaded, "letters outside ASCII").line, 3);
+    only_error(&loaded, 2, "unknown method `sha`", "did you mean `sha1`?");
+    assert_eq!(find(&loaded, "the secret is not ASCII").line, 3);
     assert!(!said(&loaded).contains("clave"), "a secret is never shown");
 }
 
@@ -149,8 +149,8 @@ fn web_two_routers_slides() {
 fn web_two_vms_differ() {
     let (master, slave) = (Dir::fixture("web-two-vms/master"), Dir::fixture("web-two-vms/slave"));
     let (one, two) = (master.load(), slave.load());
-    assert_eq!(find(&one, "the same link as in line 5").line, 8);
-    assert!(find(&one, "the same link").cure.contains("`udp` is an old word for `bcast`"));
+    assert_eq!(find(&one, "duplicate of the link on line 5").line, 8);
+    assert!(find(&one, "duplicate of the link").cure.contains("`udp` is an old name for `bcast`"));
     assert!(find(&one, "only 2.5 intervals").cure.contains("10s or more"));
     let (one, two) = (good(&one), good(&two));
     assert_eq!(one.cluster_tag(), two.cluster_tag());
@@ -197,7 +197,7 @@ fn every_good_one_survives_migration() {
         back.source = config.source.clone();
         assert_eq!(&back, config, "{text}");
         assert_eq!(back.digest(), config.digest());
-        let line = "# What to know about the original:";
+        let line = "# Warnings about the original:";
         assert!(text.contains(line), "{text}");
     }
 }

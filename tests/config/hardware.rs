@@ -62,7 +62,11 @@ fn pins_and_thresholds_are_read_and_written_back() {
         ..HealthLimits::default()
     };
     assert_eq!(config.health, Some(health));
-    assert!(said(&loaded).contains("counts as the proof"), "without a sense: {}", said(&loaded));
+    assert!(
+        said(&loaded).contains("is assumed to cut the power"),
+        "without a sense: {}",
+        said(&loaded)
+    );
     let (_dir, again) = Dir::toml(&to_toml(config).replace("/etc/latido/keys", "keys"));
     let again = good(&again);
     assert_eq!(again.fencing, config.fencing);
@@ -74,28 +78,28 @@ fn pins_and_thresholds_are_read_and_written_back() {
 fn what_cannot_work_is_named() {
     let relay = "[[fence]]\nnodes = [\"pi\", \"debian\"]\ngpio = \"17\"\n";
     for (tables, message) in [
-        (format!("{relay}pulse = \"500ms\"\n"), "ends before the power is gone"),
-        (format!("{relay}timeout = \"900ms\"\n"), "ends before the relay has done its work"),
-        (format!("{relay}method = \"reset\"\n"), "`method` means nothing for a relay"),
-        (relay.replace("\"17\"", "\"a pin\""), "`a pin` is no pin"),
+        (format!("{relay}pulse = \"500ms\"\n"), "ends before the node loses power"),
+        (format!("{relay}timeout = \"900ms\"\n"), "expires before the relay has finished"),
+        (format!("{relay}method = \"reset\"\n"), "`method` does not apply to a relay"),
+        (relay.replace("\"17\"", "\"a pin\""), "`a pin` is not a valid GPIO pin"),
         (
             relay.replace("gpio = \"17\"", "command = [\"/p\"]\nsense = \"17\""),
-            "`sense` means nothing for a device that is no relay",
+            "`sense` does not apply to a device without `gpio`",
         ),
-        (format!("{relay}[watchdog]\ngpio = \"4\"\n"), "nothing says how soon this chip resets"),
-        (format!("{relay}sense = \"17\"\n"), "it cannot be the relay's sense input as well"),
+        (format!("{relay}[watchdog]\ngpio = \"4\"\n"), "`timeout` is required"),
+        (format!("{relay}sense = \"17\"\n"), "cannot also be the relay's sense input"),
         (
             format!("{relay}[panel]\nowner = \"!gpiochip0:17\"\n"),
-            "gpiochip0:17 is a fence relay already: it cannot be [panel] owner",
+            "gpiochip0:17 is already a fence relay and cannot also be [panel] owner",
         ),
         (
             format!("{relay}[watchdog]\ngpio = \"4\"\ntimeout = \"2s\"\ndevice = \"/dev/x\"\n"),
-            "`device` means nothing for a chip on a pin",
+            "`device` does not apply to a GPIO watchdog",
         ),
-        (format!("{relay}[watchdog]\nenable = \"4\"\n"), "`enable` belongs to a chip"),
-        (format!("{relay}[panel]\nlamp = \"4\"\n"), "no key `lamp`"),
+        (format!("{relay}[watchdog]\nenable = \"4\"\n"), "`enable` requires a GPIO watchdog"),
+        (format!("{relay}[panel]\nlamp = \"4\"\n"), "unknown key `lamp`"),
         (format!("{relay}[health]\ntemperature = 20\n"), "out of range"),
-        (format!("{relay}[health]\nwritable = [\"srv\"]\n"), "`srv` is not a full path"),
+        (format!("{relay}[health]\nwritable = [\"srv\"]\n"), "`srv` is not an absolute path"),
         (format!("{relay}[health]\nlasts = \"10ms\"\n"), "`lasts` is out of range"),
     ] {
         let (_dir, loaded) = fencing(&tables);
@@ -117,12 +121,12 @@ fn a_heartbeat_wire_is_a_pair_of_pins_of_a_pair() {
     let (_dir, again) = Dir::toml(&to_toml(config).replace("/etc/latido/keys", "keys"));
     assert_eq!(good(&again).wires, config.wires);
     for (tables, message) in [
-        (wire.replace("watch = \"!6\"\n", ""), "a pair of pins"),
-        (format!("{wire}baud = 9600\n"), "`baud` means nothing for a gpio link"),
+        (wire.replace("watch = \"!6\"\n", ""), "needs two pins"),
+        (format!("{wire}baud = 9600\n"), "`baud` does not apply to a gpio link"),
     ] {
         let (_dir, loaded) = Dir::toml(&format!("{TOML}\n{tables}"));
         assert!(loaded.config.is_none() && said(&loaded).contains(message), "{}", said(&loaded));
     }
     let (_dir, loaded) = fencing(&format!("{RELAY}{wire}"));
-    assert!(said(&loaded).contains("carries no votes"), "{}", said(&loaded));
+    assert!(said(&loaded).contains("cannot carry votes"), "{}", said(&loaded));
 }

@@ -40,7 +40,7 @@ fn times() {
     assert_eq!(good(&loaded).timing.initial_dead, Duration::from_secs(120));
     let loaded = with("deadtime 8 20");
     assert_eq!(good(&loaded).timing.dead, Duration::from_secs(20), "the last counts");
-    assert!(find(&loaded, "the last one counts, `20`").line == 7);
+    assert!(find(&loaded, "using the last, `20`").line == 7);
 }
 
 #[test]
@@ -57,41 +57,41 @@ fn relations_of_times() {
     only_error(&with("initdead 5"), 7, "initial dead (5s) is shorter than dead (10s)", "");
     let loaded = with("warntime 60");
     assert_eq!(good(&loaded).timing.warn, Duration::from_secs(5));
-    assert!(find(&loaded, "warntime does not lie between").cure.contains("5s is used"));
+    assert!(find(&loaded, "warntime is not between").cure.contains("5s is used"));
 }
 
 #[test]
 fn wrong_values_are_named_with_the_cure() {
     for (line, message, cure) in [
-        ("udpport 99999", "`99999` is no UDP port", "65535"),
-        ("udpport 0", "`0` is no UDP port", "694"),
-        ("baud fast", "`fast` is no speed", "19200"),
-        ("serial ttyS1", "`ttyS1` is not a full path", "/dev/ttyS1"),
-        ("bcast eth0:1", "`eth0:1` is no interface", "`eth0`"),
-        ("ucast eth0", "ucast has an interface and one peer", "ucast eth0 192"),
-        ("ucast eth0 10.0.0.300", "`10.0.0.300` is no peer", "host name"),
+        ("udpport 99999", "invalid UDP port `99999`", "65535"),
+        ("udpport 0", "invalid UDP port `0`", "694"),
+        ("baud fast", "invalid baud rate `fast`", "19200"),
+        ("serial ttyS1", "`ttyS1` is not an absolute path", "/dev/ttyS1"),
+        ("bcast eth0:1", "invalid interface name `eth0:1`", "`eth0`"),
+        ("ucast eth0", "ucast takes an interface and one peer", "ucast eth0 192"),
+        ("ucast eth0 10.0.0.300", "invalid peer `10.0.0.300`", "host name"),
         ("ucast6 eth1 fe80::1%eth0", "the scope of `fe80::1%eth0` is not eth1", "%eth1"),
-        ("mcast eth0 225.0.0.1 694 1", "mcast has five values", "694 1 0"),
-        ("mcast eth0 10.0.0.1 694 1 0", "`10.0.0.1` is no multicast", "225"),
+        ("mcast eth0 225.0.0.1 694 1", "mcast takes five values", "694 1 0"),
+        ("mcast eth0 10.0.0.1 694 1 0", "`10.0.0.1` is not a multicast", "225"),
         ("mcast eth0 225.0.0.1 694 1 2", "loop cannot be `2`", "0"),
         ("auto_failback maybe", "auto_failback cannot be `maybe`", "`on` or `off`"),
         ("realtime maybe", "realtime cannot be `maybe`", "`on` or `off`"),
-        ("rtprio 100", "`100` is no real-time priority", "99"),
-        ("debug x", "`x` is no debug level", "255"),
-        ("Keepalive 2", "there is no directive `Keepalive`", "small letters: `keepalive`"),
-        ("keepalvie 2", "there is no directive `keepalvie`", "did you mean `keepalive`?"),
-        ("apphbd on", "there is no directive `apphbd`", ""),
+        ("rtprio 100", "invalid real-time priority `100`", "99"),
+        ("debug x", "invalid debug level `x`", "255"),
+        ("Keepalive 2", "unknown directive `Keepalive`", "lower case: `keepalive`"),
+        ("keepalvie 2", "unknown directive `keepalvie`", "did you mean `keepalive`?"),
+        ("apphbd on", "unknown directive `apphbd`", ""),
         ("crm yes", "this is a Pacemaker cluster", "haresources"),
-        ("autojoin any", "nodes do not join on their own", "node"),
-        ("node n[1-3]", "`n[1-3]` is no node name", "patterns"),
-        ("node gamma", "3 nodes: the rule assume-dead works with exactly two", "majority"),
-        ("respawn hacluster ipfail", "`ipfail` is not a full path", "/"),
-        ("ping_group routers", "ping_group names no address", "router"),
-        ("ping 300.0.0.1", "`300.0.0.1` is no address", "host name"),
-        ("ping6 192.168.1.1", "192.168.1.1 is no IPv6 address", "`ping`"),
-        ("ping 10.1.1.5", "10.1.1.5 tells nothing: 10.1.1.5/24 moves", "router"),
-        ("ping 127.0.0.1", "127.0.0.1 tells nothing", "router"),
-        ("watchdog watchdog", "`watchdog` is not a full path", "/dev/watchdog"),
+        ("autojoin any", "`autojoin any` is not supported", "node"),
+        ("node n[1-3]", "invalid node name `n[1-3]`", "patterns"),
+        ("node gamma", "3 nodes: the rule assume-dead requires exactly two", "majority"),
+        ("respawn hacluster ipfail", "`ipfail` is not an absolute path", "/"),
+        ("ping_group routers", "ping_group has no address", "router"),
+        ("ping 300.0.0.1", "`300.0.0.1` is not a valid address", "host name"),
+        ("ping6 192.168.1.1", "192.168.1.1 is not an IPv6 address", "`ping`"),
+        ("ping 10.1.1.5", "10.1.1.5 cannot be a reference host: 10.1.1.5/24 moves", "router"),
+        ("ping 127.0.0.1", "127.0.0.1 cannot be a reference host", "router"),
+        ("watchdog watchdog", "`watchdog` is not an absolute path", "/dev/watchdog"),
     ] {
         only_error(&with(line), 7, message, cure);
     }
@@ -101,28 +101,31 @@ fn wrong_values_are_named_with_the_cure() {
 fn what_is_not_done_is_named() {
     for (line, message) in [
         ("hopfudge 1", "hopfudge is not used"),
-        ("hopfudge x", "`hopfudge x` is no number"),
-        ("deadping 10", "deadping is not used: there are no references"),
-        ("respawn hacluster /usr/lib/heartbeat/ipfail", "ipfail without references"),
-        ("respawn root /usr/bin/thing", "there is no program /usr/bin/thing on this machine"),
-        ("respawn root /usr/lib/heartbeat/dopd", "dopd is not started: it talks with Heartbeat"),
-        ("failfast root /bin/sh -x", "another node takes this node's groups over"),
+        ("hopfudge x", "`hopfudge x` is not a number"),
+        ("deadping 10", "deadping is not used: there are no reference hosts"),
+        ("respawn hacluster /usr/lib/heartbeat/ipfail", "ipfail has no effect without reference"),
+        ("respawn root /usr/bin/thing", "program /usr/bin/thing does not exist on this machine"),
+        (
+            "respawn root /usr/lib/heartbeat/dopd",
+            "dopd is not started: it only works with Heartbeat",
+        ),
+        ("failfast root /bin/sh -x", "another node takes over this node's groups"),
         ("apiauth ipfail gid=haclient uid=hacluster", "apiauth is not used"),
-        ("env STOPRETRYMAX=3", "STOPRETRYMAX changes nothing"),
+        ("env STOPRETRYMAX=3", "STOPRETRYMAX has no effect"),
         ("env COLOUR", "`env COLOUR` has no value"),
-        ("env THE-COLOUR=green", "`THE-COLOUR` is no name of a variable"),
+        ("env THE-COLOUR=green", "invalid variable name `THE-COLOUR`"),
         ("use_logd yes", "use_logd is not used"),
         ("compression bz2", "compression is not used"),
         ("cluster mine", "cluster is not used"),
         ("nice_failback on", "nice_failback is obsolete"),
         ("auto_failback legacy", "auto_failback legacy"),
-        ("logfacility local9", "there is no syslog facility `local9`"),
-        ("logfile ha-log", "`ha-log` is not a full path"),
-        ("node alpha", "node alpha is there twice"),
+        ("logfacility local9", "unknown syslog facility `local9`"),
+        ("logfile ha-log", "`ha-log` is not an absolute path"),
+        ("node alpha", "node alpha is listed twice"),
         ("keepalive", "keepalive has no value"),
-        ("bcast eth0", "the same link as in line 4"),
-        ("baud 9600", "baud counts for the serial lines below it only"),
-        ("udpport 700", "udpport counts for the bcast and ucast lines below it only"),
+        ("bcast eth0", "duplicate of the link on line 4"),
+        ("baud 9600", "baud applies only to the serial lines below it"),
+        ("udpport 700", "udpport applies only to the bcast and ucast lines below it"),
     ] {
         let loaded = with(line);
         good(&loaded);
@@ -159,9 +162,9 @@ fn links() {
     let serial = Medium::Serial { device: "/dev/ttyUSB0".into(), baud: 9_600, line };
     assert_eq!(good(&loaded).links[6].medium, serial);
     let many = with("bcast a1 a2 a3 a4 a5 a6 a7");
-    only_error(&many, 7, "9 links: at most 8", "remove");
+    only_error(&many, 7, "9 links: the limit is 8", "remove");
     let slow = with("keepalive 100ms\ndeadtime 1\nwarntime 500ms\nbaud 9600\nserial /dev/ttyS1");
-    assert_eq!(find(&slow, "9600 baud are too slow").line, 11);
+    assert_eq!(find(&slow, "9600 baud is too slow").line, 11);
     assert!(find(&slow, "9600 baud").message.contains("one in 2"));
 }
 
@@ -208,24 +211,24 @@ fn resources_are_read_as_they_stand() {
 #[test]
 fn wrong_resources() {
     for (line, message, cure) in [
-        ("gamma 10.1.1.5", "there is no node `gamma`", "alpha, beta"),
-        ("alhpa 10.1.1.5", "there is no node `alhpa`", "did you mean `alpha`?"),
-        ("alpha 10.1.1.500", "`10.1.1.500` is no address", "192.168.0.20"),
-        ("alpha 10.1.1.5/33", "`33` is no prefix length", "1 to 32"),
-        ("alpha 10.1.1.0/24", "10.1.1.0 is the address of the network itself", ""),
+        ("gamma 10.1.1.5", "unknown node `gamma`", "alpha, beta"),
+        ("alhpa 10.1.1.5", "unknown node `alhpa`", "did you mean `alpha`?"),
+        ("alpha 10.1.1.500", "invalid address `10.1.1.500`", "192.168.0.20"),
+        ("alpha 10.1.1.5/33", "invalid prefix length `33`", "1 to 32"),
+        ("alpha 10.1.1.0/24", "10.1.1.0 is the network address", ""),
         ("alpha 127.0.0.1", "loopback", ""),
         ("alpha IPaddr", "IPaddr has no address", "IPaddr::"),
         (
             "alpha 10.1.1.5/24/eth0/apache2",
-            "`apache2` is no broadcast",
+            "broadcast address, found `apache2`",
             "`alpha 10.1.1.5/24/eth0 apache2`",
         ),
-        ("alpha 10.1.1.5/apache2", "`apache2` is no prefix length", "`alpha 10.1.1.5 apache2`"),
-        ("alpha Fliesystem::/dev/sda1::/data", "there is no agent `Fliesystem`", "`Filesystem`"),
-        ("alpha 10.1.1.5 drbddisk::r0 \\ ", "only as its very last character", "blanks"),
-        ("alpha 10.1.1.5/24/sixteen-bytes-xx", "is no interface", "15 bytes"),
+        ("alpha 10.1.1.5/apache2", "invalid prefix length `apache2`", "`alpha 10.1.1.5 apache2`"),
+        ("alpha Fliesystem::/dev/sda1::/data", "unknown agent `Fliesystem`", "`Filesystem`"),
+        ("alpha 10.1.1.5 drbddisk::r0 \\ ", "only as its very last character", "spaces"),
+        ("alpha 10.1.1.5/24/sixteen-bytes-xx", "invalid interface name", "15 bytes"),
         ("alpha 10.1.1.5/24/eth0:a-long-label-xx", "is longer than 15 bytes", "shorten"),
-        ("alpha IPv6addr::2001:db8::5/64/eth0:0", "an IPv6 address has no label", "remove"),
+        ("alpha IPv6addr::2001:db8::5/64/eth0:0", "an IPv6 address cannot have a label", "remove"),
         ("alpha 10.1.1.5 drbddisk::r0 drbddisk::r0", "in this group twice", "once"),
     ] {
         only_error(&resources(line), 1, message, cure);
@@ -233,13 +236,13 @@ fn wrong_resources() {
     only_error(
         &resources("alpha drbddisk::r0\nbeta drbddisk::r0"),
         2,
-        "group drbddisk::r0 is in line 1 already",
-        "join",
+        "group drbddisk::r0 is already defined in line 1",
+        "merge",
     );
     only_error(
         &resources("alpha drbddisk::r0 10.1.1.5\nbeta drbddisk::r1 10.1.1.5/24"),
         2,
-        "10.1.1.5/24 belongs to group drbddisk::r0 already (line 1)",
+        "10.1.1.5/24 already belongs to group drbddisk::r0 (line 1)",
         "one group",
     );
 }
@@ -250,17 +253,17 @@ fn a_line_that_was_broken_is_known_by_its_resource() {
     only_error(
         &resources(text),
         3,
-        "`IPaddr2::10.1.1.6/24/eth0` is a resource, and a line starts with a node",
-        "end line 1 with ` \\`; else write its node before it: `alpha IPaddr2::10.1.1.6/24/eth0`",
+        "`IPaddr2::10.1.1.6/24/eth0` is a resource, but a line must start with a node",
+        "end line 1 with ` \\`; otherwise put its node first: `alpha IPaddr2::10.1.1.6/24/eth0`",
     );
     for rest in ["10.1.1.6", "/opt/web", "apache", "  vsftpd"] {
         let said = find(&resources(&format!("alpha 10.1.1.5\n{rest}\n")), "is a resource").clone();
         assert_eq!((said.line, said.cure.contains("end line 1")), (2, true), "{rest}: {said}");
     }
     only_error(&resources("10.1.1.5 drbddisk::r0"), 1, "is a resource", "`alpha 10.1.1.5`");
-    only_error(&resources("  alhpa 10.1.1.5"), 1, "there is no node `alhpa`", "`alpha`");
+    only_error(&resources("  alhpa 10.1.1.5"), 1, "unknown node `alhpa`", "`alpha`");
     // Blanks after the last character: the line goes on all the same.
-    only_error(&resources("alpha 10.1.1.5 \\ \n  drbddisk::r0\n"), 1, "very last", "blanks");
+    only_error(&resources("alpha 10.1.1.5 \\ \n  drbddisk::r0\n"), 1, "very last", "spaces");
 }
 
 #[test]
@@ -291,7 +294,7 @@ fn resources_that_are_misspelt_are_spelt_out() {
     }
     good(&resources("alpha 10.1.1.5/24/eth0/ drbddisk::r0 IPv6addr::2001:db8::1/64\n"));
     let loaded = resources("alpha 10.1.1.5 no-such start lsb:web\n");
-    assert!(find(&loaded, "`start` is not on").cure.contains("by themselves"));
+    assert!(find(&loaded, "`start` is not on").cure.contains("stopped automatically"));
     assert!(find(&loaded, "`lsb:web` is not on").cure.contains("`web`"));
 }
 
@@ -309,10 +312,10 @@ fn what_no_node_can_serve_does_not_work_though_the_other_groups_do() {
         ("alpha IPaddr2;10.1.1.5", "`IPaddr2::10.1.1.5`"),
         ("alpha 10.1.1.5 drbddisk; AudibleAlarm", "`drbddisk`"),
         ("alpha 10.1.1.5 , drbddisk", "remove the `,`"),
-        ("alpha ip=10.1.1.5", "of its own: `10.1.1.5`"),
+        ("alpha ip=10.1.1.5", "separate resource: `10.1.1.5`"),
         ("alpha 10.1.5", "four numbers"),
         ("alpha 10.1.O.5", "four numbers"),
-        ("alpha 10.1.1.5 start", "by themselves"),
+        ("alpha 10.1.1.5 start", "stopped automatically"),
     ] {
         let dir = Dir::heartbeat(None, Some(&format!("beta 10.1.1.9/24/eth0\n{line}\n")), None);
         let loaded = dir.load();
@@ -334,13 +337,18 @@ fn zeros_and_colons_too_many_are_named() {
     only_error(
         &resources("alpha 10.1.050.020/24"),
         1,
-        "no address",
+        "invalid address",
         "`10.1.50.20`, without leading",
     );
-    only_error(&with("ucast eth1 10.1.1.02"), 7, "no peer", "`10.1.1.2`, without leading zeros");
+    only_error(
+        &with("ucast eth1 10.1.1.02"),
+        7,
+        "invalid peer",
+        "`10.1.1.2`, without leading zeros",
+    );
     let loaded = resources("alpha 10.1.1.5/24/eth0::");
     good(&loaded);
-    assert!(find(&loaded, "after the colon of the label `eth0::`").cure.contains("write `eth0`"));
+    assert!(find(&loaded, "the label `eth0::` ends with a colon").cure.contains("write `eth0`"));
     let loaded = resources("alpha 10.1.1.5/24/eth0::web");
     good(&loaded);
     assert!(find(&loaded, "it has two colons").cure.contains("`eth0 web`"), "{}", said(&loaded));
@@ -356,7 +364,7 @@ fn directives_that_are_misspelt_are_spelt_out() {
         ("deadping: 5", "`deadping 5`"),
         ("deadtime 500 ms", "`deadtime 500ms`"),
         ("; a note", "`#`"),
-        ("Debug 1", "small letters: `debug`"),
+        ("Debug 1", "lower case: `debug`"),
         ("ucast eth1 10.1.1.2:694", "`10.1.1.2`"),
         ("ucast eth1 10.1.1.2/24", "`10.1.1.2`"),
     ] {
@@ -367,7 +375,7 @@ fn directives_that_are_misspelt_are_spelt_out() {
     let quoted = HA_CF.replace("alpha", "\"alpha\"");
     let loaded = Dir::heartbeat(Some(&quoted), None, None).load();
     assert_eq!(good(&loaded).nodes, ["alpha", "beta"]);
-    assert!(find(&loaded, "quotes mean nothing").cure.contains("`alpha`"));
+    assert!(find(&loaded, "does not use quotes").cure.contains("`alpha`"));
 }
 
 #[test]
@@ -400,17 +408,17 @@ fn authkeys() {
     };
     let secret = "a-secret-of-some-length";
     for (text, line, message, cure) in [
-        (format!("1 sha1 {secret}"), 0, "no line says which key sends", "auth 1"),
-        (format!("auth 2\n1 sha1 {secret}"), 1, "key 2 is to be used, but is not in", "2 sha1"),
-        (format!("auth 16\n1 sha1 {secret}"), 1, "`auth` needs the number", "auth 1"),
-        (format!("auth 1\n1 sha256 {secret}"), 2, "there is no method `sha256`", "sha1"),
+        (format!("1 sha1 {secret}"), 0, "no active key is selected", "auth 1"),
+        (format!("auth 2\n1 sha1 {secret}"), 1, "active key 2 is not in", "2 sha1"),
+        (format!("auth 16\n1 sha1 {secret}"), 1, "`auth` requires a key number", "auth 1"),
+        (format!("auth 1\n1 sha256 {secret}"), 2, "unknown method `sha256`", "sha1"),
         // The method forgotten, the number too, or typed without a blank between.
-        (format!("auth 1\n1 {secret}"), 2, "there is no method `********`", "sha1"),
-        (format!("auth 1\n1-{secret} sha1"), 2, "`********` is no key number", "SECRET"),
-        (format!("auth 1\n{secret}"), 2, "`auth` needs the number", "auth 1"),
+        (format!("auth 1\n1 {secret}"), 2, "unknown method `********`", "sha1"),
+        (format!("auth 1\n1-{secret} sha1"), 2, "invalid key number `********`", "SECRET"),
+        (format!("auth 1\n{secret}"), 2, "`auth` requires a key number", "auth 1"),
         ("auth 1\n1 sha1".to_string(), 2, "sha1 needs a secret", "SECRET"),
-        (format!("auth 1\n1 crc {secret}"), 2, "crc uses no secret", "sha1"),
-        (format!("auth 1\n1 md5 {secret}\n1 sha1 {secret}"), 3, "is in line 2 already", ""),
+        (format!("auth 1\n1 crc {secret}"), 2, "crc ignores the secret", "sha1"),
+        (format!("auth 1\n1 md5 {secret}\n1 sha1 {secret}"), 3, "already defined on line 2", ""),
     ] {
         let loaded = keys(text.as_bytes());
         let found = find(&loaded, message);
@@ -431,13 +439,13 @@ fn authkeys() {
     let loaded = keys(b"auth 1\n1 sha1 clave-m\xe1s-secreta-que-otras\n");
     let key = derive(b"clave-m\xe1s-secreta-que-otras", "heartbeat:alpha,beta");
     assert_eq!(good(&loaded).keys.keys[0].1, key);
-    assert_eq!(find(&loaded, "letters outside ASCII").line, 2);
+    assert_eq!(find(&loaded, "the secret is not ASCII").line, 2);
     // What would let anybody in is not accepted beside a secret.
     let loaded = keys(format!("auth 1\n1 sha1 {secret}\n2 crc\n").as_bytes());
     assert_eq!(good(&loaded).keys.keys.len(), 1);
     assert_eq!(find(&loaded, "key 2 (crc) is not accepted").line, 3);
     let loaded = keys(format!("auth 1\n1 sha1 {secret} and more\n").as_bytes());
-    assert_eq!(find(&loaded, "ends at the first blank").line, 2);
+    assert_eq!(find(&loaded, "ends at the first space").line, 2);
 }
 
 #[test]
@@ -447,12 +455,7 @@ fn authkeys_that_others_may_read() {
         fs::set_permissions(dir.0.join("authkeys"), fs::Permissions::from_mode(mode)).unwrap();
     };
     mode(0o644);
-    only_error(
-        &dir.load(),
-        0,
-        "others than its owner may read or change it (mode 0644)",
-        "chmod 600",
-    );
+    only_error(&dir.load(), 0, "other users can read or modify this file (mode 0644)", "chmod 600");
     mode(0o600);
     good(&dir.load());
     // Nothing is secret about a checksum; a file that others may change is another matter.
@@ -460,13 +463,13 @@ fn authkeys_that_others_may_read() {
     mode(0o644);
     good(&dir.load());
     mode(0o666);
-    only_error(&dir.load(), 0, "may read or change it (mode 0666)", "chmod 600");
+    only_error(&dir.load(), 0, "can read or modify this file (mode 0666)", "chmod 600");
 }
 
 #[test]
 fn missing_files_are_all_named() {
     let dir = Dir::new();
-    only_error(&dir.load(), 0, "there is no such file", "--ha-dir");
+    only_error(&dir.load(), 0, "the file does not exist", "--ha-dir");
     dir.write("ha.cf", HA_CF);
     let loaded = dir.load();
     let files: Vec<_> = errors(&loaded).iter().map(|one| one.file.file_name().unwrap()).collect();
@@ -521,7 +524,7 @@ fn every_directive_is_documented() {
     {
         assert!(documentation.contains(&format!("`{name}`")), "{name} is not documented");
         let loaded = with(&format!("{name} x"));
-        assert!(!said(&loaded).contains("there is no directive"), "{}", said(&loaded));
+        assert!(!said(&loaded).contains("unknown directive"), "{}", said(&loaded));
         // `x` may be an interface or a host, but nothing else.
         let honoured = match name {
             "bcast" => good(&loaded).links.len() == 3,

@@ -191,7 +191,7 @@ proptest! {
     fn what_is_written_is_read_back(text in config()) {
         let (dir, loaded) = Dir::toml(&text);
         // Random links may be the same twice, which is refused.
-        prop_assume!(loaded.config.is_some() || said(&loaded).contains("the same link"));
+        prop_assume!(loaded.config.is_some() || said(&loaded).contains("same link as in line"));
         if let Some(config) = &loaded.config {
             let written = migrate_with_keys(config, Path::new("keys"));
             let again = load(&ConfigSource::Latido(dir.write("again.toml", &written)));

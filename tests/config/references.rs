@@ -54,22 +54,22 @@ fn what_is_written_counts() {
 fn wrong_ones_are_named_with_the_cure() {
     let here = TOML.lines().count() + 3;
     for (lines, message, cure) in [
-        ("hosts = []", "no references are named", "router"),
-        ("hosts = [[]]", "an empty list", "remove"),
-        ("hosts = \"192.168.0.1\"", "`hosts` is a text", "a list of texts and lists"),
-        ("hosts = [1]", "`hosts` is a number", "a list of texts and lists"),
-        ("hosts = [[1]]", "`hosts` is a number", "a text"),
-        ("hosts = [\"192.168.0.300\"]", "`192.168.0.300` is no address", "host name"),
+        ("hosts = []", "no reference hosts are listed", "router"),
+        ("hosts = [[]]", "this list is empty", "remove"),
+        ("hosts = \"192.168.0.1\"", "`hosts` is a string", "a list of strings and lists"),
+        ("hosts = [1]", "`hosts` is a number", "a list of strings and lists"),
+        ("hosts = [[1]]", "`hosts` is a number", "a string"),
+        ("hosts = [\"192.168.0.300\"]", "`192.168.0.300` is not a valid address", "host name"),
         (
             "hosts = [\"192.168.0.20\"]",
-            "192.168.0.20 tells nothing: 192.168.0.20/24 moves with group ftp",
+            "192.168.0.20 cannot be a reference host: 192.168.0.20/24 moves with group ftp",
             "router",
         ),
-        ("hosts = [\"127.0.0.1\"]", "127.0.0.1 tells nothing", "router"),
-        ("hosts = [\"224.0.0.1\"]", "224.0.0.1 tells nothing", "router"),
-        ("hosts = [\"fe80::1\"]", "fe80::1 tells nothing", "router"),
-        ("hosts = [\"10.0.0.1\", \"10.0.0.1\"]", "10.0.0.1 is there twice", "once"),
-        ("host = [\"10.0.0.1\"]", "[references] has no key `host`", "did you mean `hosts`?"),
+        ("hosts = [\"127.0.0.1\"]", "127.0.0.1 cannot be a reference host", "router"),
+        ("hosts = [\"224.0.0.1\"]", "224.0.0.1 cannot be a reference host", "router"),
+        ("hosts = [\"fe80::1\"]", "fe80::1 cannot be a reference host", "router"),
+        ("hosts = [\"10.0.0.1\", \"10.0.0.1\"]", "10.0.0.1 appears twice", "once"),
+        ("host = [\"10.0.0.1\"]", "unknown key `host` in [references]", "did you mean `hosts`?"),
     ] {
         let loaded = toml(lines);
         let found = find(&loaded, message);
@@ -78,8 +78,8 @@ fn wrong_ones_are_named_with_the_cure() {
     }
     for (line, message) in [
         ("interval = \"400ms\"", "must be more than two of their intervals"),
-        ("interval = \"0s\"", "cannot be asked every 0s"),
-        ("dead = \"2ms\"", "cannot be asked every 400us"),
+        ("interval = \"0s\"", "interval of 0s is out of range"),
+        ("dead = \"2ms\"", "interval of 400us is out of range"),
         ("dead = \"25h\"", "longer than a day"),
         ("settle = true", "`settle` is true or false"),
         ("settle = \"25h\"", "longer than a day"),
@@ -95,7 +95,7 @@ fn wrong_ones_are_named_with_the_cure() {
         .replace("[\"pi\", \"debian\"]\n\n", "[\"pi\", \"debian\", \"nuc\"]\n\n")
         .replace("\"assume-dead\"", "\"majority\"\nprobe = true");
     let (_dir, loaded) = Dir::toml(&three);
-    assert!(find(&loaded, "`probe` means nothing with the rule majority").is_error());
+    assert!(find(&loaded, "`probe` does not apply to the rule majority").is_error());
 }
 
 #[test]
@@ -103,9 +103,9 @@ fn a_reference_that_is_a_node_is_told_of() {
     let loaded =
         ha_cf("ucast eth1 10.0.0.1\nucast eth1 10.0.0.2\nping_group all 10.0.0.1 10.0.0.9");
     good(&loaded);
-    let found = find(&loaded, "10.0.0.1 is a node of the cluster (link eth1");
+    let found = find(&loaded, "10.0.0.1 is a cluster node (a peer of link eth1");
     assert!(!found.is_error() && found.cure.contains("router"), "{}", said(&loaded));
-    assert!(!said(&loaded).contains("10.0.0.9 is a node"));
+    assert!(!said(&loaded).contains("10.0.0.9 is a cluster node"));
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn heartbeats_lines() {
     assert_eq!((references.settle, references.dead), (None, good(&loaded).timing.dead));
     let loaded = ha_cf("ping 10.0.0.1\nping 10.0.0.1");
     assert_eq!(good(&loaded).references.hosts.len(), 1);
-    assert_eq!(find(&loaded, "10.0.0.1 is asked already").line, 8);
+    assert_eq!(find(&loaded, "10.0.0.1 is listed twice").line, 8);
 }
 
 #[test]

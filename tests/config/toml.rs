@@ -32,26 +32,36 @@ fn wrong_values_are_named_with_the_cure() {
         (
             "interval     = \"100ms\"",
             "intervall = \"100ms\"",
-            "[timing] has no key `intervall`",
+            "unknown key `intervall` in [timing]",
             "`interval`",
         ),
-        ("warn         =", "baud =", "[timing] has no key `baud`", "belongs in [[link]]"),
-        ("baud = 115200", "realtime = 5", "[[link]] has no key `realtime`", "top of the file"),
-        ("dead         = \"1s\"", "dead = 1", "`dead = 1` is not a time", "\"1s\" or \"1ms\""),
-        ("dead         = \"1s\"", "dead = true", "`dead` is true or false", "time"),
+        ("warn         =", "baud =", "unknown key `baud` in [timing]", "belongs in [[link]]"),
+        ("baud = 115200", "realtime = 5", "unknown key `realtime` in [[link]]", "top of the file"),
+        (
+            "dead         = \"1s\"",
+            "dead = 1",
+            "`dead = 1` is not a valid duration",
+            "\"1s\" or \"1ms\"",
+        ),
+        ("dead         = \"1s\"", "dead = true", "`dead` is true or false", "duration"),
         (
             "\"assume-dead\"",
             "\"majority\"",
-            "`majority` with two voters never takes over",
-            "add a third node",
+            "`majority` with two voters can never take over",
+            "or a third node",
         ),
-        ("\"assume-dead\"", "\"asume-dead\"", "there is no rule", "did you mean `assume-dead`?"),
-        ("udp = \"broadcast\"", "udp = \"brodcast\"", "no udp link of kind", "`broadcast`"),
-        ("udp = \"broadcast\"", "udp = \"multicast\"", "needs its `group`", "239."),
-        ("udp = \"broadcast\"", "udp = \"unicast\"", "needs its peers", "peers"),
-        ("udp = \"broadcast\"", "ethernet = \"eth0\"", "`interface` means nothing", "remove"),
-        ("udp = \"broadcast\"", "udp = \"broadcast\"\nserial = \"/dev/x\"", "a link is", "two"),
-        ("udp = \"broadcast\"", "port = 694", "this link has no kind", "serial"),
+        ("\"assume-dead\"", "\"asume-dead\"", "unknown rule", "did you mean `assume-dead`?"),
+        ("udp = \"broadcast\"", "udp = \"brodcast\"", "unknown udp link type", "`broadcast`"),
+        ("udp = \"broadcast\"", "udp = \"multicast\"", "requires `group`", "239."),
+        ("udp = \"broadcast\"", "udp = \"unicast\"", "requires `peers`", "peers"),
+        ("udp = \"broadcast\"", "ethernet = \"eth0\"", "`interface` does not apply", "remove"),
+        (
+            "udp = \"broadcast\"",
+            "udp = \"broadcast\"\nserial = \"/dev/x\"",
+            "set only one of",
+            "two",
+        ),
+        ("udp = \"broadcast\"", "port = 694", "this link has no type", "serial"),
         (
             "interface = \"eth0\"\n",
             "interface = \"eth0\"\nport = 99999\n",
@@ -61,43 +71,53 @@ fn wrong_values_are_named_with_the_cure() {
         (
             "interface = \"eth0\"\n",
             "interface = \"eth0\"\nbaud = 9600\n",
-            "`baud` means nothing for a udp",
+            "`baud` does not apply to a udp",
             "remove",
         ),
-        ("baud = 115200", "direct = true", "its modem lines tell", "remove"),
+        ("baud = 115200", "direct = true", "its modem lines detect", "remove"),
         (
             "interface = \"eth0\"\n\n",
             "interface = \"eth0\"\ndirect = 1\n\n",
             "`direct` is a number",
             "true or false",
         ),
-        ("interface = \"eth0\"\n\n", "\n", "this link names no interface", "eth0"),
-        ("serial = \"/dev/ttyUSB0\"", "serial = \"ttyUSB0\"", "not a full path", "/dev/"),
+        ("interface = \"eth0\"\n\n", "\n", "this link has no interface", "eth0"),
+        ("serial = \"/dev/ttyUSB0\"", "serial = \"ttyUSB0\"", "not an absolute path", "/dev/"),
         (
             "\"pi\", \"debian\"]\nfail",
             "\"pi\", \"debain\"]\nfail",
-            "there is no node debain",
+            "unknown node debain",
             "`debian`",
         ),
-        ("\"pi\", \"debian\"]\nfail", "\"pi\", \"pi\"]\nfail", "pi is there twice", "once"),
+        ("\"pi\", \"debian\"]\nfail", "\"pi\", \"pi\"]\nfail", "pi appears twice", "once"),
         ("failback = \"auto\"", "failback = \"on\"", "failback cannot be \"on\"", "`auto`"),
-        ("192.168.0.20/24", "192.168.0.20/33", "`/33` is no prefix length", "192.168.0.20/24"),
-        ("192.168.0.20/24", "192.168.0.0/24", "is the address of the network", "192.168.0.254"),
+        (
+            "192.168.0.20/24",
+            "192.168.0.20/33",
+            "`/33` is not a valid prefix length",
+            "192.168.0.20/24",
+        ),
+        ("192.168.0.20/24", "192.168.0.0/24", "is the network address", "192.168.0.254"),
         ("192.168.0.20/24", "127.0.0.1/8", "is a loopback address", "clients"),
         ("\"/dev/ttyUSB0\"", "\"/dev\"", "/dev is a directory, not a serial", "/dev/ttyS0"),
         ("\"/dev/ttyUSB0\"", "\"/etc/passwd\"", "is a regular file, not", "/dev/ttyS0"),
-        ("192.168.0.20/24", "192.168.0.256/24", "is no address", "192.168.0.20/24"),
-        ("{ service = \"vsftpd\" }", "{ sevice = \"vsftpd\" }", "has no key `sevice`", "`service`"),
+        ("192.168.0.20/24", "192.168.0.256/24", "is not a valid address", "192.168.0.20/24"),
+        (
+            "{ service = \"vsftpd\" }",
+            "{ sevice = \"vsftpd\" }",
+            "unknown key `sevice`",
+            "`service`",
+        ),
         (
             "{ service = \"vsftpd\" }",
             "{ script = \"vsftpd\" }",
-            "is not a full path",
+            "is not an absolute path",
             "script_dirs",
         ),
         (
             "{ service = \"vsftpd\" }",
             "{ service = \"a\", args = [\"b\"] }",
-            "`args` means nothing",
+            "`args` does not apply",
             "remove",
         ),
         (
@@ -109,13 +129,13 @@ fn wrong_values_are_named_with_the_cure() {
         (
             "{ service = \"vsftpd\" }",
             "{ service = \"a\", script = \"/b\" }",
-            "service and script at once",
+            "one type, found service and script",
             "each",
         ),
-        ("nodes = [\"pi\", \"debian\"]", "nodes = [\"pi\", 3]", "`nodes` is a number", "texts"),
-        ("file = \"keys\"", "file = \"key\"", "there is no such file", "keygen"),
+        ("nodes = [\"pi\", \"debian\"]", "nodes = [\"pi\", 3]", "`nodes` is a number", "strings"),
+        ("file = \"keys\"", "file = \"key\"", "the file does not exist", "keygen"),
         ("[keys]\nfile = \"keys\"", "", "[keys] is missing", "keygen"),
-        ("[quorum]\nrule = \"assume-dead\"", "", "nothing says who may own", "assume-dead"),
+        ("[quorum]\nrule = \"assume-dead\"", "", "[quorum] is missing", "assume-dead"),
         ("[[group]]", "[group]", "`group` is a table", "[[group]]"),
     ] {
         let loaded = changed(from, to);
@@ -141,15 +161,20 @@ fn values_as_people_write_them() {
         ("fe80::20%eth0/64", "\"fe80::20/64\""),
         ("192.168.0", "\"192.168.0.20/24\""),
     ] {
-        only_error(&changed("192.168.0.20/24", written), line, "is no address", meant);
+        only_error(&changed("192.168.0.20/24", written), line, "is not a valid address", meant);
     }
     for written in ["/etc/init.d/vsftpd", "systemctl start vsftpd", "vsftpd start"] {
-        only_error(&changed("vsftpd", written), line + 1, "is no service", "alone: \"vsftpd\"");
+        only_error(
+            &changed("vsftpd", written),
+            line + 1,
+            "is not a valid service",
+            "only the name: \"vsftpd\"",
+        );
     }
     only_error(
         &changed("\"eth0\" }", "\"eth0:0\" }"),
         line,
-        "no interface",
+        "not a valid interface",
         "`label = \"eth0:0\"`",
     );
 }
@@ -157,7 +182,7 @@ fn values_as_people_write_them() {
 #[test]
 fn places() {
     let loaded = changed("dead         = \"1s\"", "dead         = \"1x\"");
-    let found = find(&loaded, "is not a time");
+    let found = find(&loaded, "is not a valid duration");
     assert_eq!((found.line, found.column, found.length), (line_of("dead "), 16, 4));
     assert_eq!(found.source, "dead         = \"1x\"");
 }
@@ -179,7 +204,7 @@ fn everything_is_said_at_once() {
 fn syntax_errors_have_a_place() {
     let loaded = changed("name  = \"ftp\"", "name  = ftp");
     let found = errors(&loaded)[0];
-    assert!(found.message.starts_with("this is not TOML"), "{found:?}");
+    assert!(found.message.starts_with("invalid TOML"), "{found:?}");
     assert_eq!(found.line, 2);
 }
 
@@ -187,9 +212,9 @@ fn syntax_errors_have_a_place() {
 fn relations() {
     for (from, to, message) in [
         ("dead         = \"1s\"", "dead = \"200ms\"", "more than two intervals"),
-        ("\"300ms\"", "\"100ms\"", "must lie between interval (100ms) and dead (1s)"),
+        ("\"300ms\"", "\"100ms\"", "must be between interval (100ms) and dead (1s)"),
         ("\"30s\"", "\"500ms\"", "initial dead (500ms) is shorter than dead (1s)"),
-        ("\"pi\", \"debian\"]\n\n", "\"pi\"]\n\n", "one node is no cluster"),
+        ("\"pi\", \"debian\"]\n\n", "\"pi\"]\n\n", "a cluster needs at least two nodes"),
         ("\"debian\"]\n\n", "\"debian\", \"c\"]\n\n", "exactly two"),
     ] {
         let loaded = changed(from, to);
@@ -205,7 +230,7 @@ fn relations() {
 fn a_single_path_is_a_warning() {
     let loaded = changed("[[link]]\nserial = \"/dev/ttyUSB0\"\nbaud = 115200\n", "");
     good(&loaded);
-    assert_eq!(find(&loaded, "a single path: everything goes over eth0").line, line_of("[[link]]"));
+    assert_eq!(find(&loaded, "a single path: all heartbeats use eth0").line, line_of("[[link]]"));
 }
 
 #[test]
@@ -223,7 +248,7 @@ fn choices() {
     assert_eq!(good(&loaded).groups[0].prefer, [1, 0], "the order of the nodes");
     let log = "[log]\nfile = \"/var/log/latido\"\nsyslog = \"localo\"\n";
     let loaded = Dir::toml(&format!("{TOML}{log}")).1;
-    assert!(find(&loaded, "no syslog facility localo").cure.contains("`local0`"));
+    assert!(find(&loaded, "unknown syslog facility localo").cure.contains("`local0`"));
 }
 
 #[test]
@@ -233,7 +258,7 @@ fn key_files_are_private() {
     for mode in [0o640, 0o604, 0o620] {
         fs::set_permissions(dir.0.join("keys"), fs::Permissions::from_mode(mode)).unwrap();
         let loaded = load(&ConfigSource::Latido(dir.0.join("latido.toml")));
-        only_error(&loaded, 0, "others than its owner may read or change it", "chmod 600");
+        only_error(&loaded, 0, "other users can read or modify this file", "chmod 600");
     }
 }
 
@@ -277,7 +302,7 @@ fn a_link_that_cannot_be_read_is_not_missing() {
     let (_dir, loaded) = Dir::toml(&text.replace("udp = ", "upd = "));
     assert!(!said(&loaded).contains("no links"), "{}", said(&loaded));
     assert!(!said(&loaded).contains("single path"), "{}", said(&loaded));
-    find(&loaded, "has no key `upd`");
+    find(&loaded, "unknown key `upd`");
     let (_dir, loaded) = Dir::toml(
         &text.replace("[[link]]", "").replace("udp = \"broadcast\"\ninterface = \"eth0\"\n", ""),
     );
@@ -306,7 +331,7 @@ fn a_byte_order_mark_is_skipped() {
 fn a_log_without_its_directory_is_a_warning() {
     let (_dir, loaded) = Dir::toml(&format!("{TOML}\n[log]\nfile = \"/no-such-dir/log\"\n"));
     good(&loaded);
-    let found = find(&loaded, "there is no directory /no-such-dir");
+    let found = find(&loaded, "directory /no-such-dir does not exist");
     assert_eq!(found.severity, Severity::Warning);
     assert!(found.cure.contains("mkdir -p /no-such-dir"), "{found}");
 }
@@ -341,23 +366,23 @@ fn wrong_raw_ethernet_links_are_named_with_the_cure() {
     for (lines, message, cure) in [
         ("vlan = 0", "`vlan = 0` is out of range", "from 1 to 4094"),
         ("vlan = 4095", "`vlan = 4095` is out of range", "from 1 to 4094"),
-        ("vlan = \"42\"", "`vlan` is a text", "a number from 1 to 4094"),
+        ("vlan = \"42\"", "`vlan` is a string", "a number from 1 to 4094"),
         ("ethertype = 1500", "`ethertype = 1500` is out of range", "from 1536"),
-        ("ethertype = 0x0800", "EtherType 0x0800 is that of IPv4", "0x88b5"),
-        ("ethertype = 0x8100", "EtherType 0x8100 is that of VLAN tags", "0x88b5"),
-        ("peers = []", "no peers", "remove `peers` for broadcast"),
-        ("peers = [\"10.0.0.1\"]", "`10.0.0.1` is no Ethernet address", "`ip link` shows"),
-        ("peers = [\"ff:ff:ff:ff:ff:ff\"]", "is no Ethernet address", "without `peers`"),
+        ("ethertype = 0x0800", "EtherType 0x0800 is reserved for IPv4", "0x88b5"),
+        ("ethertype = 0x8100", "EtherType 0x8100 is reserved for VLAN tags", "0x88b5"),
+        ("peers = []", "`peers` is empty", "remove `peers` for broadcast"),
+        ("peers = [\"10.0.0.1\"]", "`10.0.0.1` is not a valid unicast MAC", "`ip link` shows"),
+        ("peers = [\"ff:ff:ff:ff:ff:ff\"]", "is not a valid unicast MAC", "without `peers`"),
         (
             "peers = [\"52:54:00:aa:00:01\", \"52-54-00-AA-00-01\"]",
-            "52:54:00:aa:00:01 is there twice",
+            "52:54:00:aa:00:01 appears twice",
             "once",
         ),
-        ("port = 694", "`port` means nothing for a raw Ethernet link", "remove"),
-        ("vlam = 42", "[[link]] has no key `vlam`", "did you mean `vlan`?"),
-        ("udp = \"broadcast\"", "a link is either", "two links"),
-        ("[[link]]\nethernet = \"eth1\"", "the same link as in line", "remove one"),
-        ("[[link]]\nethernet = \"eth1\"\nethertype = 0x88b5", "the same link as in", "remove"),
+        ("port = 694", "`port` does not apply to a raw Ethernet link", "remove"),
+        ("vlam = 42", "unknown key `vlam` in [[link]]", "did you mean `vlan`?"),
+        ("udp = \"broadcast\"", "set only one of", "two links"),
+        ("[[link]]\nethernet = \"eth1\"", "same link as in line", "remove one"),
+        ("[[link]]\nethernet = \"eth1\"\nethertype = 0x88b5", "same link as in", "remove"),
     ] {
         let loaded = with_link(&format!("ethernet = \"eth1\"\n{lines}"));
         let found = find(&loaded, message);
@@ -365,10 +390,10 @@ fn wrong_raw_ethernet_links_are_named_with_the_cure() {
         assert!(found.cure.contains(cure), "wanted `{cure}`:\n{}", said(&loaded));
     }
     for (lines, message) in [
-        ("ethernet = \"eth1:0\"", "`eth1:0` is no interface"),
+        ("ethernet = \"eth1:0\"", "`eth1:0` is not a valid interface"),
         ("ethernet = 1", "`ethernet` is a number"),
-        ("udp = \"broadcast\"\ninterface = \"eth0\"\nvlan = 42", "`vlan` means nothing for a udp"),
-        ("serial = \"/dev/ttyS8\"\nethertype = 0x88b5", "`ethertype` means nothing for a serial"),
+        ("udp = \"broadcast\"\ninterface = \"eth0\"\nvlan = 42", "`vlan` does not apply to a udp"),
+        ("serial = \"/dev/ttyS8\"\nethertype = 0x88b5", "`ethertype` does not apply to a serial"),
     ] {
         let loaded = with_link(lines);
         assert_eq!(find(&loaded, message).severity, Severity::Error, "{lines}");

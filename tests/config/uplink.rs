@@ -13,18 +13,34 @@ fn wrong_ones_are_named_with_the_cure() {
     assert_eq!(said(&ways("gateway = \"192.168.1.1\"")), "");
     assert_eq!(said(&ways("gateway6 = \"fe80::1\"")), "");
     for (lines, message, cure) in [
-        ("nodes = [\"pie\"]", "there is no node pie", "did you mean `pi`?"),
-        ("address = \"192.168.8.9/24\"", "lte and fibre have the same address", "its own network"),
+        ("nodes = [\"pie\"]", "unknown node pie", "did you mean `pi`?"),
+        (
+            "address = \"192.168.8.9/24\"",
+            "lte and fibre have the same address",
+            "its own router's network",
+        ),
         (
             "gateway = \"192.168.1.1\"\ntargets = [\"192.168.1.1\", \"192.168.1.2\"]",
-            "the router itself answers although its line is dead",
+            "the router responds even when its uplink is down",
             "\"1.1.1.1\"",
         ),
-        ("targets = [\"one.one\", \"8.8.8.8\"]", "`one.one` is no IPv4 address", "\"1.1.1.1\""),
-        ("gateway = \"192.168.1.1/24\"", "`192.168.1.1/24` is no IPv4 address", "\"192.168.1.1\""),
-        ("gateway6 = \"fe80::1%eth0\"", "is no IPv6 address of a router", "without the interface"),
-        ("dns = [\"127.0.0.53\"]", "127.0.0.53 is this machine", "\"1.1.1.1\""),
-        ("http_contains = \"success\"", "there is no page", "add `http"),
+        (
+            "targets = [\"one.one\", \"8.8.8.8\"]",
+            "`one.one` is not a valid IPv4 address",
+            "\"1.1.1.1\"",
+        ),
+        (
+            "gateway = \"192.168.1.1/24\"",
+            "`192.168.1.1/24` is not a valid IPv4 address",
+            "\"192.168.1.1\"",
+        ),
+        (
+            "gateway6 = \"fe80::1%eth0\"",
+            "is not a valid IPv6 router address",
+            "without the interface",
+        ),
+        ("dns = [\"127.0.0.53\"]", "127.0.0.53 is a loopback address", "\"1.1.1.1\""),
+        ("http_contains = \"success\"", "`http_contains` requires `http`", "add `http"),
     ] {
         let loaded = ways(lines);
         let found = find(&loaded, message);
@@ -38,7 +54,7 @@ fn the_router_may_be_asked_for_names_if_others_show_the_line() {
     let router = "gateway = \"192.168.1.1\"\ndns = [\"192.168.1.1\"]";
     assert_eq!(said(&ways(router)), "");
     let alone = ways(&format!("{router}\ntargets = []"));
-    assert!(find(&alone, "the router itself answers although its line is dead").is_error());
+    assert!(find(&alone, "the router responds even when its uplink is down").is_error());
 }
 
 #[test]

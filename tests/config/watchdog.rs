@@ -38,11 +38,11 @@ fn a_table_alone_means_the_first_device_and_is_written_back() {
 #[test]
 fn what_would_reset_a_sound_machine_is_refused() {
     for (table, message) in [
-        ("timeout = \"500ms\"", "timeout cannot be 500ms"),
-        ("timeout = \"2h\"", "timeout cannot be 2h"),
-        ("pretimeout = \"10s\"", "the pretimeout (10s) does not lie within"),
-        ("device = \"watchdog0\"", "`watchdog0` is not a full path"),
-        ("timeuot = \"5s\"", "no key `timeuot`"),
+        ("timeout = \"500ms\"", "timeout of 500ms is out of range"),
+        ("timeout = \"2h\"", "timeout of 2h is out of range"),
+        ("pretimeout = \"10s\"", "the pretimeout (10s) is out of range"),
+        ("device = \"watchdog0\"", "`watchdog0` is not an absolute path"),
+        ("timeuot = \"5s\"", "unknown key `timeuot`"),
     ] {
         let (_dir, loaded) = watched(table);
         assert!(loaded.config.is_none(), "{table}");
@@ -53,10 +53,14 @@ fn what_would_reset_a_sound_machine_is_refused() {
         .replace("\"300ms\"", "\"15s\"")
         .replace("dead         = \"1s\"", "dead = \"30s\"");
     let (_dir, loaded) = Dir::toml(&format!("{slow}\n[watchdog]\n"));
-    assert!(loaded.config.is_none() && said(&loaded).contains("once in 5s"), "{}", said(&loaded));
+    assert!(
+        loaded.config.is_none() && said(&loaded).contains("heartbeat, every 5s"),
+        "{}",
+        said(&loaded)
+    );
     let (_dir, loaded) = Dir::toml(&format!("{slow}\n[watchdog]\ntimeout = \"15s\"\n"));
     assert!(loaded.config.is_some(), "a warning: {}", said(&loaded));
-    assert!(said(&loaded).contains("quicker than dead"), "{}", said(&loaded));
+    assert!(said(&loaded).contains("(15s) is shorter than dead"), "{}", said(&loaded));
 }
 
 #[test]

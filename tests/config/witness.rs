@@ -26,20 +26,20 @@ fn two_nodes_and_a_witness_are_a_majority() {
 #[test]
 fn what_is_wrong_with_witnesses_is_said() {
     for (text, message, cure) in [
-        (with(&[]), "`majority` with two voters never takes over", "[[witness]]"),
-        (with(&["pi"]), "pi is a node", "name of its own"),
-        (with(&["pico", "PICO"]), "witness pico is there twice", "once"),
-        (with(&["p co"]), "`p co` is no name of a witness", "letters, digits"),
+        (with(&[]), "`majority` with two voters can never take over", "[[witness]]"),
+        (with(&["pi"]), "pi is a node", "a different name"),
+        (with(&["pico", "PICO"]), "witness pico appears twice", "once"),
+        (with(&["p co"]), "`p co` is not a valid witness name", "letters, digits"),
         (with(&["a", "b", "c", "d", "e", "f", "g"]), "9 voters", "remove some"),
         (with(&["pico"]).replace("name = \"pico\"", ""), "this witness has no name", "--name"),
         (
             with(&["pico"]).replace("name = \"pico\"", "nam = \"pico\""),
-            "[[witness]] has no key `nam`",
+            "unknown key `nam` in [[witness]]",
             "`name`",
         ),
         (
             with(&["pico"]).replace("\"majority\"", "\"assume-dead\""),
-            "the rule assume-dead asks no witness",
+            "the rule assume-dead does not use witnesses",
             "majority",
         ),
     ] {
@@ -54,7 +54,7 @@ fn what_is_wrong_with_witnesses_is_said() {
 fn an_even_number_of_voters_is_no_better_than_one_fewer() {
     let found = loaded(&with(&["pico", "nano"]));
     assert!(good(&found).witnesses.len() == 2);
-    let warning = find(&found, "4 voters survive the loss of 1, and so would 3 voters");
+    let warning = find(&found, "4 voters tolerate the loss of 1, the same as 3 voters");
     assert_eq!(warning.severity, Severity::Warning);
     assert!(good(&loaded(&with(&["a", "b", "c"]))).voters().count() == 5);
 }

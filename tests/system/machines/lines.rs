@@ -27,7 +27,7 @@ fn modem_lines_that_drop_are_asked_about_and_move_nothing() {
     site.until(1, "without modem lines", |status| down(status) == 3);
     let log = site.log(1);
     assert!(log.contains("the peer's modem lines have dropped"), "{log}");
-    assert!(log.contains("it is asked on every link"), "{log}");
+    assert!(log.contains("probing it on all links"), "{log}");
     // It answers: silence would have been believed by now.
     std::thread::sleep(std::time::Duration::from_secs(5));
     let status =

@@ -136,7 +136,7 @@ fn lamps_a_button_and_a_wire_that_beats() {
     let log = site.log(0);
     println!("the wire held the takeover up: {:?} after the cut", taken - cut);
     assert!(taken - cut > Duration::from_secs(7), "three times `dead`: {:?}: {log}", taken - cut);
-    assert!(log.contains("heartbeat wire gpiochip0:3: beats"), "{log}");
+    assert!(log.contains("heartbeat wire gpiochip0:3: receiving pulses"), "{log}");
     until(&site, 0, ALARM, true);
     site.isolate(false);
     site.met();

@@ -125,7 +125,7 @@ fn an_owner_that_stood_still_lets_go() {
     three.all_vote();
     assert_eq!(three.site.owners(woken), NODES[1..], "its clocks have jumped");
     // They stand still with it: it believes in the rest of its lease, until it hears who owns now.
-    let by_term = |site: &Site| site.log(1).contains("owns it by a higher term");
+    let by_term = |site: &Site| site.log(1).contains("owns it with a higher term");
     assert!(!by_term(&three.site), "{}", three.site.log(1));
     let frozen = Instant::now();
     three.site.machines[1].order("stop", serde_json::json!({}));

@@ -146,8 +146,8 @@ fn the_kernels_own_timer_does_it_where_nothing_else_is() {
     let mut machine = play(&SOFTWARE, &config, "", FREEZE);
     machine.until("petted", START);
     let console = machine.console();
-    assert!(console.contains("a timer of the kernel"), "status names it: {console}");
-    assert!(console.contains("/dev/watchdog7 is not there"), "{console}");
+    assert!(console.contains("a kernel timer"), "status names it: {console}");
+    assert!(console.contains("/dev/watchdog7 does not exist"), "{console}");
     machine.until("frozen", START);
     machine.until_it_ends(LONG);
     let console = machine.console();
