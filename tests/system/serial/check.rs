@@ -33,7 +33,7 @@ fn a_bus_says_how_often_everybody_has_a_turn() {
     let nodes = ["pi", "laptop", "shed"];
     let (code, said) = check(&nodes, "2s", "baud = 115200\nmode = \"rs485\"");
     assert_eq!(code, 0, "{said}");
-    assert!(said.contains("RS-485: 3 nodes, each has its turn at least once in 1"), "{said}");
+    assert!(said.contains("RS-485: 3 nodes, each gets a turn at least every 1"), "{said}");
     assert!(said.contains("one heartbeat in 2"), "{said}");
 }
 
@@ -42,9 +42,9 @@ fn a_bus_that_cannot_work_is_refused_with_the_cure() {
     let nodes = ["pi", "laptop", "shed"];
     let (code, said) = check(&nodes, "2s", "baud = 9600\nmode = \"rs485\"");
     assert_eq!(code, 1, "{said}");
-    assert!(said.contains("must be longer than four of them"), "{said}");
+    assert!(said.contains("must exceed four such cycles"), "{said}");
     assert!(
-        said.contains("a higher speed on all nodes, a shorter `slot`, or dead above"),
+        said.contains("raise the baud rate on all nodes, shorten `slot`, or set dead above"),
         "{said}"
     );
     let (code, said) = check(&nodes, "4s", "baud = 9600\nmode = \"rs485\"\nslot = \"10ms\"");
@@ -55,23 +55,23 @@ fn a_bus_that_cannot_work_is_refused_with_the_cure() {
 fn a_slow_cable_says_what_it_carries() {
     let (code, said) = check(&["pi", "laptop"], "2s", "baud = 9600");
     assert_eq!(code, 0, "{said}");
-    assert!(said.contains("9600 baud are too slow for a heartbeat every 100ms"), "{said}");
+    assert!(said.contains("9600 baud is too slow for a heartbeat every 100ms"), "{said}");
     assert!(said.contains("(9600 baud; a frame of 1"), "{said}");
     assert!(said.contains("one heartbeat in 2: every 200ms"), "{said}");
     let (_, said) = check(&["pi", "laptop"], "400ms", "baud = 9600");
-    assert!(said.contains("or this line alone cannot keep the nodes together"), "{said}");
+    assert!(said.contains("or this line alone cannot keep the nodes connected"), "{said}");
 }
 
 #[test]
 fn what_is_written_wrong_is_named() {
     let pair = ["pi", "laptop"];
     for (link, says) in [
-        ("flow = \"xonxoff\"", "`flow` is not \"xonxoff\""),
+        ("flow = \"xonxoff\"", "`flow` cannot be \"xonxoff\""),
         ("mode = \"rs458\"", "did you mean"),
-        ("slot = \"5ms\"", "`slot` means nothing for a RS-232 link"),
-        ("mode = \"rs485\"\nflow = \"rtscts\"", "`flow` means nothing for a RS-485 link"),
-        ("mode = \"rs485\"\nslot = \"5s\"", "a slot that is out of range"),
-        ("modem_lines = \"on\"", "`modem_lines` is not \"on\""),
+        ("slot = \"5ms\"", "`slot` does not apply to a RS-232 link"),
+        ("mode = \"rs485\"\nflow = \"rtscts\"", "`flow` does not apply to a RS-485 link"),
+        ("mode = \"rs485\"\nslot = \"5s\"", "`slot` is out of range"),
+        ("modem_lines = \"on\"", "`modem_lines` cannot be \"on\""),
         ("baud = 10", "baud"),
     ] {
         let (code, said) = check(&pair, "2s", link);
@@ -79,5 +79,5 @@ fn what_is_written_wrong_is_named() {
     }
     let (code, said) = check(&pair, "2s", "flow = \"rtscts\"");
     assert_eq!(code, 0, "{said}");
-    assert!(said.contains("a peer that is dead stops our own heartbeats"), "{said}");
+    assert!(said.contains("a dead peer blocks this node's heartbeats"), "{said}");
 }

@@ -34,7 +34,7 @@ fn whatever_befalls_a_server_it_is_restarted_and_then_moved() {
     for server in &SERVERS {
         let words = format!("{}/", server.name);
         let line =
-            log.lines().find(|line| line.contains(&words) && line.contains("goes to another"));
+            log.lines().find(|line| line.contains(&words) && line.contains("moves to another"));
         assert!(line.is_some(), "{}: {log}", server.name);
     }
 }

@@ -5,11 +5,11 @@ use std::os::unix::fs::PermissionsExt;
 
 /// What the script does when it is started, and what the log must say of it.
 const SCRIPTS: [(&str, &str, &[&str]); 6] = [
-    ("endless", "sleep 300", &["ran out of time and was killed"]),
-    ("chatty", "head -c 100000000 /dev/zero | tr '\\0' x; exit 1", &["ended with exit code 1"]),
+    ("endless", "sleep 300", &["timed out and was killed"]),
+    ("chatty", "head -c 100000000 /dev/zero | tr '\\0' x; exit 1", &["exited with code 1"]),
     ("killed", "echo before; kill -9 $$", &["was killed by signal 9: before"]),
     ("missing", "", &["No such file"]),
-    ("open", "exit 0", &["everybody can change", "chmod o-w"]),
+    ("open", "exit 0", &["is world-writable", "chmod o-w"]),
     // A daemon that keeps the script's output open is no mistake.
     ("pipe", "sleep 300 & exit 0", &["started"]),
 ];

@@ -149,7 +149,7 @@ pub(crate) fn outdated_peer(mut site: impl Pair) {
         site.until(node, states, &|_| site.does(node, "drbdadm dstate r0").contains(states));
     };
     site.cut_networks();
-    logged(&site, 0, "handler ends with 4");
+    logged(&site, 0, "handler exits with 4");
     disks(&site, 0, "UpToDate/Outdated");
     disks(&site, 1, "Outdated/");
     site.does(0, "block 7 alone");
@@ -160,7 +160,7 @@ pub(crate) fn outdated_peer(mut site: impl Pair) {
     // The owner dies, and returns with only the serial line, while the other node has written.
     site.cut_power(0);
     site.until(1, "the owner of the data", &|status| owner(status) == NODES[1]);
-    logged(&site, 1, "handler ends with 5");
+    logged(&site, 1, "handler exits with 5");
     site.does(1, "block 7 later");
     site.cut_networks();
     site.power_on(0);

@@ -67,7 +67,7 @@ impl Recipe {
             systemd: true,
             third: true,
         });
-        site.both(&page.commands("Nothing of it may start with the machine"));
+        site.both(&page.commands("Disable these services at boot"));
         join_new_disks(&site);
         site.does(0, &page.commands("## Once, on one node"));
         site.both("up");

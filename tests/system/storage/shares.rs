@@ -81,10 +81,10 @@ fn shares_are_unmounted_without_their_server_and_mounted_again_when_it_is_back()
     let from = site.log(1).len();
     site.set_lan(THIRD, false);
     let (code, said) = site.run(1, STATUS);
-    assert!(code == 1 && said.contains("on /srv/photos, does not answer"), "{said}");
-    site.logged(1, from, "does not answer: what has not reached it is discarded");
+    assert!(code == 1 && said.contains("on /srv/photos, does not respond"), "{said}");
+    site.logged(1, from, "is not responding: discarding unwritten data");
     site.logged(1, from, "waiting for ");
     site.set_lan(THIRD, true);
-    site.logged(1, from, "runs again");
+    site.logged(1, from, ": restarted");
     write(&site, 1, "third");
 }

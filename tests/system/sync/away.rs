@@ -146,7 +146,7 @@ fn an_owner_whose_sync_process_has_hung_does_not_say_that_all_is_there() {
     files.scene.lab.node("pi").signal(files.companion("pi"), Signal::STOP).expect("stopped");
     files.upload("order", "17\n");
     let peers = files.scene.wait_status("pi", "its process is missed", |status| {
-        let missed = status["problems"].to_string().contains("files are not copied");
+        let missed = status["problems"].to_string().contains("files are not being synchronised");
         missed.then(|| status["syncs"][0]["peers"].to_string())
     });
     assert!(!peers.contains(r#""connected":true"#), "{peers}");

@@ -73,7 +73,7 @@ fn a_node_that_starts_alone_says_so_and_gives_way_to_newer_files() {
 fn a_node_that_is_to_wait_serves_only_when_a_person_says_so() {
     let files = after_a_week("when_unsure = \"wait\"\n");
     files.boot("pi");
-    files.has_problem("pi", "`when_unsure` says to wait");
+    files.has_problem("pi", "`when_unsure` is set to wait");
     assert_eq!(owner(&files.scene.status("pi")), None);
     files.resolve("pi", &["--keep", "pi"]);
     files.scene.settled("ftp", "pi");
@@ -168,7 +168,7 @@ fn a_standby_that_lacks_one_of_the_paths_does_not_get_the_group() {
         assert_eq!(files.scene.latido(node, &["reload"]).0, 0);
     };
     add("laptop");
-    files.has_problem("laptop", "write the same into both files");
+    files.has_problem("laptop", "make both files match");
     assert_eq!(files.scene.latido("pi", &["standby"]).0, 1);
     add("pi");
     files.has("laptop", "../more/letter", Some("dear all"));

@@ -63,7 +63,7 @@ fn what_is_written_last_is_there_when_the_group_starts_elsewhere() {
         fs::remove_dir_all(files.disk(to, &moved)).expect("removed");
     }
     for node in ["pi", "laptop"] {
-        assert!(!files.scene.log(node).contains("is missing"), "{node} tells of a loss");
+        assert!(!files.scene.log(node).contains(" s are missing"), "{node} tells of a loss");
         assert_eq!(files.kept(node), [], "nobody has lost anything on {node}");
     }
 }
@@ -166,7 +166,10 @@ fn a_group_does_not_return_to_a_node_that_cannot_begin_to_receive() {
     files.scene.start("pi");
     files.scene.wait_status("pi", "its files are known to be old", |status| {
         assert_ne!(owner(status), Some("pi"), "it serves files that are old");
-        sync_of(status)?["behind"].as_str()?.contains("no files come from laptop").then_some(())
+        sync_of(status)?["behind"]
+            .as_str()?
+            .contains("not receiving files from laptop")
+            .then_some(())
     });
     files.run("pi", &["mount", "-o", "remount,bind,rw", &state]);
     files.scene.settled("ftp", "pi");

@@ -73,12 +73,18 @@ fn a_node_reads_the_owners_files_and_can_do_nothing_else_there() {
         assert!(!done && output.contains(why), "{why}: {output}");
     };
     fs::write(theirs.join("pushed"), "no").expect("written");
-    refused(rsync(&scene, "laptop", &["/srv/www/", "pi:/srv/www/"]), "only to read");
+    refused(
+        rsync(&scene, "laptop", &["/srv/www/", "pi:/srv/www/"]),
+        "only reading files is allowed",
+    );
     assert!(!ours.join("pushed").exists());
     fs::create_dir(files(&scene, "pi").join("private")).expect("a directory");
     let private = rsync(&scene, "laptop", &["pi:/srv/private/", "/srv/www/"]);
-    refused(private, "no [[sync]] here has /srv/private");
-    refused(rsync(&scene, "laptop", &["pi:/srv/www/../", "/srv/www/"]), "no [[sync]] here has");
+    refused(private, "no [[sync]] on this node lists /srv/private");
+    refused(
+        rsync(&scene, "laptop", &["pi:/srv/www/../", "/srv/www/"]),
+        "no [[sync]] on this node lists",
+    );
     // A link of the owner's leads out of the directory: the link is copied, not what it leads to.
     fs::write(files(&scene, "pi").join("private/secret"), "secret").expect("written");
     std::os::unix::fs::symlink("/srv/private", ours.join("out")).expect("a link");
@@ -87,8 +93,8 @@ fn a_node_reads_the_owners_files_and_can_do_nothing_else_there() {
     let (_, output) = rsync(&scene, "laptop", &[&list, "pi:/srv/www/", "/srv/www/"]);
     assert!(!theirs.join("out/secret").exists(), "{output}");
     refused(rsync(&scene, "pi", &["laptop:/srv/www/", "/srv/www/"]), "does not own the group");
-    refused(try_ssh(&scene, "laptop", &["pi"]), "there is no shell here");
-    refused(try_ssh(&scene, "laptop", &["pi", "id"]), "only to read");
+    refused(try_ssh(&scene, "laptop", &["pi"]), "shell access is not allowed");
+    refused(try_ssh(&scene, "laptop", &["pi", "id"]), "only reading files is allowed");
     let through = &["-o", "ControlPath=none", "-W", "127.0.0.1:7695", "pi"];
     refused(try_ssh(&scene, "laptop", through), "forwarding failed");
     refused(try_ssh(&scene, "laptop", &["-tt", "pi"]), "PTY allocation request failed");
@@ -134,7 +140,7 @@ fn each_node_is_set_up_when_it_suits_and_what_is_in_the_way_is_said() {
 
     // It is enough that the other command ran a while ago.
     let (code, said) = set_up_one("laptop", "20s");
-    assert!(code == 0 && said.contains("laptop and pi know each other"), "{said}");
+    assert!(code == 0 && said.contains("laptop and pi have exchanged keys"), "{said}");
     let fetch = || rsync(&scene, "laptop", &["pi:/srv/www/", "/srv/www/"]);
     assert!(fetch().0, "{}", fetch().1);
 
@@ -152,11 +158,11 @@ fn check_names_a_file_among_the_paths() {
     let scene = pair(&SYNC.replace("/srv/www", "/srv/www/index.html"));
     let [option, path] = scene.config_args("pi");
     let said = || run(&scene, "pi", &[PROGRAM, "check", "--node", "pi", &option, &path]).1;
-    assert!(!said().contains("is no directory"), "{}", said());
+    assert!(!said().contains("is not a directory"), "{}", said());
     done(&scene, "pi", &["touch", "/srv/www/index.html"]);
     let said = said();
-    assert!(said.contains("/srv/www/index.html is no directory"), "{said}");
-    assert!(said.contains("name the directory in which it lies"), "{said}");
+    assert!(said.contains("/srv/www/index.html is not a directory"), "{said}");
+    assert!(said.contains("use its parent directory"), "{said}");
 }
 
 #[test]

@@ -33,7 +33,7 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
     office.leaves_by("pi", "lte");
     let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
     assert_eq!(code, 0, "{text}");
-    let why = "not the best one: fibre: its router answers, nothing beyond does";
+    let why = "not the preferred uplink: fibre: its router responds, but no host beyond it does";
     assert!(text.starts_with("using lte for ") && text.contains(why), "{text}");
     let own = "default via 192.168.1.1 dev eth0 \n";
     assert!(office.routing("pi").contains(own), "the machine's own route stays");
@@ -49,15 +49,17 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
     office.scene.lab.node("router-a").power_cut().expect("it is off");
     office.leaves_by("pi", "lte");
     assert_eq!(said(&mut open).expect("the connection lives"), "100.64.2.2");
-    let dead = "fibre: its router 192.168.1.1 does not answer";
+    let dead = "fibre: its router 192.168.1.1 does not respond";
     office.told("pi", dead, |it| (it["not_best"] == dead).then_some(()));
 
     office.scene.signal("pi", Signal::TERM);
     office.scene.wait_for_end("pi");
     assert_eq!(office.routing("pi"), before, "everything is as it was");
     let told = office.history("pi");
-    let changes =
-        ["switched to uplink lte: fibre: its router answers, nothing beyond does", "back to fibre"];
+    let changes = [
+        "switched to uplink lte: fibre: its router responds, but no host beyond it does",
+        "back to fibre",
+    ];
     assert!(told.len() == 3 && told[..2] == changes, "{told:?}");
 }
 
@@ -67,8 +69,8 @@ fn a_way_without_names_is_left_and_one_that_flaps_is_not_used_again_and_again() 
     // All else goes through.
     office.drop_at("router-a", "udp dport 53");
     office.leaves_by("pi", "lte");
-    office.told("pi", "no name server answers", |it| {
-        it["not_best"].as_str()?.starts_with("fibre: no name server answers").then_some(())
+    office.told("pi", "no name server responds", |it| {
+        it["not_best"].as_str()?.starts_with("fibre: no name server responds").then_some(())
     });
     office.mend("router-a");
     office.leaves_by("pi", "fibre");
@@ -140,7 +142,10 @@ fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
     office.leaves_by("pi", "lte");
     office.both_work("pi");
     let (code, text) = latido(&["uplink", "status"]);
-    assert!(code == 0 && text.contains("using lte") && text.contains(", by hand"), "{text}");
+    assert!(
+        code == 0 && text.contains("using lte") && text.contains(", selected manually"),
+        "{text}"
+    );
 
     let engine = node.engine().expect("it runs");
     node.signal(engine.pid, Signal::KILL).expect("it is killed");
@@ -188,7 +193,10 @@ fn a_group_that_needs_a_way_out_goes_to_a_node_that_has_one() {
     office.scene.settled("web", "laptop");
     visited("laptop");
     let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
-    assert!(code == 1 && text.contains("no uplink works: fibre: its router answers"), "{text}");
+    assert!(
+        code == 1 && text.contains("all uplinks are down: fibre: its router responds"),
+        "{text}"
+    );
     assert_eq!(office.way("laptop"), Some("fibre"));
     office.mend("router-b");
     office.leaves_by("pi", "lte");

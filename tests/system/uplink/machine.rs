@@ -103,7 +103,7 @@ fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
     office.drop_at("router-a", "tcp dport 80");
     office.leaves_by("pi", "lte");
     office.told("pi", "the page does not answer", |it| {
-        let page = "fibre: http://www.example.com/: no answer within 300ms";
+        let page = "fibre: http://www.example.com/: no response within 300ms";
         (it["not_best"] == page).then_some(())
     });
     office.mend("router-a");
@@ -131,11 +131,11 @@ fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
     // Another lease names another router, which is not there.
     office.sh("pi", "ip route del default via 192.168.1.1; ip route add default via 192.168.1.9");
     office.leaves_by("pi", "lte");
-    let dead = "fibre: its router 192.168.1.9 does not answer";
+    let dead = "fibre: its router 192.168.1.9 does not respond";
     office.told("pi", dead, |it| (it["not_best"] == dead).then_some(()));
     office.sh("pi", "ip route del default via 192.168.1.9");
     office.told("pi", "no router is known", |it| {
-        it["not_best"].as_str()?.contains("eth0 has no default route of its own").then_some(())
+        it["not_best"].as_str()?.contains("eth0 has no default route with a gateway").then_some(())
     });
     office.sh("pi", "ip route add default via 192.168.1.1");
     office.leaves_by("pi", "fibre");

@@ -87,19 +87,19 @@ fn a_vpn_that_has_the_default_route_keeps_it_and_another_interface_is_named() {
     let vpn = "ip tuntap add tun0 mode tun; ip address add 10.8.0.2/24 dev tun0; \
                ip link set tun0 up; ip route add default dev tun0 metric 50";
     office.sh("pi", vpn);
-    says("the default route by tun0 counts as a VPN's and comes first");
+    says("the default route via tun0 is treated as a VPN and takes precedence");
     assert!(leads().contains("dev tun0"), "{}", office.routing("pi"));
     office.mend("router-a");
     office.both_work("pi");
     assert!(leads().contains("dev tun0"), "{}", office.routing("pi"));
 
     office.sh("pi", "ip link del tun0; ip route add default via 10.78.0.11 metric 50");
-    says("default route by eth2 is used only while no uplink works");
+    says("default route via eth2 is used only while no uplink works");
     office.leaves_by("pi", "fibre");
     let [option, path] = office.scene.config_args("pi");
     let check = format!("{} check {option} {path} 2>&1; :", crate::world::PROGRAM);
     let text = office.sh("pi", &check);
-    assert!(text.contains("default route leads by eth2"), "{text}");
+    assert!(text.contains("default route is via eth2"), "{text}");
 }
 
 /// Debian has no Tailscale: these are the rules that it sets on Linux.

@@ -89,15 +89,17 @@ fn a_bad_certificate_stops_nothing_but_the_page() {
     let (scene, _) = prepared(90);
     scene.write("pi", "page.pem", "spoilt");
     scene.start_and_settle();
-    wait_for_problem(&scene, "the page is not served", true);
+    wait_for_problem(&scene, "the status page is unavailable", true);
     for address in [SECURE, &SECURE.replace("https", "http")] {
         let get = |path: &str| curl(&scene, &["--insecure", &format!("{address}{path}")]);
         assert_eq!((get("/metrics").status, get("/login").status), (200, 503));
-        assert!(get("/health").body.contains("the page is not served"));
+        assert!(get("/health").body.contains("the status page is unavailable"));
     }
     // The exchange goes on: the other node's page shows what only this one knows.
     let other = ["--insecure", "https://10.77.0.2:7694"];
-    until(&scene, &other, "the problem", |reply| reply.body.contains("the page is not served"));
+    until(&scene, &other, "the problem", |reply| {
+        reply.body.contains("the status page is unavailable")
+    });
     let new = install(&scene, "pi", 60);
     until(&scene, &["--cacert", &new, SECURE], "the page", is_served);
     wait_for_problem(&scene, "certificate", false);
@@ -110,13 +112,13 @@ fn a_port_that_another_program_uses_is_reported() {
     let other = scene.lab.node("pi").inside(listen).expect("the node is on");
     let asked = [&["check", "--node", "pi"][..], &["doctor"]];
     for text in asked.map(|words| said_by(&scene, words)) {
-        assert!(text.contains("another program listens on 0.0.0.0:7694"), "{text}");
+        assert!(text.contains("0.0.0.0:7694: in use by another program"), "{text}");
     }
     scene.start_and_settle();
-    wait_for_problem(&scene, "nothing is served on 0.0.0.0:7694", true);
+    wait_for_problem(&scene, "cannot listen on 0.0.0.0:7694", true);
     drop(other);
     until(&scene, &["--cacert", &trusted, SECURE], "the page", is_served);
-    wait_for_problem(&scene, "nothing is served", false);
+    wait_for_problem(&scene, "cannot listen on", false);
     let text = said_by(&scene, asked[0]);
     assert!(!text.contains("another program"), "its own page is none: {text}");
 }

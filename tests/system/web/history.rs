@@ -40,7 +40,7 @@ fn both_nodes_know_what_a_power_cut_has_cost_and_a_node_that_was_off_catches_up(
     });
     let (code, text) = scene.latido("pi", &["report", "--days", "1"]);
     assert_eq!(code, 0, "{text}");
-    for words in ["served", "unplanned    1, ", "its node died", "1 × takeover", "objective"] {
+    for words in ["available", "unplanned    1, ", "its node died", "1 × takeover", "objective"] {
         assert!(text.contains(words), "{words}: {text}");
     }
     let (_, text) = scene.latido("pi", &["report", "--days", "1", "--csv"]);
@@ -67,7 +67,7 @@ fn both_nodes_know_what_a_power_cut_has_cost_and_a_node_that_was_off_catches_up(
 #[test]
 fn status_events_and_report_speak_the_language_of_the_locale() {
     const ENGLISH: &str = "the is was has not and of for from with since ago here this node group \
-        link running started dead alive owner term state served safe lost up down";
+        link running started dead alive owner term state served available safe lost up down";
     let scene = pair("[metrics]\nlisten = \"0.0.0.0:7694\"\n");
     scene.wait("the first owner's events", || {
         let (_, text) = scene.latido("laptop", &["events", "--json"]);

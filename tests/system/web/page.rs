@@ -67,7 +67,7 @@ fn who_has_logged_in_restarts_and_clears_a_resource_from_the_other_node() {
     let form = ["--cookie-jar", &jar, &login, "--data", "user=ana&password=correct+horse"];
     until(&scene, &form, "a login", |reply| reply.status == 303);
     let shown = until(&scene, &["--cookie", &jar, page], "the other node's desk", |reply| {
-        reply.body.contains("Work on pi")
+        reply.body.contains("Manage pi")
     });
     let status = scene.status("pi");
     let resource = status["groups"][0]["resources"][0]["name"].as_str().expect("a name");
@@ -112,7 +112,7 @@ fn a_page_that_cannot_be_served_is_a_problem_and_health_needs_no_login() {
     let scene = pair(tables);
     let problem = scene.wait_status("pi", "the page is missed", |status| {
         let mut all = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
-        all.find(|one| one.contains("nothing is served on 192.0.2.7")).map(str::to_owned)
+        all.find(|one| one.contains("cannot listen on 192.0.2.7")).map(str::to_owned)
     });
     assert!(problem.contains("ss -ltnp"), "{problem}");
     let page = ADDRESS.replace("7694", "7695");

@@ -34,7 +34,7 @@ fn a_logout_ends_that_session_on_all_nodes_and_for_good() {
         let (path, proof) = (format!("{}/logout", NODES[0]), format!("token={proof}"));
         assert_eq!(curl(&scene, &["--cookie", cookie, &path, "--data", &proof]).status, 303);
     };
-    for (page, peer) in NODES.into_iter().zip(["Work on laptop", "Work on pi"]) {
+    for (page, peer) in NODES.into_iter().zip(["Manage laptop", "Manage pi"]) {
         until(&scene, &["--cookie", &ended, page], "both nodes", |it| it.body.contains(peer));
     }
     log_out(&ended);

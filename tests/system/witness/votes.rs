@@ -97,7 +97,7 @@ fn a_stranger_is_told_about_and_gets_no_vote() {
     trio.kill_witness();
     trio.write(WITNESS, "keys", &format!("use 1\n1 {}\n", "6b".repeat(32)));
     trio.start_witness();
-    trio.logged(WITNESS, from, &["no key here opens", "copy the key file"]);
+    trio.logged(WITNESS, from, &["no local key decrypts", "copy the key file"]);
     trio.witness_is("dead");
     trio.stays(Some("pi"), LONG);
 }
