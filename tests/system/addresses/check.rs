@@ -52,29 +52,29 @@ fn what_does_not_fit_this_machine_is_named() {
     says(
         &said,
         &[
-            "there is no interface enp3s0 on this machine",
-            "there is no interface enp4s0",
-            "there is no interface ens18",
-            "did you mean eth0, which has 10.77.0.1/24? There are: eth0, eth1",
+            "interface enp3s0 does not exist on this machine",
+            "interface enp4s0 does not exist",
+            "interface ens18 does not exist",
+            "did you mean eth0, which has 10.77.0.1/24? Available: eth0, eth1",
             "0 errors and 3 warnings",
         ],
     );
     let said = toml(&scene, &[&eth0, "ethernet = \"eth1\""], "address = \"10.77.0.100/8\"");
-    says(&said, &["10.77.0.100/8 does not fit eth0, which has 10.77.0.1/24", "10.77.0.100/24"]);
+    says(&said, &["10.77.0.100/8 does not match eth0, which has 10.77.0.1/24", "10.77.0.100/24"]);
     let said =
         toml(&scene, &[&eth0, "ethernet = \"eth1\""], &format!("{address}, interface = \"eth1\""));
     says(
         &said,
-        &["10.77.0.100 is to be on eth1, but its network is on eth0", "did you mean eth0?"],
+        &["10.77.0.100 is configured on eth1, but its network is on eth0", "did you mean eth0?"],
     );
     let said = toml(&scene, &[&eth0, "serial = \"/dev/ttyS99\""], address);
     says(
         &said,
-        &["there is no serial port /dev/ttyS99 on this machine", "latido.toml:", "1 warning"],
+        &["serial port /dev/ttyS99 does not exist on this machine", "latido.toml:", "1 warning"],
     );
     // The client has it.
     let said = toml(&scene, &[&eth0, "ethernet = \"eth1\""], "address = \"10.77.0.3/24\"");
-    says(&said, &["another machine has 10.77.0.3 now: 02:00:4c:61:02:00 answers", "1 warning"]);
+    says(&said, &["10.77.0.3 is already in use by 02:00:4c:61:02:00", "1 warning"]);
 
     for command in [
         "ip route add default via 10.77.0.254",
@@ -101,12 +101,12 @@ fn what_does_not_fit_this_machine_is_named() {
     says(
         &said,
         &[
-            "there is no interface enp0s8",
+            "interface enp0s8 does not exist",
             "ha.cf:1:12",
-            "there is no interface enp0s3",
+            "interface enp0s3 does not exist",
             "haresources:1:19",
-            "10.77.0.100 stands on lo, too",
-            "left alone",
+            "10.77.0.100 is also on lo",
+            "it is left there",
             "may answer ARP for it",
         ],
     );
@@ -134,9 +134,9 @@ fn the_doctor_names_the_line_that_the_firewall_lacks() {
     };
     nft(rules);
     let said = firewall();
-    says(&said, &["heartbeats that arrive over eth0 broadcast may be dropped", "UDP port 694"]);
+    says(&said, &["incoming heartbeats on eth0 broadcast may be dropped", "UDP port 694"]);
     // What it says is done, and helps.
     let line = said.split("-> `nft ").nth(1).and_then(|cure| cure.split('`').next());
     nft(line.unwrap_or_else(|| panic!("no line to add:\n{said}")));
-    says(&firewall(), &["no heartbeat is surely dropped"]);
+    says(&firewall(), &["no rule is known to drop heartbeats"]);
 }

@@ -24,7 +24,7 @@ fn an_address_that_is_deleted_five_times_a_second_is_hardly_missed() {
     gaps.sort();
     println!("deleted {times} times in 10 s, back after {gaps:?}: {missed:?}");
     assert!(missed.unanswered * 50 < missed.asked, "2 % or more: {missed:?}");
-    pair.logged("pi", 0, &["web/10.77.0.100: was taken away from eth0", "put back"]);
+    pair.logged("pi", 0, &["web/10.77.0.100: was removed from eth0", "restored"]);
     assert_eq!(pair.holders(pair.address), ["pi"], "nothing moved for it");
 }
 
@@ -65,7 +65,7 @@ fn an_interface_that_is_exchanged_gets_its_address_back_behind_the_gate() {
         assert_eq!(pair.latido("pi", &["takeover", "--group", "web"]).0, 0);
         pair.settled("web", "pi");
     } else {
-        pair.logged("pi", from, &["10.77.0.100: put back: its interface eth0"]);
+        pair.logged("pi", from, &["10.77.0.100: restored: interface eth0"]);
     }
     pair.answered_by("pi");
     let index = pair.places("pi")[0].index;
@@ -79,7 +79,7 @@ fn an_ipv6_address_is_back_at_once_and_after_its_interface_was_off() {
     let pair = Pair::running(Setup { v6: true, ..Setup::default() });
     let from = pair.end_of_log("pi");
     let vandal = pair.vandal("pi", Duration::from_millis(200));
-    pair.logged("pi", from, &["was taken away from eth0", "put back"]);
+    pair.logged("pi", from, &["was removed from eth0", "restored"]);
     vandal.end();
     pair.answered_by("pi");
     let heard = pair.listen();

@@ -30,7 +30,7 @@ pub(crate) fn outage(keys: &'static str, patience: Duration) -> Option<Duration>
         answers.iter().find(|one| one.server == "laptop").map(|one| one.at)
     });
     if keys.contains("neighbours") {
-        pair.logged("laptop", 0, &["10.77.0.3 has learnt where 10.77.0.100 lives now"]);
+        pair.logged("laptop", 0, &["10.77.0.3 updated its ARP entry for 10.77.0.100"]);
     }
     answered.ok().map(|at| at.saturating_duration_since(taken))
 }

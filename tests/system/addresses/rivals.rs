@@ -9,7 +9,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::{Duration, Instant};
 
 const STRANGER: [u8; 6] = [0x02, 0xbe, 0xef, 0, 0, 0x66];
-const CLAIM: &str = "conflict: 02:be:ef:00:00:66 on eth0 says that it has";
+const CLAIM: &str = "conflict: 02:be:ef:00:00:66 on eth0 claims";
 
 /// A gratuitous ARP reply of a stranger.
 fn arp(address: Ipv4Addr) -> Vec<u8> {
@@ -66,7 +66,7 @@ fn contest(pair: &Pair) -> (usize, usize) {
         pair.send(claim(pair.address));
         std::thread::sleep(Duration::from_millis(100));
     }
-    pair.logged("pi", from, &[CLAIM, "the other node is heard"]);
+    pair.logged("pi", from, &[CLAIM, "the peer is reachable"]);
     let lines = pair.log("pi")[from..].matches(CLAIM).count();
     (lines, listener.heard().iter().filter(|one| one.mac == mac).count())
 }
@@ -80,12 +80,12 @@ fn a_stranger_who_claims_the_address_is_named_and_answered_no_more_than_rfc_5227
     assert!((1..=6).contains(&defended), "{defended} frames name the owner");
     // The client believed the last claim, which came too soon to be answered at once.
     let from = pair.end_of_log("pi");
-    pair.logged("pi", from, &[CLAIM, "times or more"]);
+    pair.logged("pi", from, &[CLAIM, "more times since the last report"]);
     pair.answered_by("pi");
     assert_eq!(pair.holders(pair.address), ["pi"], "it stays");
     pair.wait_status("pi", "it is told", |status| {
         let problems = status["problems"].to_string();
-        let words = "another machine has 10.77.0.100 of web, too: 02:be:ef:00:00:66 on eth0";
+        let words = "another machine is also using 10.77.0.100 of web: 02:be:ef:00:00:66 on eth0";
         problems.contains(words).then_some(())
     });
 }

@@ -75,7 +75,7 @@ fn it_is_made_anew_when_somebody_deletes_it() {
         socket.delete_link(index).expect("deleted");
     };
     pair.lab.node("pi").inside(delete).unwrap();
-    pair.logged("pi", from, &["put back", "virtual MAC", "had gone and has returned"]);
+    pair.logged("pi", from, &["restored", "virtual MAC", "has reappeared"]);
     pair.answered_by("pi");
     let after = made(&pair, "pi").remove(0);
     assert_eq!(after.mac, before.mac);

@@ -141,7 +141,7 @@ fn a_node_in_standby_keeps_the_group_until_the_peer_has_all_data() {
     candidate(&scene, true);
     scene.wait("standby to be refused", || {
         let (code, said) = scene.latido("pi", &["standby"]);
-        (code == 1 && said.contains("no other node can take data")).then_some(())
+        (code == 1 && said.contains("no other node can take over data")).then_some(())
     });
     assert_eq!(term().expect("the group")["term"], before);
     set(&scene, "laptop", &CONNECTED);
@@ -152,7 +152,7 @@ fn a_node_in_standby_keeps_the_group_until_the_peer_has_all_data() {
 fn a_takeover_by_hand_waits_until_the_node_has_all_data() {
     let scene = pair(SERIAL);
     set(&scene, "laptop", &[("disk", "Inconsistent")]);
-    scene.logged("laptop", 0, &["DRBD resource r0: its data here is being copied"]);
+    scene.logged("laptop", 0, &["DRBD resource r0: its local data is being copied"]);
     let term = || group_of(&scene.status("pi"), "data").map(|group| group["term"].clone());
     let before = term().expect("the group");
     let (code, said) = scene.latido("laptop", &["takeover"]);
@@ -178,7 +178,7 @@ fn the_peer_is_outdated_over_a_serial_line_and_gets_no_group_until_it_is_connect
     set(&scene, "laptop", &[("disk", "Inconsistent")]);
     assert_eq!(handler(&scene, "pi").0, 3);
     let (code, said) = handler(&scene, "laptop");
-    assert!(code == 1 && said.contains("not known to be the newest"), "{code}: {said}");
+    assert!(code == 1 && said.contains("not known to be up to date"), "{code}: {said}");
 
     for node in ["pi", "laptop"] {
         set(&scene, node, &CONNECTED);
@@ -205,7 +205,7 @@ fn a_peer_that_was_off_is_outdated_before_it_claims_also_after_a_reboot_of_the_w
     scene.lab.node("pi").power_cut().expect("off");
     set(&scene, "laptop", &APART);
     scene.settled("data", "laptop");
-    scene.logged("laptop", 0, &["fence-peer handler ends with 5", "pi is unreachable"]);
+    scene.logged("laptop", 0, &["fence-peer handler exits with 5", "pi is unreachable"]);
     scene.lab.node("laptop").power_cut().expect("off");
 
     // Both return, and the disks stay apart. The preferred node takes its data for the newest.
@@ -230,7 +230,7 @@ fn without_an_answer_drbd_is_told_nothing() {
     let (code, said) = scene.latido("laptop", &["stop"]);
     assert_eq!(code, 0, "{said}");
     let (code, said) = handler(&scene, "laptop");
-    assert!(code == 1 && said.contains("no daemon answers"), "{code}: {said}");
+    assert!(code == 1 && said.contains("cannot reach the daemon"), "{code}: {said}");
 
     // To the request this daemon is what an earlier release is: it does not know the disk.
     scene.wait("its end", || scene.lab.node("laptop").daemon().is_none().then_some(()));
@@ -244,7 +244,7 @@ fn without_an_answer_drbd_is_told_nothing() {
     set(&scene, "pi", &APART);
     let (code, said) = handler(&scene, "pi");
     assert!(code == 1 && said.contains("upgrade Latido there"), "{code}: {said}");
-    scene.logged("pi", 0, &["ends with 1", "laptop ignores the request"]);
+    scene.logged("pi", 0, &["exits with 1", "laptop ignores the request"]);
 
     let config = scene.config_args("pi").join(" ");
     let said = shell(&scene, "pi", &format!("{PROGRAM} check {config} 2>&1")).expect("it is valid");

@@ -113,7 +113,8 @@ fn companions_may_die(scene: &Scene) {
     let term = |status: &Value| group_of(status, "web").map(|group| group["term"].clone());
     let engine = || scene.lab.node("laptop").engine().map(|engine| engine.pid);
     let before = (term(&scene.status("laptop")), engine());
-    for (signal, word) in [(Signal::KILL, "was killed by signal 9"), (Signal::STOP, "not answer")] {
+    for (signal, word) in [(Signal::KILL, "was killed by signal 9"), (Signal::STOP, "not respond")]
+    {
         let [asks] = &companions(scene, "laptop")[..] else { panic!("one companion for a page") };
         scene.lab.node("laptop").signal(asks.pid, signal).expect("it lives");
         let problem = |status: &Value, word: &str| {
@@ -151,7 +152,7 @@ fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
 "#
     );
     scene.toml(&format!("{PAIR}{resources}"));
-    let expected = ["it answers", "nobody CapEff: 0000000000000000", "daemon CapEff: 0000"];
+    let expected = ["responding", "nobody CapEff: 0000000000000000", "daemon CapEff: 0000"];
     // Without a daemon, by hand.
     let pi = scene.lab.node("pi");
     let [option, path] = scene.config_args("pi");
@@ -175,7 +176,7 @@ fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
     scene.lab.node("laptop").power_cut().expect("it is off");
     let (exit, text) = by_hand();
     assert_eq!(exit, Exit::Code(1), "{text}");
-    assert!(text.contains("BAD") && text.contains("no answer within 1s"), "{text}");
+    assert!(text.contains("BAD") && text.contains("no response within 1s"), "{text}");
 }
 
 #[test]
@@ -198,5 +199,8 @@ system(@ARGV);
     let silently = ["unshare", "--mount", "perl", "-e", SILENT, &resolv];
     let check = [PROGRAM, "check", "--now", &option, &path];
     let (_, text) = pi.run([&silently[..], &check].concat(), SOON).expect("it ends");
-    assert!(text.contains("NOT ASKED") && text.contains("no name server answers"), "{text}");
+    assert!(
+        text.contains("NOT RUN") && text.contains("cannot resolve www.example.test: timed out"),
+        "{text}"
+    );
 }

@@ -43,8 +43,8 @@ fn chrony_without_a_source_does_not_know_the_time() {
         r#"{ ntp = "127.0.0.1" }, { ntp = "127.0.0.1:124" }"#,
         &(start(123, "") + &start(124, "'local stratum 8'")),
     );
-    let unsure = ["BAD", ":123", "it does not know the time itself"];
-    until_answered(&scene, &[unsure, ["well", ":124", "it knows the time (stratum 8)"]]);
+    let unsure = ["BAD", ":123", "server not synchronised"];
+    until_answered(&scene, &[unsure, ["well", ":124", "synchronised (stratum 8)"]]);
 }
 
 #[test]

@@ -83,11 +83,11 @@ fn a_name_server_takes_what_the_right_key_has_sealed() {
     scene.write("pi", "key", "b3RoZXI=\n");
     scene.start("pi");
     let text = problem(&scene, "pi", "BADSIG");
-    assert!(text.contains("its key `pair` is another one; correct /"), "{text}");
+    assert!(text.contains("its key `pair` does not match; correct /"), "{text}");
     scene.write("pi", "key", &key);
     scene.wait("the new address", || (ask(&scene, "A") == "203.0.113.1").then_some(()));
     assert_eq!(ask(&scene, "TXT"), "\"stays\"", "nothing else has changed");
-    let text = "office.example.org points to 203.0.113.1 now";
+    let text = "office.example.org now points to 203.0.113.1";
     scene.wait("the history to say so", || {
         events(&scene, "pi").contains(&text.to_owned()).then_some(())
     });
@@ -105,9 +105,9 @@ fn a_name_server_takes_what_the_right_key_has_sealed() {
     refused("user = \"pair\"", "user = \"nobody\"", "BADKEY");
     scene.write("pi", "key", "b3RoZXI=\n");
     let text = refused("user = \"pair\"", "user = \"other\"", "REFUSED");
-    assert!(text.contains("the key `other` may not change it"), "{text}");
+    assert!(text.contains("key `other` may not update this name"), "{text}");
     scene.write("pi", "key", &key);
     refused("office.example.org", "alias.example.org", "it is an alias (CNAME)");
     let text = refused("office.example.org", "office.example.net", "office.example.net");
-    assert!(text.contains("refuses (REFUSED)"), "{text}");
+    assert!(text.contains("refused (REFUSED)"), "{text}");
 }

@@ -46,7 +46,7 @@ fn the_owner_tells_its_address_once_and_after_a_takeover_the_next_one_does() {
     assert_eq!(first.head("authorization"), "Basic YW5hOm9wZW4gc2VzYW1l");
     let agent = first.head("user-agent");
     assert!(agent.starts_with("Latido latido/Linux-"), "{agent}");
-    let text = "office.example.org points to 203.0.113.1 now";
+    let text = "office.example.org now points to 203.0.113.1";
     scene.wait("the history to say so", || (events(&scene, "pi") == [text]).then_some(()));
 
     // It goes on looking, and says nothing as long as nothing is new.
@@ -96,7 +96,7 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
     let page = Web::start(&scene, 8001, line_of(&lines));
     scene.start("pi");
     let text = problem(&scene, "pi", "office.example.org");
-    assert!(text.contains("the name or the password is wrong; correct `user` or"), "{text}");
+    assert!(text.contains("wrong user name or password; correct `user` or"), "{text}");
     // Not even by a machine that has been off and on again.
     scene.lab.node("pi").power_cut().expect("it is off");
     super::boot(&scene, "pi");
@@ -111,9 +111,9 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
     scene.wait("it to be asked again", || (provider.got().len() == 2).then_some(()));
     let text = scene.wait("the refusal to be noted", || {
         let (code, text) = scene.latido("pi", &["ddns", "list"]);
-        (code == 0 && text.contains("office.example.org  not told yet\n")).then_some(text)
+        (code == 0 && text.contains("office.example.org  not updated yet\n")).then_some(text)
     });
-    assert!(text.contains("answers `badauth`"), "{text}");
+    assert!(text.contains("returned `badauth`"), "{text}");
 
     // Who corrects the password need not say so.
     scene.write("pi", "password", "right\n");
@@ -124,7 +124,7 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
     });
     assert_eq!(provider.got().len(), 3, "{:?}", provider.got());
     let (_, text) = scene.latido("pi", &["ddns", "list"]);
-    assert!(text.contains("office.example.org  203.0.113.1, told "), "{text}");
+    assert!(text.contains("office.example.org  203.0.113.1, updated "), "{text}");
 }
 
 #[test]
@@ -137,13 +137,13 @@ fn each_answer_of_a_provider_is_told_in_words_and_none_is_insisted_on() {
     });
     let page = Web::start(&scene, 8001, |_| (200, "203.0.113.1\n".to_owned()));
     scene.start_all();
-    problem(&scene, "pi", "the name was blocked, because it was updated too often");
+    problem(&scene, "pi", "the host name is blocked for too many updates");
     problem(&scene, "pi", "has an internal error (`911`)");
     let looked = page.got().len() + answers.len();
     scene.wait("each to look again", || (page.got().len() >= looked).then_some(()));
     let (_, text) = scene.latido("pi", &["ddns", "list"]);
     let same = text.lines().find(|line| line.contains("same.example.org"));
-    assert!(same.is_some_and(|line| line.contains("203.0.113.1, told ")), "{text}");
+    assert!(same.is_some_and(|line| line.contains("203.0.113.1, updated ")), "{text}");
     assert_eq!(provider.got().len(), answers.len(), "{:?}", provider.got());
 }
 
@@ -228,8 +228,8 @@ ask = ["http://{outside}:8001/broken", "http://{outside}:8001/ip"]
     assert!(text.contains("Zone:Read and DNS:Edit"), "{text}");
     scene.write("pi", "password", "open sesame\n");
     let expected = [
-        "www.office.example.org points to 203.0.113.1 now",
-        "new.example.org points to 203.0.113.1 now",
+        "www.office.example.org now points to 203.0.113.1",
+        "new.example.org now points to 203.0.113.1",
     ];
     scene.wait("both to be told", || {
         let events = events(&scene, "pi");

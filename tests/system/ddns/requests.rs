@@ -32,7 +32,7 @@ fn each_provider_gets_the_requests_that_it_takes() {
     let server = Web::start(&scene, 8000, provider);
     Web::start(&scene, 8001, |_| (200, "203.0.113.1".to_owned()));
     scene.start("pi");
-    problem(&scene, "pi", "end `server` with `?system=dyndns`");
+    problem(&scene, "pi", "append `?system=dyndns` to `server`");
     problem(&scene, "pi", "typo.two.dedyn.io: ");
     let taken = || {
         let taken = server.got().into_iter().filter(|got| got.status == 200);

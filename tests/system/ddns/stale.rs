@@ -35,7 +35,7 @@ fn a_node_that_returns_alone_takes_the_name_back_from_the_dead_one() {
     scene.cut_power("laptop");
     boot(&scene, "pi");
     points_to(&scene, "203.0.113.1");
-    let found = "office.example.org points to 203.0.113.2, which is not what this node had noted";
+    let found = "office.example.org points to 203.0.113.2, not to what this node recorded";
     assert!(events(&scene, "pi").iter().any(|event| event.starts_with(found)));
 }
 
@@ -64,7 +64,8 @@ fn a_node_without_its_peer_asks_dns_and_updates_unless_that_agrees() {
     assert_eq!(provider.got().len(), 1, "the record is right: {:?}", provider.got());
 
     // The power cut may have taken the first update from the history.
-    let sent = || events(&scene, "pi").iter().filter(|event| event.ends_with(" now")).count();
+    let sent =
+        || events(&scene, "pi").iter().filter(|event| event.contains(" now points to ")).count();
     let sent_before = sent();
 
     // As the other node would, on the far side of a partition.

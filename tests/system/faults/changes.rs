@@ -118,11 +118,11 @@ fn a_second_daemon_changes_nothing_and_says_who_runs() {
         said
     };
     let elsewhere = run(node.dir().join("elsewhere"));
-    assert!(elsewhere.contains(&format!("has {VIRTUAL}, too: process ")), "{elsewhere}");
+    assert!(elsewhere.contains(&format!("also manages {VIRTUAL}: process ")), "{elsewhere}");
     // A half-edited file is no reason either.
     scene.write("pi", "latido.toml", "x = [");
     let here = run(node.runtime_dir().to_owned());
-    assert!(here.contains("another latido runs on") && here.contains("since 20"), "{here}");
+    assert!(here.contains("another latido is running on") && here.contains("since 20"), "{here}");
     run(node.dir().join("elsewhere"));
     for said in [elsewhere, here] {
         assert!(said.contains(&node.runtime_dir().display().to_string()), "{said}");
@@ -130,7 +130,7 @@ fn a_second_daemon_changes_nothing_and_says_who_runs() {
     }
     let held = scene.lab.ownership().held(VIRTUAL, begin, Instant::now());
     assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
-    assert!(!scene.log("pi")[from..].contains("taken away"));
+    assert!(!scene.log("pi")[from..].contains("was removed from"));
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn a_gate_whose_daemon_has_gone_silences_nobody() {
     scene.start("pi");
     let client = scene.client(Probe::Udp, VIRTUAL);
     scene.answered_by(&client, "pi");
-    scene.logged("pi", 0, &["removed the lease gate", "does not run any more"]);
+    scene.logged("pi", 0, &["removed a stale lease gate", "another Latido daemon left"]);
 }
 
 #[test]

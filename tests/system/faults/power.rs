@@ -97,7 +97,7 @@ fn the_engine_goes_on_without_its_supervisor_and_says_so() {
     let ours = pair.mark("pi");
     let engine = pair.node("pi").engine().expect("an engine").pid;
     pair.kill("pi", pair.node("pi").daemon().expect("a supervisor").pid);
-    ours.wait("the supervisor is gone");
+    ours.wait("the supervisor has exited");
     still.for_as_long_as(ms(3000));
     assert!(pair.node("pi").processes().iter().any(|one| one.pid == engine), "the engine ended");
     // It still ends in order.

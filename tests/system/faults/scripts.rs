@@ -50,7 +50,7 @@ fn a_group_whose_start_fails_goes_to_the_other_node() {
     let pair = start_trouble("fail-start");
     let log = pair.log("pi");
     // The line names the script, its exit code, and what it said last.
-    assert!(log.contains("recorder: start failed: ended with exit code 1: made to fail"), "{log}");
+    assert!(log.contains("recorder: start failed: exited with code 1: made to fail"), "{log}");
     // Mended, it is wanted back by hand.
     pair.trouble("pi", "fail-start", false);
     let (code, said) = pair.latido("pi", &["failback", "--group", "web"]);
@@ -62,7 +62,7 @@ fn a_group_whose_start_fails_goes_to_the_other_node() {
 fn a_group_whose_start_hangs_is_released_when_its_time_is_over() {
     let pair = start_trouble("hang-start");
     let log = pair.log("pi");
-    assert!(log.contains("ran out of time and was killed"), "{log}");
+    assert!(log.contains("timed out and was killed"), "{log}");
     assert_no_sleeper(&pair, "pi");
     // It works again, which nobody has told. When the other node dies, it is tried.
     pair.trouble("pi", "hang-start", false);
@@ -91,7 +91,7 @@ fn stop_trouble(kind: &str) -> Pair {
     let (_, said) = pair.latido("pi", &["standby"]);
     pair.settled("laptop");
     pair.answered_by("laptop");
-    ours.wait("a resource could not be stopped here; released all the same");
+    ours.wait("a resource could not be stopped here; released anyway");
     drop(ours);
     assert!(pair.log("pi").contains("recorder: stop failed"), "{said}");
     let record = pair.record();
@@ -178,7 +178,7 @@ fn an_engine_killed_in_the_middle_of_a_start_leaves_no_script_behind() {
     // Whatever it left half done is stopped first; a start that went on behind the daemon's back
     // could end after that stop, and the service would run where nobody knows of it.
     pair.kill("pi", pair.node("pi").engine().expect("an engine").pid);
-    ours.wait("engine started again");
+    ours.wait("engine restarted");
     pair.settled("pi");
     assert!(hangs(pair.node("pi").processes()).is_none(), "the old start script still runs");
     assert_eq!(pair.record(), ["pi start", "pi stop", "pi start"]);

@@ -49,7 +49,7 @@ fn with_every_path_cut_the_owner_shoots_and_the_other_node_waits_for_it() {
         (pair.orders() == ["off laptop", "on laptop"]).then_some(())
     });
     // It has not seen pi since it started: it neither shoots nor takes anything, and says so.
-    let text = pair.problem("laptop", &["pi was not seen since this node started"]);
+    let text = pair.problem("laptop", &["pi has not been seen since this node started"]);
     assert!(text.contains("latido confirm-dead pi"), "{text}");
     let moved = || (pair.holders(VIRTUAL) != ["pi"]).then(|| pair.holders(VIRTUAL));
     wait::never(Duration::from_secs(4), "another owner", moved).unwrap();
@@ -95,7 +95,7 @@ fn the_operator_can_shoot_and_is_asked_first() {
     let pair = Pair::running();
     let (code, said) = pair.latido("pi", &["fence", "laptop"]);
     assert_eq!(code, 1, "{said}");
-    assert!(said.contains("switch the power of laptop off and on"), "{said}");
+    assert!(said.contains("would power-cycle laptop"), "{said}");
     assert!(said.contains("latido fence laptop --yes-really"), "{said}");
     assert!(pair.orders().is_empty(), "it only told what would happen");
     let (code, said) = pair.latido("pi", &["fence", "laptop", "--yes-really"]);
@@ -106,5 +106,5 @@ fn the_operator_can_shoot_and_is_asked_first() {
     pair.settled(GROUP, "pi");
     let (code, said) = pair.latido("pi", &["confirm-dead", "laptop", "--yes-really"]);
     assert_eq!(code, 1, "{said}");
-    assert!(said.contains("it is not dead"), "{said}");
+    assert!(said.contains("laptop is not dead"), "{said}");
 }

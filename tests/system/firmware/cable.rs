@@ -8,7 +8,7 @@ fn a_board_takes_its_keys_once() {
     let (code, said) = site.board_tool("pi", "identify", &[]);
     assert_eq!(code, 0, "{said}");
     assert!(said.contains("mps2-an385") && said.contains("start 1 (power came on)"), "{said}");
-    assert!(said.contains("of nothing yet"), "{said}");
+    assert!(said.contains("not set up"), "{said}");
     let (code, said) = site.provision("laptop", &[]);
     assert_eq!(code, 0, "{said}");
     assert!(said.contains("start 2 (it was told to)") && said.contains("keys 1"), "{said}");

@@ -55,7 +55,7 @@ fn the_board_obeys_the_owner_and_gives_the_power_back_when_it_is_reset() {
     site.older_than(HOLD);
     // Whoever holds no lease is not obeyed.
     let (code, said) = site.latido("laptop", &["fence", "pi", "--yes-really"]);
-    assert!(code == 1 && said.contains("obeys only a node that holds a lease"), "{said}");
+    assert!(code == 1 && said.contains("from a node whose lease it voted for"), "{said}");
     assert_eq!((site.relays(), site.holders(VIRTUAL)), (AT_REST, vec!["pi".to_owned()]));
     let (code, said) = site.latido("pi", &["fence", "laptop", "--yes-really"]);
     assert_eq!(code, 0, "{said}");

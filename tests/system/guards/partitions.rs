@@ -87,11 +87,11 @@ fn both_sides_tell_who_held_what_for_how_long() {
     pair.met();
     let both = pair.both_since(begin);
     for (node, from, peer) in [("pi", from[0], "laptop"), ("laptop", from[1], "pi")] {
-        let told = format!("node {peer} owned it at the same time as we did: it for ");
-        let line = pair.logged(node, from, &["group web", &told, ", we for ", "wins"]);
+        let told = format!("node {peer} owned it at the same time as we did (split brain): for ");
+        let line = pair.logged(node, from, &["group web", &told, " there, ", "wins"]);
         let rest = line.split(&told).nth(1).unwrap();
-        let (theirs, rest) = rest.split_once(", we for ").unwrap();
-        let ours = rest.split(';').next().unwrap();
+        let (theirs, rest) = rest.split_once(" there, ").unwrap();
+        let ours = rest.split(" here;").next().unwrap();
         let spans = [seconds(theirs), seconds(ours)];
         // Each was an owner for as long as both were, at least; heartbeats tell it a little late.
         let least = both.saturating_sub(pair.setup.interval * 4).as_secs_f64();

@@ -17,7 +17,7 @@ fn heartbeats_lost_while_the_lan_is_whole_move_nothing() {
         let why = status["groups"][0]["held_back"].as_str()?;
         let problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
         let said = problems.filter(|one| one.contains("web is not taken over")).count();
-        (why == "pi still answers for its addresses" && said == 1).then_some(())
+        (why == "pi still responds on its addresses" && said == 1).then_some(())
     });
     wait::never(pair.setup.dead * 5, "another owner", || {
         let holders = pair.holders();

@@ -16,10 +16,10 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
     pair.answered_by("laptop");
     let moved = pair.lab.ownership().of(crate::world::VIRTUAL).last().unwrap().from - begin;
     assert!(moved >= ms(1_500), "{moved:?}: not before it has settled");
-    pair.logged("pi", from, &["web", "it goes to a better connected node"]);
+    pair.logged("pi", from, &["web", "moving to a better connected node"]);
     pair.wait_status("pi", "that the fault is its own", |status| {
         let mut problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
-        problems.find(|one| one.contains("this node reaches 0 of 1 references")).map(drop)
+        problems.find(|one| one.contains("this node reaches 0 of 1 reference hosts")).map(drop)
     });
     // It is as good as the other again: nothing moves back by that.
     for other in [CLIENT, GATEWAY] {
@@ -52,7 +52,7 @@ fn a_reference_that_comes_and_goes_moves_nothing() {
     pair.reaches("laptop", 0);
     pair.wait_status("pi", "which reference is silent", |status| {
         let mut problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
-        problems.find(|one| one.contains("references that do not answer: 10.77.0.254")).map(drop)
+        problems.find(|one| one.contains("unreachable reference hosts: 10.77.0.254")).map(drop)
     });
     wait::never(ms(3_000), "a move", || {
         let holders = pair.holders();
@@ -70,7 +70,7 @@ fn an_isolated_node_takes_nothing_over() {
     pair.logged(
         "laptop",
         from,
-        &["this node reaches 0 references", "on this side; not taken over"],
+        &["this node reaches 0 reference hosts", "the fault is local; not taken over"],
     );
     wait::never(pair.setup.dead * 5, "another owner", || {
         let holders = pair.holders();

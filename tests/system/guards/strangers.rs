@@ -40,7 +40,11 @@ fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
         pair.lab.node("pi").power_cut().unwrap();
         pair.owned("laptop");
         if lan {
-            pair.logged("laptop", from, &["why node pi is silent", "answers neither ICMP nor ARP"]);
+            pair.logged(
+                "laptop",
+                from,
+                &["node pi is unreachable", "answers neither ICMP nor ARP"],
+            );
         }
         drop(router);
     }
@@ -65,11 +69,11 @@ fn a_reference_that_is_the_silent_node_does_not_count() {
     ] {
         let setup = Setup { lan, hosts, settle: Some(ms(1_500)), ..APART };
         let pair = Pair::running(setup);
-        pair.logged("laptop", 0, &["10.77.0.1", "is the other node itself"]);
+        pair.logged("laptop", 0, &["10.77.0.1", "is the peer or a floating address"]);
         if hosts.contains("254") {
             // Whoever is cut off is still told by the router.
             pair.isolate("laptop", true);
-            pair.complains("laptop", &["web is not taken over", "0 references, pi reached 1"]);
+            pair.complains("laptop", &["web is not taken over", "0 reference hosts, pi reached 1"]);
             pair.isolate("laptop", false);
             pair.met();
         }
@@ -92,7 +96,7 @@ fn a_reference_that_is_reached_through_the_silent_node_does_not_count() {
     pair.start_all();
     pair.met();
     pair.owned("pi");
-    pair.logged("laptop", 0, &["10.88.0.1", "is reached through 10.77.0.1"]);
+    pair.logged("laptop", 0, &["10.88.0.1", "is routed through 10.77.0.1"]);
     pair.lab.node("pi").power_cut().unwrap();
     pair.owned("laptop");
 }
@@ -102,7 +106,7 @@ fn whatever_holds_a_takeover_back_can_be_overruled() {
     // An answer for the owner's address.
     let pair = Pair::running(APART);
     pair.cut_crossover_and_serial(true);
-    pair.complains("laptop", &["pi still answers for its addresses"]);
+    pair.complains("laptop", &["pi still responds on its addresses"]);
     pair.overrule();
     // References that went down with the owner; and the same for a node that never heard it.
     for heard in [true, false] {
@@ -115,7 +119,8 @@ fn whatever_holds_a_takeover_back_can_be_overruled() {
         if !heard {
             pair.start("laptop");
         }
-        let told = if heard { "0 references, pi reached 1" } else { "none of its references" };
+        let told =
+            if heard { "0 reference hosts, pi reached 1" } else { "none of its reference hosts" };
         pair.complains("laptop", &["this node reaches", told]);
         pair.overrule();
     }
@@ -128,7 +133,7 @@ fn two_nodes_that_boot_together_with_different_keys_have_one_owner() {
     pair.start_all();
     // Nodes are counted in the order of their names: `laptop` is the first.
     pair.owned("laptop");
-    pair.complains("pi", &["web is not taken over", "laptop still answers"]);
-    pair.complains("pi", &["our key does not open its frames"]);
+    pair.complains("pi", &["web is not taken over", "laptop still responds"]);
+    pair.complains("pi", &["its frames fail authentication"]);
     assert_eq!(pair.both_since(pair.begun), std::time::Duration::ZERO);
 }

@@ -49,7 +49,7 @@ fn a_sound_pair_passes_and_is_left_as_it_was() {
             assert_eq!(step(&report, passed).0, "passed", "{report:#}");
         }
         let (_, moved) = step(&report, "switchover");
-        assert!(moved.contains("10.77.0.100 was silent for"), "{moved}");
+        assert!(moved.contains("10.77.0.100 was unreachable from here for"), "{moved}");
         for (left_out, word) in [("power", "no [[fence]]"), ("reset", "--yes-really reset")] {
             let (outcome, text) = step(&report, left_out);
             assert_eq!(outcome, "left out");
@@ -107,7 +107,7 @@ fn whoever_stands_there_is_told_what_to_pull_and_to_push() {
     for (name, network) in [("eth0 broadcast", LAN), ("eth1 broadcast", CROSSOVER)] {
         said(&format!("pull the cable of {name}"));
         pi.set_cable(network, false).expect("pulled");
-        said(&format!("{name} is gone"));
+        said(&format!("{name} is down"));
         pi.set_cable(network, true).expect("plugged in");
     }
     said("hold this node's button");

@@ -42,7 +42,7 @@ fn a_disk_that_turns_read_only_costs_the_groups_until_it_is_mended() {
         let problems = status["problems"].to_string();
         problems.contains("mounted read-only").then_some(problems)
     });
-    assert!(told.contains("pi is not fit"), "{told}");
+    assert!(told.contains("pi is unhealthy"), "{told}");
     on_pi(&scene, &["mount", "-o", "remount,rw", &card]);
     scene.wait_status("pi", "that it is fit", |status: &Value| {
         (!standby(status) && status["unfit"].as_array().is_some_and(Vec::is_empty)).then_some(())
@@ -66,7 +66,7 @@ fn alone(options: &str) -> (Scene, String) {
 fn a_node_that_starts_sick_serves_where_nobody_else_can() {
     let (scene, _) = alone("ro");
     scene.settled("web", "pi");
-    scene.logged("pi", 0, &["not fit", "mounted read-only"]);
+    scene.logged("pi", 0, &["unhealthy", "mounted read-only"]);
     scene.settled("web", "pi");
     scene.start("laptop");
     scene.settled("web", "laptop");
@@ -77,7 +77,7 @@ fn where_nobody_else_can_a_sick_node_goes_on() {
     let (scene, card) = alone("rw");
     scene.settled("web", "pi");
     on_pi(&scene, &["mount", "-o", "remount,ro", &card]);
-    scene.logged("pi", 0, &["not fit", "mounted read-only"]);
+    scene.logged("pi", 0, &["unhealthy", "mounted read-only"]);
     scene.settled("web", "pi");
     // The other one comes, and takes it from there.
     scene.start("laptop");

@@ -65,7 +65,7 @@ fn a_slow_heartbeat_is_no_reason_to_be_killed_and_a_stopped_engine_is() {
     let (code, text, _) = run(&["status", "--runtime-dir", &runtime]);
     assert_eq!(code, 0, "{text}");
     let told = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(told.contains("silent for 2.00 s is killed and restarted"), "{text}");
+    assert!(told.contains("killed and restarted if unresponsive for 2.00 s"), "{text}");
 
     let engine = pi.engine().expect("an engine");
     pi.signal(engine.pid, Signal::STOP).unwrap_or_else(|why| panic!("{why}"));

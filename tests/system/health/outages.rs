@@ -22,7 +22,7 @@ fn a_failing_check_is_shown_by_every_view_of_both_nodes_and_only_reported_if_wan
     scene.wait_status("laptop", "it has lasted", |status| {
         (group_of(status, "web")?["health"]["since_s"].as_u64()? >= 9).then_some(())
     });
-    assert!(scene.status("laptop")["problems"][0].to_string().contains("has not been served"));
+    assert!(scene.status("laptop")["problems"][0].to_string().contains("has been unavailable"));
     assert_eq!(
         group_of(&scene.status("pi"), "web").unwrap()["resources"][1]["run"],
         here["resources"][1]["run"]
@@ -117,7 +117,7 @@ fn a_node_that_is_cut_off_says_so_and_claims_nothing() {
     });
     assert_eq!(group_of(&status, "web").unwrap()["health"]["state"], "unknown");
     let problems = status["problems"].to_string();
-    assert!(problems.contains("cut off") && !problems.contains("dead"), "{problems}");
+    assert!(problems.contains("is isolated") && !problems.contains("dead"), "{problems}");
     plug(true);
     wait_health(&scene, "serving", Some("pi"));
     for node in NODES {
@@ -131,7 +131,7 @@ fn a_watch_that_fails_is_notified_with_its_reason_and_listed() {
                  check = { tcp = \"{host}:631\", every = \"1s\" }\n";
     let (scene, site) = Site::pair("", watch);
     let alert = site.alert(&scene, 0);
-    assert!(alert.title.contains("listens") || alert.title.contains("refused"), "{alert:?}");
+    assert!(alert.title.contains("listening") || alert.title.contains("refused"), "{alert:?}");
     scene.wait("it to be listed", || {
         scene.latido("pi", &["notify", "list"]).1.contains("watch:printers").then_some(())
     });
@@ -145,7 +145,7 @@ fn an_outage_outlasts_the_restart_of_its_owners_engine() {
     let (pi, begun) = (scene.node("pi"), now());
     let before = pi.engine().expect("an engine").pid;
     pi.signal(before, Signal::KILL).expect("killed");
-    scene.logged("pi", 0, &["engine started again"]);
+    scene.logged("pi", 0, &["engine restarted"]);
     for group in wait_health(&scene, "failing", Some("pi")) {
         let lasts = group["health"]["since_s"].as_f64().expect("a time");
         assert!((now() - begun - 1.0..now() - begun + 30.0).contains(&lasts), "{group}");

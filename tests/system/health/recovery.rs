@@ -65,7 +65,7 @@ fn a_restart_by_hand_is_no_failure_and_a_crash_after_it_is_noticed_at_once() {
     assert!(server["restarts"].is_null() && server["last_failure"].is_null(), "{server}");
     assert!(!site.by_hand(&scene, "laptop", "status") && site.alerts().is_empty());
     assert!(site.signal(&scene, "pi", Signal::KILL));
-    scene.logged("pi", 0, &["its status says that it does not run", "restarted (1 of 3"]);
+    scene.logged("pi", 0, &["status reports it is not running", "restarting (attempt 1 of 3"]);
 }
 
 #[test]
@@ -130,6 +130,6 @@ fn what_was_restarted_by_hand_and_freezes_is_restarted_where_it_is() {
     scene.wait("a new run", || (web(&scene, "pi")["resources"][1]["run"] != run).then_some(()));
     wait_health(&scene, "serving", Some("pi"));
     assert!(site.signal(&scene, "pi", Signal::STOP));
-    scene.logged("pi", 0, &["works again"]);
+    scene.logged("pi", 0, &["has recovered"]);
     wait_health(&scene, "serving", Some("pi"));
 }

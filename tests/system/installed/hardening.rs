@@ -83,7 +83,8 @@ fn harden(node: &Machine, tables: &str) {
 /// Adds the lines that `latido check` asks for; what it says then.
 fn follow_advice(node: &Machine) -> String {
     let said = node.does("latido check");
-    let advice = said.lines().filter_map(|line| line.split_once("under [Service] "));
+    let advice =
+        said.lines().filter_map(|line| line.split_once(" under [Service]")?.0.split_once(", add "));
     let lines: Vec<&str> =
         advice.flat_map(|(_, rest)| rest.split('`').skip(1).step_by(2)).collect();
     assert!(!lines.is_empty(), "{said}");
@@ -109,7 +110,7 @@ fn mail_ping_checks_watches_and_uplinks_work_with_the_packages_users() {
     pi.until("watched", || pi.run("ls /run/notes/monitor").code == Some(0));
     pi.until("routed", || pi.run("ip route get 10.99.0.1").text.contains("via 10.88.0.2"));
     pi.until("mailed", || pi.run("latido notify test").code == Some(0));
-    pi.does("grep -l 'a test by pi' /var/spool/postfix/maildrop/* && test -s /var/log/latido.log");
+    pi.does("grep -l 'test from pi' /var/spool/postfix/maildrop/* && test -s /var/log/latido.log");
     let processes = pi.does("ps -eo comm,user:20 | tr -s ' '");
     for line in [
         "latido-desk latido-web",
@@ -124,7 +125,7 @@ fn mail_ping_checks_watches_and_uplinks_work_with_the_packages_users() {
     assert!(!status.contains("read-only"), "{status}");
     // A reload runs `latido check` with the unit's capabilities.
     let said = pi.does("setpriv --bounding-set -sys_ptrace latido check");
-    assert!(!said.contains("another program listens"), "{said}");
+    assert!(!said.contains("in use by another program"), "{said}");
 }
 
 #[test]
@@ -189,9 +190,9 @@ fn check_names_what_the_hardening_breaks() {
     let fixable = [
         "breaks the device /dev/ttymxc0",
         "breaks writing to /srv",
-        "breaks mail by `sendmail`",
+        "breaks mail via `sendmail`",
         "breaks reading /home/notify",
-        "breaks /home/notify, if that calls ping",
+        "breaks /home/notify, if it calls ping",
     ];
     assert!(lasting.iter().chain(&fixable).all(|words| said.contains(words)), "{said}");
     let said = follow_advice(&pi);

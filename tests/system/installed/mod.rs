@@ -157,7 +157,7 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
     // A new version: the old one goes on until somebody says otherwise.
     let main = pi.unit("MainPID");
     let said = install(&pi);
-    assert!(said.contains("goes on until: systemctl restart latido"), "{said}");
+    assert!(said.contains("keeps running until you run: systemctl restart latido"), "{said}");
     assert!(pi.has(ADDRESS) && pi.unit("MainPID") == main);
     pi.does("systemctl reload latido");
     pi.does("systemctl restart latido");
@@ -327,6 +327,8 @@ fn companions_without_rights_keep_what_they_know_also_under_the_hardened_unit() 
                     && ls /var/lib/latido/desk-site-*/*/*";
         node.until("both have written", || node.run(kept).code == Some(0));
         let page = "curl -s --noproxy '*' http://127.0.0.1:7694/watches";
-        node.until("the page shows it", || node.run(page).text.contains("nobody/nobody fails."));
+        node.until("the page shows it", || {
+            node.run(page).text.contains("nobody/nobody is failing.")
+        });
     }
 }

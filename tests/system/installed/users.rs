@@ -17,7 +17,7 @@ fn a_user_that_is_not_in_etc_passwd_is_found() {
     let run = r#"{ run = ["/bin/sleep", "4711"], user = "ana" },"#;
     pi.does(&format!("sed -i '/script =/d; s|{{ service.*|{run}|' /etc/latido/latido.toml"));
     let said = pi.does("latido check");
-    assert!(!said.contains("no user"), "{said}");
+    assert!(!said.contains("user ana does not exist"), "{said}");
     pi.does("systemctl start latido");
     pi.until("serving", || pi.has(ADDRESS));
     let ids = pi.does("ps -o uid=,supgid= -p $(pgrep -xf '/bin/sleep 4711') | xargs");

@@ -22,12 +22,12 @@ fn problems(scene: &Scene, node: &str) -> String {
 fn the_same_key_under_another_name_is_named() {
     for (name, words) in [
         ("home", "laptop has the right key, but calls its cluster \"home\""),
-        ("office", "laptop has the right key, but calls its cluster by another name"),
+        ("office", "laptop has the right key, but has a different cluster name"),
     ] {
         let scene = at_odds(|text| text.replace("\"Home\"", &format!("\"{name}\"")), "5a");
         let line = scene.logged("pi", 0, &[words]);
         assert!(line.contains("this node calls it \"Home\""), "{line}");
-        assert!(line.contains("write the same name on both"), "the cure: {line}");
+        assert!(line.contains("set the same name on both"), "the cure: {line}");
         scene.wait_status("pi", "it is told", |status| status["stranger"].as_str().map(drop));
         let text = problems(&scene, "pi");
         assert!(text.contains(words), "{text}");
@@ -39,18 +39,20 @@ fn the_same_key_under_another_name_is_named() {
 fn a_wrong_key_and_another_clusters_stranger_get_no_such_hint() {
     // The right name and a wrong key: that is said, and nothing of names.
     let scene = at_odds(|text| text, "77");
-    scene.logged("pi", 0, &["frames of node laptop", "our key does not open them"]);
-    scene.logged("pi", 0, &["why node laptop is silent: frames in its name come on"]);
+    scene.logged("pi", 0, &["frames from node laptop", "fail authentication"]);
+    scene.logged("pi", 0, &["node laptop is unreachable: its frames on"]);
     let text = problems(&scene, "pi");
-    assert!(text.contains("our key does not open") && !text.contains("right key"), "{text}");
+    assert!(text.contains("fail authentication") && !text.contains("right key"), "{text}");
     // Another name and another key: a stranger, of whom a few frames are counted and nothing said.
     let scene = at_odds(|text| text.replace("\"Home\"", "\"office\""), "77");
     scene.wait_status("pi", "some of its frames are let through", |status| {
         (status["counters"]["foreign"].as_u64()? > 20).then_some(())
     });
     let (log, text) = (scene.log("pi"), problems(&scene, "pi"));
-    assert!(!log.contains("right key") && !log.contains("our key"), "{log}");
-    assert!(!text.contains("right key") && !text.contains("our key"), "{text}");
+    for hint in ["right key", "our key", "fail authentication"] {
+        assert!(!log.contains(hint), "{log}");
+        assert!(!text.contains(hint), "{text}");
+    }
     let counters = &scene.status("pi")["counters"];
     let (let_through, sent) = (counters["foreign"].as_u64(), counters["sent"].as_u64());
     let (Some(let_through), Some(sent)) = (let_through, sent) else { panic!("{counters}") };

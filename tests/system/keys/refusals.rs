@@ -15,7 +15,7 @@ fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
     let scene = pair();
     let before = keys_of(&scene, "pi");
     said(&refused(&scene, "pi", &["use", "2"]), &["no key 2", "latido key add"]);
-    said(&refused(&scene, "pi", &["retire", "1"]), &["key 1 is in use", "key use"]);
+    said(&refused(&scene, "pi", &["retire", "1"]), &["key 1 is this node's active key", "key use"]);
     said(&refused(&scene, "pi", &["retire", "7"]), &["no key 7"]);
     assert_eq!(keys_of(&scene, "pi"), before);
 
@@ -23,19 +23,22 @@ fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
     let line = keys_of(&scene, "pi").lines().last().expect("a line").to_owned();
     said(&shown, &[&line]);
     let added = keys_of(&scene, "pi");
-    said(&refused(&scene, "pi", &["use", "2"]), &["laptop did not open", "--without laptop"]);
+    said(&refused(&scene, "pi", &["use", "2"]), &["laptop did not accept", "--without laptop"]);
     // By hand it is no better.
     scene.write("pi", "keys", &added.replace("use 1", "use 2"));
     let (code, text) = scene.latido("pi", &["reload"]);
     assert_eq!(code, 1, "{text}");
-    said(&text, &["laptop did not open", "latido key use 2 --without laptop"]);
+    said(&text, &["laptop did not accept", "latido key use 2 --without laptop"]);
     scene.write("pi", "keys", &added);
     // Another key of the same number is not the key.
     scene.write("laptop", "keys", &added.replace(&line[2..], &"77".repeat(32)));
     assert_eq!(scene.latido("laptop", &["reload"]).0, 0);
-    said(&refused(&scene, "pi", &["use", "2"]), &["laptop did not open"]);
+    said(&refused(&scene, "pi", &["use", "2"]), &["laptop did not accept"]);
     let copy = scene.lab.node("pi").dir().join("keys").display().to_string();
-    said(&refused(&scene, "laptop", &["add", "--from", &copy]), &["another one", "key retire 2"]);
+    said(
+        &refused(&scene, "laptop", &["add", "--from", &copy]),
+        &["key 2 is different", "key retire 2"],
+    );
 
     // In order: laptop gets it, pi uses it; the old one is not retired while laptop uses it.
     scene.write("laptop", "keys", &added);
@@ -43,17 +46,17 @@ fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
     assert_eq!(code, 0, "{text}");
     key(&scene, "pi", &["use", "2"]);
     let text = refused(&scene, "pi", &["retire", "1"]);
-    said(&text, &["laptop still seals with key 1", "latido key use 2"]);
+    said(&text, &["laptop still uses key 1", "latido key use 2"]);
     scene.write("pi", "keys", &format!("use 2\n{line}\n"));
     let (code, text) = scene.latido("pi", &["reload"]);
     assert_eq!(code, 1, "{text}");
-    said(&text, &["laptop still seals with key 1"]);
+    said(&text, &["laptop still uses key 1"]);
     scene.write("pi", "keys", &added.replace("use 1", "use 2"));
     // Nobody knows what a silent node has, unless somebody vouches for it.
     key(&scene, "laptop", &["use", "2"]);
     let (code, text) = scene.latido("laptop", &["stop"]);
     assert_eq!(code, 0, "{text}");
-    said(&refused(&scene, "pi", &["retire", "1"]), &["laptop is not heard", "--without laptop"]);
+    said(&refused(&scene, "pi", &["retire", "1"]), &["laptop is unreachable", "--without laptop"]);
     key(&scene, "pi", &["retire", "1", "--without", "laptop"]);
     let list = key(&scene, "pi", &["list", "--json"]);
     let list: serde_json::Value = serde_json::from_str(list.trim()).expect("JSON");
@@ -116,7 +119,7 @@ fn heartbeats_authkeys_are_rotated_in_place_and_a_checksum_is_no_key() {
         for node in ["pi", "laptop"] {
             scene.write(node, "ha.d/authkeys", &lines);
             let (code, said) = scene.latido(node, &["reload"]);
-            assert!(code == 0 && said.contains("keys in force"), "{said}");
+            assert!(code == 0 && said.contains("keys applied"), "{said}");
         }
     }
     assert_eq!(scene.status("pi")["pid"], pid);

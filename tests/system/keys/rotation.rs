@@ -151,7 +151,7 @@ fn a_running_pair_gets_another_key_without_a_lost_heartbeat_or_a_takeover() {
     undisturbed(&scene, since, &pids);
     scene.answered_by(&client, "pi");
     assert_eq!(client.missed(since, Instant::now()).order, ["pi"], "served by pi all the time");
-    scene.logged("pi", 0, &["laptop", "seals its frames with key 2"]);
+    scene.logged("pi", 0, &["laptop", "now uses key 2 for its frames"]);
     // A new start goes by the new keys alone.
     scene.lab.node("laptop").power_cut().expect("it was on");
     scene.boot("laptop");

@@ -117,7 +117,7 @@ fn what_is_advised_on_a_jittery_link_is_confirmed_by_a_replay_of_its_gaps() {
 
     let (code, text) = scene.latido("laptop", &["advise"]);
     assert!(code == 0 && text.contains("[timing]\ninterval     = \"10ms\"\n"), "{text}");
-    assert!(text.contains("cannot be claimed before"), "{text}");
+    assert!(text.contains("Measured for only") && text.contains("a year takes"), "{text}");
 }
 
 #[test]

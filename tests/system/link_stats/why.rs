@@ -17,9 +17,9 @@ fn said(scene: &Scene, from: usize, cause: &str, words: &[&str]) {
         let words = words.iter().all(|word| text.contains(word));
         (pi["state"] == "dead" && why["cause"] == cause && told && words).then_some(())
     });
-    scene.logged("laptop", from, &["why node pi is silent: "]);
+    scene.logged("laptop", from, &["node pi is unreachable: "]);
     let (code, screen) = scene.latido("laptop", &["status"]);
-    assert!(code == 0 && screen.contains("why node pi is silent: "), "{screen}");
+    assert!(code == 0 && screen.contains("node pi is unreachable: "), "{screen}");
 }
 
 fn scene() -> (Scene, usize) {
@@ -39,7 +39,7 @@ fn cut_serial(scene: &Scene) {
 fn a_stopped_daemon_on_a_living_machine_hangs() {
     let (scene, from) = scene();
     scene.lab.node("pi").freeze();
-    said(&scene, from, "hung", &["still answers", "10.77."]);
+    said(&scene, from, "hung", &["still responds", "10.77."]);
     // It is told no longer once it is back.
     scene.lab.node("pi").thaw();
     scene.met();
@@ -58,17 +58,17 @@ fn a_firewall_is_named_before_a_hung_daemon() {
         let set = scene.lab.node(node).run(["nft", rules], SOON).unwrap();
         assert!(matches!(set.0, Exit::Code(0)), "{set:?}");
     }
-    let words = ["still answers", "Mostly a firewall", "UDP port 694", "ufw allow 694/udp"];
+    let words = ["still responds", "Usually a firewall", "UDP port 694", "ufw allow 694/udp"];
     said(&scene, from, "hung", &words);
     let (_, screen) = scene.latido("laptop", &["status"]);
-    assert!(!screen.contains("power is off"), "{screen}");
+    assert!(!screen.contains("powered off"), "{screen}");
 }
 
 #[test]
 fn a_machine_without_power_is_silent_on_every_path() {
     let (scene, from) = scene();
     scene.lab.node("pi").power_cut().unwrap();
-    said(&scene, from, "silent", &["answers neither ICMP nor ARP", "1 of our 1 references"]);
+    said(&scene, from, "silent", &["answers neither ICMP nor ARP", "1 of 1 reference hosts"]);
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn a_console_on_the_line_is_told() {
         });
         // A test that fails must not leave the other thread behind.
         let said = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-            said(&scene, from, "noise", &["bytes come on", "but no frames"]);
+            said(&scene, from, "noise", &["data arrives on", "but no valid frames"]);
         }));
         end.store(true, Ordering::Relaxed);
         said.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
@@ -119,6 +119,6 @@ fn who_is_cut_off_says_that_it_is_us() {
         &scene,
         from,
         "us",
-        &["0 of 1", "no carrier here on eth0 broadcast", "the fault is on this side"],
+        &["0 of 1", "no carrier here on eth0 broadcast", "the fault is local"],
     );
 }

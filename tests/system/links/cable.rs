@@ -38,8 +38,8 @@ fn pulled_it_costs_nothing_and_with_the_power_cut_less_than_dead() {
     };
     step("pulled", &calm, &|pair| pair.lab.set_cables(CROSSOVER, false));
     for node in [&owner, &other] {
-        told(&pair, node, "the other end is gone");
-        assert!(pair.log(node).contains("the peer is asked on every other link"));
+        told(&pair, node, "the other end is powered off");
+        assert!(pair.log(node).contains("probing the peer on all other links"));
     }
     step("plugged in", &Expect::Nothing(Duration::from_secs(1)), &|pair| {
         pair.lab.set_cables(CROSSOVER, true)
@@ -83,5 +83,8 @@ fn an_interface_that_is_switched_off_by_hand_is_nobodys_end() {
     bare.settled(GROUP, "pi");
     assert_eq!(bare.holders(SERVED), ["pi"]);
     let log = std::fs::read_to_string(bare.node("pi").log("daemon")).expect("its log");
-    assert!(!log.contains("is dead") && !log.contains("asked on every other link"), "{log}");
+    assert!(
+        !log.contains("is dead") && !log.contains("probing the peer on all other links"),
+        "{log}"
+    );
 }

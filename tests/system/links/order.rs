@@ -20,8 +20,8 @@ fn links_listed_in_another_order_are_told_with_the_cure() {
     bare.lab.cable(0).expect("the serial cable").set(CableEnd::First, false);
     bare.lab.cable(0).expect("the serial cable").set(CableEnd::Second, false);
     bare.wait("pi to tell that the order differs", || {
-        let (_, screen) = bare.latido("pi", &["status"]);
-        let told = screen.contains("another order") && screen.contains("latido check");
+        let screen = unwrapped_status(&bare);
+        let told = screen.contains("a different order") && screen.contains("latido check");
         told.then_some(())
     });
     bare.settled(GROUP, "pi");
@@ -37,8 +37,8 @@ fn links_listed_in_another_order_are_told_with_the_cure() {
         bare.wait_link(node, peer, 0, "up");
         bare.wait_link(node, peer, 1, "down");
     }
-    let (_, screen) = bare.latido("pi", &["status"]);
-    assert!(!screen.contains("another order"), "{screen}");
+    let screen = unwrapped_status(&bare);
+    assert!(!screen.contains("a different order"), "{screen}");
     let (code, text) = checked(&files);
     assert!(!text.contains("order of the links"), "{code}: {text}");
     bare.settled(GROUP, "pi");
@@ -50,4 +50,9 @@ fn checked(files: &[String; 2]) -> (i32, String) {
         crate::world::run(&["check", "--config", &files[0], "--config", &files[1]]);
     let all = format!("{out}{err}").split_whitespace().collect::<Vec<_>>().join(" ");
     (code, all)
+}
+
+/// The output of `latido status` on pi, without line breaks.
+fn unwrapped_status(bare: &Bare) -> String {
+    bare.latido("pi", &["status"]).1.split_whitespace().collect::<Vec<_>>().join(" ")
 }

@@ -35,7 +35,7 @@ fn a_daemon_at_the_other_end_answers_and_the_one_here_is_asked() {
     scene.wait_status("laptop", "it is ready", |status| status["ok"].as_bool().map(drop));
     let serial = scene.lab.node("pi").serial_device().expect("a cable").display().to_string();
     for link in [&["udp", "eth0"][..], &["eth0", "broadcast"], &["serial", &serial]] {
-        said(&test(&scene, "pi", link), 0, "none", &["laptop hears us"]);
+        said(&test(&scene, "pi", link), 0, "none", &["works both ways with laptop"]);
     }
     // The daemon has answered a test, and believes in no node by it.
     let status = scene.status("laptop");
@@ -75,12 +75,17 @@ fn two_tests_answer_each_other_and_a_missing_carrier_is_named() {
             let there = scope
                 .spawn(|| test(&scene, "laptop", &[&far[..], &["--seconds", "20"]].concat()[..]));
             let here = test(&scene, "pi", &[&link[..], &["--seconds", "20"]].concat()[..]);
-            said(&here, 0, "none", &["laptop hears us"]);
-            said(&there.join().expect("it ends"), 0, "none", &["pi hears us"]);
+            said(&here, 0, "none", &["works both ways with laptop"]);
+            said(&there.join().expect("it ends"), 0, "none", &["works both ways with pi"]);
         });
     }
     scene.lab.node("laptop").set_cable(LAN, false).expect("it has a cable");
     scene.lab.node("pi").set_cable(LAN, false).expect("it has a cable");
     said(&test(&scene, "pi", &["udp", "eth0"]), 1, "no-carrier", &["eth0 has no carrier"]);
-    said(&test(&scene, "pi", &["udp", "eth9"]), 1, "not-opened", &["no interface eth9"]);
+    said(
+        &test(&scene, "pi", &["udp", "eth9"]),
+        1,
+        "not-opened",
+        &["interface eth9 does not exist"],
+    );
 }

@@ -13,12 +13,12 @@ fn verdict(far: Far, args: &[&str]) -> (i32, serde_json::Value) {
 #[test]
 fn a_good_line_works_both_ways_without_the_daemon_taking_us_for_its_peer() {
     let found = verdict(DAEMON, &[]);
-    said(&found, 0, "none", &["works both ways", "laptop hears us", "round trip"]);
+    said(&found, 0, "none", &["works both ways with laptop", "round trip"]);
     assert_eq!(found.1["heard_by"][0][0], "laptop");
     // By its name in the configuration too.
     let line = Line::new(DAEMON);
     let place = Place::new(&line.device);
-    said(&place.test(&[&line.path()]), 0, "none", &["laptop hears us"]);
+    said(&place.test(&[&line.path()]), 0, "none", &["works both ways with laptop"]);
 }
 
 #[test]
@@ -32,37 +32,38 @@ fn an_echo_is_a_loopback_plug_or_a_bus_that_hears_itself() {
     let found = verdict(Far { echo: true, ..NOBODY }, &[]);
     said(&found, 0, "loopback", &["own echo", "loopback plug", "RS-485"]);
     let found = verdict(Far { echo: true, ..DAEMON }, &[]);
-    said(&found, 0, "none", &["laptop hears us", "hears itself"]);
+    said(&found, 0, "none", &["works both ways with laptop", "RS-485 adapter echo"]);
 }
 
 #[test]
 fn the_wrong_speed_is_named_with_the_right_one() {
     let found = verdict(Far { baud: 38_400, ..DAEMON }, &["--baud", "9600"]);
-    said(&found, 1, "wrong-speed", &["at 9600 baud only noise", "at 38400 baud frames do"]);
+    said(&found, 1, "wrong-speed", &["only noise at 9600 baud", "frames at 38400 baud"]);
     assert_eq!(found.1["works_at"], 38_400);
 }
 
 #[test]
 fn noise_at_every_speed_is_noise() {
     let found = verdict(Far { noise: true, ..NOBODY }, &[]);
-    said(&found, 1, "noise", &["no whole frame", "other speeds", "ground wire"]);
+    said(&found, 1, "noise", &["no complete frame", "other speeds", "ground wire"]);
 }
 
 #[test]
 fn one_direction_is_named() {
     let found = verdict(Far { hears: false, ..DAEMON }, &[]);
-    let expected = ["one direction only", "laptop is heard", "does not hear us", "our TX"];
+    let expected =
+        ["one direction only", "frames from laptop arrive", "ours are not received", "our TX"];
     said(&found, 1, "not-heard", &expected);
 }
 
 #[test]
 fn wrong_keys_and_other_clusters_are_told_apart() {
     let found = verdict(Far { key: 0x77, ..DAEMON }, &[]);
-    said(&found, 1, "wrong-key", &["sealed with a key 1 that is not ours", "latido key list"]);
+    said(&found, 1, "wrong-key", &["their key 1 differs from ours", "latido key list"]);
     let found = verdict(Far { cluster: "home", ..DAEMON }, &[]);
     said(&found, 1, "other-cluster", &["right key", "\"home\", not \"Home\""]);
     let found = verdict(Far { cluster: "office", key: 0x77, ..DAEMON }, &[]);
-    said(&found, 1, "other-cluster", &["only frames of another cluster", "right machine?"]);
+    said(&found, 1, "other-cluster", &["only frames of another cluster", "wrong machine"]);
 }
 
 #[test]
@@ -102,7 +103,12 @@ fn who_holds_the_port_is_named() {
 #[test]
 fn what_cannot_be_a_line_is_told() {
     let place = Place::new("/dev/ttyUSB99".as_ref());
-    said(&place.test(&["serial", "/dev/ttyUSB99"]), 1, "not-opened", &["no /dev/ttyUSB99"]);
+    said(
+        &place.test(&["serial", "/dev/ttyUSB99"]),
+        1,
+        "not-opened",
+        &["/dev/ttyUSB99 does not exist"],
+    );
     said(&place.test(&["serial", "/etc/passwd"]), 1, "not-opened", &["not a serial device"]);
 }
 
@@ -113,13 +119,13 @@ fn what_makes_no_sense_is_usage() {
     let named = ["--node", "pi", "--config", &config];
     for (args, words) in [
         (&[][..], "LINK"),
-        (&["serial"], "which?"),
+        (&["serial"], "must be followed by a device or interface"),
         (&["serial", "/dev/null", "--baud", "x"], "--baud"),
-        (&["serial", "/dev/null", "--vlan", "5"], "--vlan goes with `ethernet`"),
+        (&["serial", "/dev/null", "--vlan", "5"], "--vlan requires `ethernet`"),
         (&["ethernet", "eth0", "--vlan", "5000"], "5000"),
-        (&["ethernet", "eth0", "--port", "694"], "--port goes with `udp`"),
-        (&["udp", "eth0", "--baud", "9600"], "--baud goes with `serial`"),
-        (&["eth0", "broadcast", "--baud", "9600"], "no serial line"),
+        (&["ethernet", "eth0", "--port", "694"], "--port requires `udp`"),
+        (&["udp", "eth0", "--baud", "9600"], "--baud requires `serial`"),
+        (&["eth0", "broadcast", "--baud", "9600"], "not a serial link"),
         (&["/dev/ttyUSB7"], "the links are: /dev/ttyUSB99, eth0 broadcast"),
     ] {
         let all = [&["link", "test", "--runtime-dir", "/nonexistent/latido"], &named[..], args];
