@@ -18,12 +18,13 @@ pub fn ask_secret(question: &str) -> io::Result<String> {
         io::stdin().lock().read_line(&mut line)?;
         return Ok(line.trim_end_matches(['\r', '\n']).to_owned());
     }
-    write!(io::stderr(), "{question}")?;
     let before = tcgetattr(io::stdin())?;
     let mut hidden = before.clone();
     hidden.local_modes.remove(LocalModes::ECHO);
     tcsetattr(io::stdin(), OptionalActions::Flush, &hidden)?;
-    let read = io::stdin().lock().read_line(&mut line);
+    // Only now: what was typed before the change has been discarded.
+    let read =
+        write!(io::stderr(), "{question}").and_then(|()| io::stdin().lock().read_line(&mut line));
     tcsetattr(io::stdin(), OptionalActions::Flush, &before)?;
     writeln!(io::stderr())?;
     read.map(|_| line.trim_end_matches(['\r', '\n']).to_owned())

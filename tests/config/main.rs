@@ -10,6 +10,7 @@ mod fencing;
 mod fixtures;
 mod hardware;
 mod heartbeat;
+mod per_node;
 mod properties;
 mod providers;
 mod references;

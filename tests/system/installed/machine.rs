@@ -5,6 +5,7 @@ use latido_testing::TempDir;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// Where the package is, as `./test` makes it.
@@ -43,10 +44,10 @@ pub(super) struct Ran {
 /// A machine; it ends with this value, and leaves nothing.
 pub(super) struct Machine {
     name: String,
-    dir: TempDir,
+    pub(super) dir: Arc<TempDir>,
     boot: Child,
     /// systemd's, as seen from here.
-    pid: u32,
+    pub(super) pid: u32,
     /// Its network. The other machine's `eth0` stays when this one is switched off.
     _network: fs::File,
 }
@@ -57,23 +58,27 @@ impl Machine {
     pub(super) fn pair(names: [&str; 2], files: &[(&str, &str)]) -> [Machine; 2] {
         let [one, other] = [0, 1].map(|index| {
             let address = format!("10.88.0.{}/24", index + 1);
-            Machine::begin(names[index], &address, files)
+            Machine::boot(Machine::disk(files), &[], &[names[index], &address])
         });
         let (near, far) = (one.pid.to_string(), other.pid.to_string());
         output(Command::new("ip").args([
             "link", "add", "eth0", "netns", &near, "type", "veth", "peer", "name", "eth0", "netns",
             &far,
         ]));
-        for machine in [&one, &other] {
-            machine.until("booted", || {
-                let state = machine.run("systemctl is-system-running").text;
-                matches!(state.trim(), "running" | "degraded")
-            });
-        }
+        one.until_booted();
+        other.until_booted();
         [one, other]
     }
 
-    fn begin(name: &str, address: &str, files: &[(&str, &str)]) -> Machine {
+    pub(super) fn until_booted(&self) {
+        self.until("booted", || {
+            let state = self.run("systemctl is-system-running").text;
+            matches!(state.trim(), "running" | "degraded")
+        });
+    }
+
+    /// The directory of a machine that has these files and the package.
+    pub(super) fn disk(files: &[(&str, &str)]) -> Arc<TempDir> {
         assert!(
             rustix::process::geteuid().is_root(),
             "these tests boot machines in namespaces: run them as root"
@@ -93,12 +98,20 @@ impl Machine {
         }
         fs::create_dir_all(dir.join("up/opt")).expect("a directory");
         fs::copy(package(), dir.join("up/opt/latido.deb")).expect("the package");
+        Arc::new(dir)
+    }
+
+    /// Runs the script `boot` through `wrapper`, with its arguments from the name on.
+    pub(super) fn boot(dir: Arc<TempDir>, wrapper: &[&str], arguments: &[&str]) -> Machine {
+        let name = arguments[0];
         let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/installed/boot");
         let log = fs::File::create(dir.join("boot.log")).expect("a log");
         // It ends with this test, however that ends.
         let mut boot = Command::new("setpriv")
-            .args(["--pdeathsig", "KILL", script])
-            .args([&dir.display().to_string(), name, address])
+            .args(["--pdeathsig", "KILL"])
+            .args(wrapper)
+            .args([script, &dir.display().to_string()])
+            .args(arguments)
             .stdin(Stdio::null())
             .stdout(log.try_clone().expect("a log"))
             .stderr(log)

@@ -2,10 +2,14 @@
 //!
 //! Root is needed, systemd, dpkg, and the package that `./test` makes. Each machine is this one's
 //! own system in namespaces of its own ([`machine`]); nothing of it is changed.
+mod apply;
 mod disk;
 mod hardening;
+mod lan;
 mod lease;
 mod machine;
+mod manual;
+mod pair;
 mod restart;
 mod users;
 

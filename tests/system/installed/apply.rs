@@ -1,0 +1,93 @@
+//! `latido apply` over the real ssh, on a pair that serves with nginx.
+use super::lan::{FILE, LAPTOP, Lan, PAIR, PI};
+use super::machine::Machine;
+
+const RETRY: &str = "latido apply --file /etc/latido/latido.toml.edited";
+
+fn serving_pair(lan: &Lan) -> [Machine; 2] {
+    let [laptop, pi] = [LAPTOP, PI].map(|model| lan.install(model));
+    laptop.succeeds(PAIR);
+    let old = pi.config();
+    laptop.write(FILE, &old.replace("# { service", "{ service"));
+    let shown = laptop.succeeds("latido apply --dry-run");
+    assert!(shown.contains("\n+  { service = \"nginx\"") && pi.config() == old, "{shown}");
+    laptop.succeeds("latido apply");
+    assert!(pi.config() != old && pi.config() == laptop.config());
+    pi.does("curl -fsS http://192.168.0.20/");
+    [laptop, pi]
+}
+
+/// Both nodes have this file, have loaded it, and serve.
+fn both_run(nodes: [&Machine; 2], text: &str) {
+    for node in nodes {
+        let loaded = || node.does("cat /run/latido/loaded.toml");
+        node.until("the file", || node.config() == text && loaded() == text);
+        node.until_all_is_well();
+        node.does("curl -fsS http://192.168.0.20/");
+    }
+}
+
+/// A script for a group that runs only on `pi`, which is the second node to reload.
+fn group_on_pi(pi: &Machine, start: &str) -> &'static str {
+    let script = format!(
+        "#!/bin/sh\ncase $1 in\nstart) {start} && touch /run/extra;;\nstop) rm -f /run/extra;;\n\
+         status) test -e /run/extra && echo running || echo stopped;;\nesac\n"
+    );
+    pi.write("/etc/extra", &script);
+    pi.does("chmod +x /etc/extra");
+    "[[group]]\nname = \"extra\"\nprefer = [\"pi\"]\nresources = [{ script = \"/etc/extra\" }]\n"
+}
+
+#[test]
+fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
+    let lan = Lan::new();
+    let [laptop, pi] = serving_pair(&lan);
+    let good = pi.config();
+    assert!(pi.succeeds("latido apply").contains("nothing to do"));
+    for (bad, why) in [
+        (good.replace("failback ", "failbak "), "/etc/latido/latido.toml:"),
+        (good.replace("\"eth1\"", "\"eth7\""), "pi: problem"),
+        (good.replace("\"nginx\"", "\"ngnix\""), "pi: problem"),
+    ] {
+        laptop.write(FILE, &bad);
+        assert!(laptop.fails("latido apply", why).contains("Nothing was changed"));
+        assert_eq!((laptop.config(), pi.config()), (bad, good.clone()));
+    }
+    for (node, bad, why) in [
+        (&laptop, good.clone() + group_on_pi(&pi, "false"), "extra"),
+        (&pi, good.replace("20/\"", "20/missing\""), "404"),
+    ] {
+        node.write(FILE, &bad);
+        let said = node.fails("latido apply --wait 8s", why);
+        assert!(said.contains("laptop: rolled back") && said.contains("pi: rolled back"), "{said}");
+        assert_eq!(node.does(&format!("cat {FILE}.edited")), bad);
+        both_run([&laptop, &pi], &good);
+    }
+    let fixed = good + group_on_pi(&pi, "true");
+    laptop.succeeds(RETRY);
+    both_run([&laptop, &pi], &fixed);
+    assert_eq!(laptop.does("ls /etc/latido"), "keys\nlatido.toml\n");
+}
+
+#[test]
+fn a_lost_connection_restores_the_old_file_and_a_dead_node_catches_up() {
+    let lan = Lan::new();
+    let [laptop, pi] = serving_pair(&lan);
+    let good = pi.config();
+    // During the second reload, ssh goes silent in both directions.
+    let rule = "type filter hook input priority 0; tcp dport 22 drop;";
+    let new =
+        good.clone() + group_on_pi(&pi, &format!("nft 'table inet t {{ chain c {{ {rule} }}; }}'"));
+    laptop.write(FILE, &new);
+    laptop.fails("latido apply", "lost the connection to pi");
+    both_run([&laptop, &pi], &good);
+
+    let disk = lan.cut_power(PI, pi);
+    let new = good.replace("\"500ms\"", "\"400ms\"");
+    laptop.write(FILE, &new);
+    laptop.fails("latido apply", "--without");
+    laptop.succeeds("latido apply --without pi");
+    let pi = lan.power_on(PI, disk);
+    laptop.succeeds("latido apply");
+    both_run([&laptop, &pi], &new);
+}

@@ -1,0 +1,141 @@
+//! `latido pair` over the real ssh, sudo and systemd.
+use super::lan::{ADDRESS, LAPTOP, Lan, Model, NAS, PAIR, PI};
+use super::machine::Machine;
+use latido_lab::cable::CableEnd;
+use serde_json::Value;
+
+/// Everything of Latido on a machine: files, processes, addresses, and the interfaces that are up.
+fn traces(machine: &Machine) -> String {
+    let places = "/etc /usr/bin /var/tmp /var/lib/latido";
+    machine.does(&format!(
+        "find {places} -path '*latido*' -o -path '/var/tmp/tmp.*' 2>/dev/null | sort
+         pgrep -c latido; ip -br -4 address | cut -c32-; ip -o link show up | cut -d: -f2"
+    ))
+}
+
+fn status(machine: &Machine) -> Value {
+    serde_json::from_str(&machine.does("latido status --json")).expect("JSON")
+}
+
+fn until_three_links_work(machine: &Machine) {
+    machine.until("three links", || {
+        let status = status(machine);
+        let nodes = status["nodes"].as_array().expect("nodes");
+        let links = nodes.iter().filter_map(|node| node["links"].as_array()).flatten();
+        links.filter(|link| link["state"] == "up").count() == 3
+    });
+}
+
+#[test]
+fn unlike_machines_are_paired_survive_a_power_cut_and_get_a_new_node() {
+    let lan = Lan::new();
+    let (laptop, pi) = (lan.install(LAPTOP), lan.install(PI));
+    let before = [&laptop, &pi].map(traces);
+    let shown = laptop.succeeds(&format!("{PAIR} --dry-run"));
+    assert_eq!([&laptop, &pi].map(traces), before);
+
+    let said = laptop.succeeds(PAIR);
+    assert!(
+        said.contains("web moved to pi") && said.contains("http://192.168.0.20:7694/"),
+        "{said}"
+    );
+    assert!(shown.contains(&pi.config()) && pi.config() == laptop.config(), "{shown}");
+    assert_eq!(pi.does("stat -c %a /etc/latido/keys"), "600\n");
+    assert_eq!(status(&pi)["config"]["digest"], status(&laptop)["config"]["digest"]);
+    until_three_links_work(&pi);
+    pi.does("curl -fsS http://192.168.0.20:7694/");
+
+    let term = || status(&laptop)["groups"][0]["term"].clone();
+    let (first, again) = (term(), laptop.succeeds(&format!("sudo {PAIR} </dev/null")));
+    assert!(again.contains("already") && term() == first, "{again}");
+
+    let disk = lan.cut_power(LAPTOP, laptop);
+    pi.until("a takeover", || pi.has(ADDRESS) && pi.run("latido status --check").code == Some(1));
+    let laptop = lan.power_on(LAPTOP, disk);
+    until_three_links_work(&pi);
+    laptop.until("a failback", || laptop.has(ADDRESS));
+
+    // Other hardware, with names that a shell or systemd would take for code.
+    lan.cut_power(PI, pi);
+    let cables = Some(("\"$x;'`>b`", "/dev/serial/by-id/a b$(>c)'", CableEnd::Second));
+    let model = Model { lan: "$(>a);x", cables, ..PI };
+    let pi = lan.install(model);
+    laptop.does("umask 077; echo token >'/etc/latido/a $(>d)'");
+    laptop.succeeds(&format!("ssh-keygen -R pi; {PAIR} --yes </dev/null"));
+    assert!(pi.config().contains("$(>a);x") && pi.config() == laptop.config());
+    assert_eq!(pi.does("stat -c %a '/etc/latido/a $(>d)'"), "600\n");
+    let pi = lan.power_on(model, lan.cut_power(model, pi));
+    until_three_links_work(&laptop);
+    assert_eq!(status(&pi)["config"]["digest"], status(&laptop)["config"]["digest"]);
+    laptop.until_all_is_well();
+    pi.does("latido switchover");
+    assert!(pi.has(ADDRESS) && !laptop.has(ADDRESS));
+    for machine in [&laptop, &pi] {
+        assert_eq!(machine.does("find / ~ana -maxdepth 1 -name '[a-d]'"), "");
+    }
+}
+
+#[test]
+fn a_failed_or_interrupted_run_leaves_nothing_and_can_be_repeated() {
+    let lan = Lan::new();
+    let [laptop, pi] = [LAPTOP, PI].map(|model| lan.install(Model { cables: None, ..model }));
+    let hook = |line: &str| {
+        let text = format!("[Service]\nRestart=no\nExecStartPost=/bin/sh -c '{line}'\n");
+        pi.write("/run/systemd/system/latido.service.d/test.conf", &text);
+    };
+    let before = [&laptop, &pi].map(traces);
+    let unchanged = || laptop.until("rolled back", || [&laptop, &pi].map(traces) == before);
+    laptop.fails("latido pair pi", "--address");
+    laptop.fails("latido pair laptop --address 192.168.0.20", "called laptop");
+    laptop.fails("latido pair pi --address 192.168.0.3/24", "in use");
+    laptop.fails("latido pair pi --address 192.168.7.20/24", "subnet");
+    laptop.fails(&format!("{PAIR} </dev/null"), "not confirmed");
+    pi.block("udp dport 694");
+    laptop.fails(PAIR, "Allow UDP port 694");
+    pi.does("nft flush ruleset; printf '#!/bin/sh\\necho aarch64\\n' | install /dev/stdin /usr/local/bin/uname");
+    laptop.fails(PAIR, "--program target/aarch64-unknown-linux-musl/release/latido");
+    pi.does("rm /usr/local/bin/uname");
+    unchanged();
+
+    hook("exit 1");
+    laptop.fails(PAIR, "pi: rolled back");
+    unchanged();
+    hook("kill -KILL $(pgrep -u ana sshd)");
+    laptop.fails(PAIR, "lost the connection to pi");
+    unchanged();
+
+    // A power cut leaves no time for a rollback.
+    hook("touch /run/started; sleep 100");
+    let disk = std::thread::scope(|scope| {
+        scope.spawn(|| laptop.fails(PAIR, "lost the connection to pi"));
+        pi.until("started", || pi.run("test -e /run/started").code == Some(0));
+        lan.cut_power(PI, pi)
+    });
+    let pi = lan.power_on(Model { cables: None, ..PI }, disk);
+    assert_eq!(pi.unit("ActiveState"), "inactive");
+    assert!(laptop.succeeds(PAIR).contains("web moved to pi"));
+    pi.until_all_is_well();
+}
+
+#[test]
+fn a_witness_is_set_up_with_a_sudo_password_and_without_broadcasts() {
+    let lan = Lan::new();
+    let [laptop, pi, nas] = [LAPTOP, PI, NAS].map(|it| lan.install(Model { cables: None, ..it }));
+    laptop.fails("latido pair pi --address 192.168.0.4", "192.168.0.4 is");
+    nas.block("meta pkttype broadcast");
+    nas.write("/etc/sudoers.d/ana", "ana ALL=(ALL) ALL\n");
+    let command = format!("{PAIR} --witness nas --yes");
+    laptop.fails(&command, "sudo needs a password");
+    // `script` provides the terminal. The first password is wrong.
+    let said = laptop.succeeds(&format!(
+        "asked() {{ until [ $(grep -c 'password on' /tmp/tty) = $1 ]; do sleep 0.1; done; }}
+         touch /tmp/tty
+         (asked 1; echo wrong; asked 2; echo 'it is $ecret') | script -qefc '{command}' /tmp/tty"
+    ));
+    assert!(!said.contains("ecret") && laptop.config().contains("unicast"), "{said}");
+    nas.does("systemctl is-enabled latido-witness");
+    // Without the witness's vote, `pi` would have no majority.
+    assert!(laptop.config().contains("majority") && laptop.has(ADDRESS));
+    lan.cut_power(LAPTOP, laptop);
+    pi.until("a takeover", || pi.has(ADDRESS));
+}
