@@ -304,6 +304,7 @@ mod tests {
     fn config(rule: Rule, timing: [u64; 3], groups: Vec<GroupConfig>) -> NodeConfig {
         let [interval, warn, dead] = timing.map(ms);
         NodeConfig {
+            shared_digest: None,
             source: ConfigSource::Latido("latido.toml".into()),
             cluster: "test".into(),
             nodes: ["a", "b", "c"].map(str::to_owned).to_vec(),

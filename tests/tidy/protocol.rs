@@ -199,7 +199,7 @@ fn table() -> Table {
     let mut table = Table::default();
     let head = header.encode();
     table.row(&head[..1], "version of the format");
-    table.row(&head[1..2], "number of the key that seals it");
+    table.row(&head[1..2], "number of the encryption key");
     table.row(&head[2..6], "cluster: hash of its name");
     table.row(&head[6..7], "sender: node 1");
     table.row(&head[7..15], "its incarnation");
@@ -214,7 +214,7 @@ fn table() -> Table {
     table.value(&body.witnesses, "hashes of the witnesses' names: none");
     table.row(&[1], "heard: one entry");
     for heard in &body.heard {
-        table.value(&heard.node, "  whom: node 0");
+        table.value(&heard.node, "  peer: node 0");
         table.value(&heard.incarnation, "  which incarnation");
         table.value(&heard.sequence, "  its newest sequence number");
         table.value(&heard.age, "  heard 40 ms before this frame was sent");
@@ -237,7 +237,7 @@ fn table() -> Table {
         table.value(&part.score, "  how well it could serve the group");
     }
     table.row(&[2], "grants: one for each group");
-    table.value(&body.grants[0], "  `ftp`: to nobody else");
+    table.value(&body.grants[0], "  `ftp`: to no other node");
     table.value(&body.grants[1], "  `web`: to node 0, by the frame heard last");
     table
 }
@@ -258,7 +258,7 @@ fn the_page_shows_a_frame_as_the_core_writes_it() {
     let opened = keys.open(&header, frame, &mut clear).expect("our key");
     assert_eq!(Body::decode(opened), Ok(body));
     assert_eq!(opened, &table.bytes[HEADER_LEN..]);
-    let seal = format!("{:>4}  {:<24} the seal", len - SEAL_LEN, format!("{SEAL_LEN} bytes"));
+    let seal = format!("{:>4}  {:<24} authentication tag", len - SEAL_LEN, format!("{SEAL_LEN} bytes"));
     writeln!(table.text, "{seal}").expect("a string takes everything");
 
     let mut line = [0; ENCODED_MAX];

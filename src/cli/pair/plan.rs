@@ -148,8 +148,8 @@ impl<'a> PairPlan<'a> {
         let other = wanted.as_ref().filter(|address| !addresses.contains(address));
         if let Some(other) = other.or(args.cluster.as_ref().filter(|name| *name != cluster)) {
             return Err(self.machines[source].machine.error(&format!(
-                "{LATIDO_TOML} already exists, and does not contain {other}. To change a pair, edit \
-                 that file and run `latido apply`"
+                "{LATIDO_TOML} already exists, and does not contain {other}. To change a pair, \
+                 edit that file and run `latido apply`"
             )));
         }
         Ok(wanted.or(addresses.first().cloned()).unwrap_or_default())
@@ -273,9 +273,8 @@ impl<'a> PairPlan<'a> {
         }
         let other_key = machine.read(KEYS_FILE)?.is_some_and(|own| own.bytes != key.bytes);
         if witness.config.is_some() || other_key {
-            return Err(machine.error(
-                "its /etc/latido belongs to another cluster. To share a witness, see docs/witness.md",
-            ));
+            return Err(machine
+                .error("it belongs to another cluster. To share a witness, see docs/witness.md"));
         }
         let text = format!(
             "name = {}\n\n[[cluster]]\nname = {}\nkeys = \"{KEYS_FILE}\"\n\n{link}interface = {}\n",

@@ -42,10 +42,11 @@ serve() {
 }
 [ "$systemd" = true ] || serve </dev/tty1
 serve </dev/tty1 &
-# Only the file servers' units, and no init scripts: reading the others takes seconds here.
+# Only the servers' units, and no init scripts: reading the others takes seconds here.
 mkdir /run/units /run/generators
 cd /lib/systemd/system
-cp -a nfs* rpc* proc-fs-nfsd.mount ?mbd.service systemd-journald.* systemd-journald-dev-log.socket \
+cp -a nfs* rpc* proc-fs-nfsd.mount ?mbd.service postgresql*.service \
+    systemd-journald.* systemd-journald-dev-log.socket \
     basic.target network*.target nss-lookup.target /run/units
 printf '[Unit]\nWants=systemd-journald.service systemd-journald-dev-log.socket\n' \
     >/run/units/sysinit.target

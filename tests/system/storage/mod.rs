@@ -3,6 +3,7 @@
 pub(crate) mod drbd;
 mod nfs;
 pub(crate) mod pair;
+mod postgresql;
 mod recipe;
 mod samba;
 mod shares;

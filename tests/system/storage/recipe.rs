@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 
 const WRITER: &str = include_str!("writer.pl");
 /// A look at all resources every ten seconds would keep a user-mode Linux busy.
-const SETTINGS: &str = "[quorum]\nrule = \"assume-dead\"\n[resources]\nmonitor = \"1m\"\n";
+pub(super) const SETTINGS: &str =
+    "[quorum]\nrule = \"assume-dead\"\n[resources]\nmonitor = \"1m\"\n";
 /// In the log, when all of a group has started.
 pub(super) const RUNS: &str = ": running here";
 
@@ -37,6 +38,20 @@ impl Page {
     }
 }
 
+/// The manual's DRBD resource, for the test's machines.
+pub(super) fn drbd_conf() -> String {
+    let resource = Page::read("docs/drbd.md").block("`/etc/drbd.d/r0.res`").to_owned();
+    let resource = [
+        ("/dev/sda3", "/dev/ubda"),
+        ("on pi", "on alpha"),
+        ("on debian", "on beta"),
+        ("10.0.0.", "10.9.1."),
+    ]
+    .iter()
+    .fold(resource, |text, (theirs, ours)| text.replace(theirs, ours));
+    format!("global {{ usage-count no; }}\n{resource}")
+}
+
 /// Two nodes under systemd that serve the page's group on `alpha`, and a client.
 pub(super) struct Recipe {
     pub(super) site: Site,
@@ -47,16 +62,7 @@ pub(super) struct Recipe {
 impl Recipe {
     /// `paths`: the files whose text is on the page.
     pub(super) fn follow(page: &Page, paths: &[&str]) -> Recipe {
-        let resource = Page::read("docs/drbd.md").block("`/etc/drbd.d/r0.res`").to_owned();
-        let resource = [
-            ("/dev/sda3", "/dev/ubda"),
-            ("on pi", "on alpha"),
-            ("on debian", "on beta"),
-            ("10.0.0.", "10.9.1."),
-        ]
-        .iter()
-        .fold(resource, |text, (theirs, ours)| text.replace(theirs, ours));
-        let resource = format!("global {{ usage-count no; }}\n{resource}");
+        let resource = drbd_conf();
         let mut files = vec![("/etc/drbd.conf", &*resource), ("/writer.pl", WRITER)];
         files.extend(paths.iter().map(|path| (*path, page.block(&format!("`{path}`:")))));
         let site = Site::new(&Kit {

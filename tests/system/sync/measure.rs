@@ -334,7 +334,7 @@ fn figures_of_the_first_copy() {
         (sync_of(&files.scene.status("pi"))?["peers"][0]["complete"] == true).then_some(())
     });
     complete.unwrap_or_else(|why| panic!("{why}"));
-    println!("latido, from `sync setup` to \"all there\": {:.1?}", begin.elapsed());
+    println!("latido, from `sync setup` to \"up to date\": {:.1?}", begin.elapsed());
     by_rsync("10.77.0.2:/srv/after");
 }
 

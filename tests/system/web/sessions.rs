@@ -133,7 +133,7 @@ fn the_page_works_behind_nginx_and_caddy_and_their_clients_are_not_local() {
     // One client's wrong passwords do not lock the proxy's other clients out.
     let login = format!("{}/login", plain[0]);
     let wrong = [login.as_str(), "--data", "user=ana&password=guess"];
-    let paused = |reply: &Reply| reply.status == 429 && !reply.body.contains(" 1 second");
+    let paused = |reply: &Reply| reply.status == 429 && !reply.body.contains(" in 1 s.");
     until(&scene, &wrong, "a pause", paused);
     let right = ["/usr/bin/curl", "-sqi", "--noproxy", "*", &login, "--data", LOGIN];
     let (_, reply) = scene.node("laptop").run(right, SOON).expect("it runs");
