@@ -4,6 +4,7 @@ use super::states::StateWord;
 use latido_messages::Message;
 use latido_messages::MessageTable;
 use latido_messages::msg;
+use latido_platform::sort::CollectTree;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::fd::AsRawFd;
@@ -226,7 +227,7 @@ impl WatchReport {
             format!("{}{}{}", u8::from(calm), u8::from(on), it.name)
         };
         let ranked = self.services.iter().map(|service| (rank(service), service));
-        ranked.collect::<std::collections::BTreeMap<_, _>>().into_values().collect()
+        ranked.collect_tree::<std::collections::BTreeMap<_, _>>().into_values().collect()
     }
 
     /// Minotaur's order: what fails, what is disabled as a whole, in part, and the rest.
@@ -256,7 +257,7 @@ impl Overview {
     /// The watches, the most urgent first, and then by their names.
     pub fn in_order(&self) -> Vec<&WatchReport> {
         let ranked = self.watches.iter().map(|it| (format!("{}{}", it.rank(), it.name), it));
-        ranked.collect::<std::collections::BTreeMap<_, _>>().into_values().collect()
+        ranked.collect_tree::<std::collections::BTreeMap<_, _>>().into_values().collect()
     }
 }
 

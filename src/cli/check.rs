@@ -123,7 +123,7 @@ impl ConfigCheck {
             let Err(who) = config.find_node(name) else { continue };
             let message = match name {
                 Some(name) => format!("unknown node {name}"),
-                None => format!("this machine ({who}) is not in the list of nodes"),
+                None => format!("this machine is called {who} and is not in the list of nodes"),
             };
             let nodes = preferred_order(config).join(", ");
             let cure = match name {

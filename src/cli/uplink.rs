@@ -103,7 +103,7 @@ fn status(json: bool, place: &DaemonArgs) -> ExitCode {
     })
 }
 
-/// For `latido status`: which uplink is used, and why not the best one; nothing without uplinks.
+/// For `latido status`: which uplink is used, and why not the preferred uplink; nothing without uplinks.
 pub(super) fn line(report: &Report) -> String {
     let Some(uplinks) = &report.uplinks else { return String::new() };
     format!("\nINTERNET\n{}", summary(uplinks, &report.messages, Language::of_locale()))

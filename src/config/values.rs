@@ -278,12 +278,13 @@ mod tests {
             (".5s", 500_000),
             ("500 us", 500),
             ("0s", 0),
+            ("1d", 86_400_000_000),
             ("2 MIN", 120_000_000),
         ] {
             assert_eq!(duration(text, false), Ok(Duration::from_micros(micros)), "{text}");
         }
         for text in
-            ["", "s", ".", "1.2.3s", "-1s", "1d", "1e3s", "99999999999999999999s", "9999999h"]
+            ["", "s", ".", "1.2.3s", "-1s", "1w", "1e3s", "99999999999999999999s", "9999999h"]
         {
             assert!(duration(text, false).is_err(), "{text}");
         }

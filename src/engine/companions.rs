@@ -13,6 +13,7 @@ use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
 use latido_platform::role::CompanionRole;
+use latido_platform::sort::CollectTree;
 use latido_platform::thread;
 use latido_platform::user::User;
 use log::{Level, info, warn};
@@ -203,7 +204,10 @@ fn users(config: &NodeConfig) -> BTreeSet<Option<String>> {
         Question::Exec { user, .. } => user.clone(),
         _ => None,
     };
-    resources.flat_map(|resource| &resource.checks).map(|check| user(&check.question)).collect()
+    resources
+        .flat_map(|resource| &resource.checks)
+        .map(|check| user(&check.question))
+        .collect_tree()
 }
 
 struct Companion {

@@ -31,6 +31,19 @@ impl<T> SharedSort<T> for [T] {
     }
 }
 
+/// Collects into a `BTreeMap` or `BTreeSet` by inserting. `collect` would sort the items first, with
+/// one more copy of the algorithm.
+pub trait CollectTree: Iterator + Sized {
+    /// As `collect`.
+    fn collect_tree<C: Default + Extend<Self::Item>>(self) -> C {
+        let mut tree = C::default();
+        tree.extend(self);
+        tree
+    }
+}
+
+impl<I: Iterator> CollectTree for I {}
+
 /// The swaps that sort so many items.
 #[inline(never)]
 fn swaps(len: usize, compare: &mut dyn FnMut(usize, usize) -> Ordering) -> Vec<(usize, usize)> {

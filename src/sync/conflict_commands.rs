@@ -6,7 +6,7 @@ use super::conflict_store::{
 };
 use super::differences::UNDO;
 use super::duplicate::{dress, duplicate, flush_disk};
-use latido_platform::sort::SharedSort;
+use latido_platform::sort::{CollectTree, SharedSort};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
@@ -93,7 +93,7 @@ fn all_kept(state_dir: &Path, path: Option<&Path>) -> Vec<ConflictCopy> {
 
 /// Recounts the batches from which files were removed.
 fn settle(files: &[ConflictCopy]) -> io::Result<()> {
-    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
+    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect_tree();
     batches.into_iter().try_for_each(|batch| recount(batch))
 }
 
@@ -151,7 +151,7 @@ pub fn last_kept(state_dir: &Path, path: &Path) -> Vec<ConflictCopy> {
 /// # Errors
 /// The path that failed, and why. Earlier files have been restored.
 pub fn restore_kept(files: &[ConflictCopy]) -> Result<(), (PathBuf, io::Error)> {
-    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
+    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect_tree();
     let done = batches.into_iter().try_for_each(|batch| {
         let files: Vec<&ConflictCopy> = files.iter().filter(|file| file.batch == *batch).collect();
         let dir = batch.parent().unwrap_or(batch).to_owned();

@@ -15,7 +15,7 @@ use super::subprocess::Halt;
 use latido_api::SyncSettings;
 use latido_api::report::Report;
 use latido_config::FileSync;
-use latido_platform::sort::SharedSort;
+use latido_platform::sort::{CollectTree, SharedSort};
 use std::collections::BTreeMap;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Component, Path, PathBuf};
@@ -57,11 +57,11 @@ fn plan<'a>(
     // They come oldest first: the last version of each counts.
     let last = |undo: bool| -> BTreeMap<&Path, &SavedFile> {
         let files = saved.iter().filter(|file| file.undo == undo).filter(wanted);
-        files.map(|file| (file.path.0.as_path(), file)).collect()
+        files.map(|file| (file.path.0.as_path(), file)).collect_tree()
     };
     let (conflicts, undo, mut plan) = (last(false), last(true), RestorePlan::new());
     let sides: BTreeMap<&Path, &FileDifference> =
-        differences.iter().map(|one| (one.path.0.as_path(), one)).collect();
+        differences.iter().map(|one| (one.path.0.as_path(), one)).collect_tree();
     for (path, file) in conflicts {
         let here = now(path);
         let one_sided = sides.get(path).is_some_and(|it| {

@@ -19,6 +19,7 @@ use latido_api::{Client, ClientError, SyncSettings};
 use latido_config::{Durability, format_duration};
 use latido_platform::clock;
 use latido_platform::seal::{from_hex, open, random, seal, to_hex};
+use latido_platform::sort::CollectTree;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -150,7 +151,7 @@ pub fn set_up(
     ));
     let end = Instant::now() + wait;
     let mut waiting: BTreeMap<&str, String> =
-        identity::others(&settings).into_iter().map(|node| (node, String::new())).collect();
+        identity::others(&settings).into_iter().map(|node| (node, String::new())).collect_tree();
     loop {
         let report = client.status()?;
         waiting.retain(|node, told| match introduce(&settings, &report, node) {

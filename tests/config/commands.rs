@@ -90,7 +90,7 @@ fn this_machine_is_looked_for_among_the_nodes() {
     };
     dir.write("nodeinfo", "gamma\n");
     let text = outcome(None).text(false);
-    assert!(text.contains("this machine (gamma) is not in the list"), "{text}");
+    assert!(text.contains("this machine is called gamma"), "{text}");
     assert!(text.contains("works; 0 errors and 1 warning"), "{text}");
     assert!(!outcome(None).failed(), "files may have been copied here");
     assert!(outcome(Some("gamma")).failed());

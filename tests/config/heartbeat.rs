@@ -385,7 +385,7 @@ fn a_mask_and_a_broadcast_address_of_two_networks() {
     let found = find(&loaded, "10.1.1.255 is not the broadcast address of 10.1.1.5/8");
     assert!(found.cure.contains("10.1.1.5/24"), "{found}");
     let loaded = resources("alpha 10.1.1.5/24/eth0/10.1.1.77\n");
-    assert!(find(&loaded, "not the broadcast").cure.contains("is 10.1.1.255"));
+    assert!(find(&loaded, "not the broadcast").cure.contains("implies 10.1.1.255"));
 }
 
 #[test]

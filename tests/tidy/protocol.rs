@@ -258,7 +258,8 @@ fn the_page_shows_a_frame_as_the_core_writes_it() {
     let opened = keys.open(&header, frame, &mut clear).expect("our key");
     assert_eq!(Body::decode(opened), Ok(body));
     assert_eq!(opened, &table.bytes[HEADER_LEN..]);
-    let seal = format!("{:>4}  {:<24} authentication tag", len - SEAL_LEN, format!("{SEAL_LEN} bytes"));
+    let seal =
+        format!("{:>4}  {:<24} authentication tag", len - SEAL_LEN, format!("{SEAL_LEN} bytes"));
     writeln!(table.text, "{seal}").expect("a string takes everything");
 
     let mut line = [0; ENCODED_MAX];

@@ -53,10 +53,26 @@ impl Wiring {
     }
 }
 
-/// A card that was down needs some seconds to negotiate its link.
+/// Brings up the cards that may have a crossover cable, and returns their names. A rollback, and
+/// so also the end of a dry run, takes them down again.
+pub(super) fn raise_spare_cards(
+    machine: &AgentSession,
+    survey: &Survey,
+) -> Result<Vec<String>, String> {
+    let mut raised = Vec::new();
+    for NetworkPort { name, .. } in survey.interfaces.iter().filter(|it| it.spare && !it.up) {
+        machine.on_rollback(&["ip", "link", "set", "dev", name, "down"])?;
+        if machine.test(&["ip", "link", "set", "dev", name, "up"])?.success {
+            raised.push(name.clone());
+        }
+    }
+    Ok(raised)
+}
+
+/// A card that was down needs some seconds to negotiate its link, beyond the LAN's probe.
 fn probe_seconds(surveys: &[Survey]) -> u32 {
     let mut ports = surveys.iter().flat_map(|survey| &survey.interfaces);
-    if ports.any(|port| port.spare && !port.up) { 7 } else { 2 }
+    if ports.any(|port| port.spare && !port.up) { 5 } else { 2 }
 }
 
 /// The interface in the floating address's subnet. A witness may be behind a router.

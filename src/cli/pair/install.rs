@@ -29,12 +29,7 @@ pub(super) fn write_files(plan: &MachinePlan<'_>) -> Result<(), String> {
     }
     reloads.iter().try_for_each(|command| machine.on_rollback(command))?;
     plan.files.iter().try_for_each(|(path, file)| machine.write(path, file))?;
-    reloads.iter().try_for_each(|command| machine.run(command).map(drop))?;
-    for name in &plan.down {
-        machine.on_rollback(&["ip", "link", "set", "dev", name, "down"])?;
-        machine.run(&["ip", "link", "set", "dev", name, "up"])?;
-    }
-    Ok(())
+    reloads.iter().try_for_each(|command| machine.run(command).map(drop))
 }
 
 pub(super) fn start_all(plan: &PairPlan<'_>) -> Result<(), String> {

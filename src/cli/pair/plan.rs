@@ -22,8 +22,8 @@ pub(super) struct MachinePlan<'a> {
     config: Option<FileContents>,
     /// The files to write, in this order.
     pub(super) files: Vec<(String, FileContents)>,
-    /// Interfaces of links that are down.
-    pub(super) down: Vec<String>,
+    /// Interfaces that were down before this run.
+    down: Vec<String>,
 }
 
 impl<'a> MachinePlan<'a> {
@@ -107,8 +107,11 @@ impl<'a> PairPlan<'a> {
         let mut plan = PairPlan { machines, source, config, summaries, copies_other_files: false };
         let address = plan.floating_address(args)?;
         let mut surveys = Vec::new();
-        for machine in sessions {
+        for MachinePlan { machine, running, is_witness, down, .. } in &mut plan.machines {
             let mut survey = machine.survey(&address)?;
+            if !*running && !*is_witness {
+                *down = discovery::raise_spare_cards(machine, &survey)?;
+            }
             if args.no_serial {
                 (survey.serial, survey.skipped) = (Vec::new(), Vec::new());
             }
@@ -201,12 +204,13 @@ impl<'a> PairPlan<'a> {
         if self.source.is_some() && !self.machines[1 - source].running {
             self.add_other_files(source)?;
         }
-        for ((node, summary), survey) in self.machines.iter_mut().zip(&self.summaries).zip(surveys)
-        {
+        for (node, summary) in self.machines.iter_mut().zip(&self.summaries) {
             if !node.running {
                 let is_link = |name: &String| summary.links.iter().any(|it| it.device == *name);
-                let down = survey.interfaces.iter().filter(|it| !it.up && is_link(&it.name));
-                node.down = down.map(|port| port.name.clone()).collect();
+                for name in node.down.iter().filter(|name| !is_link(name)) {
+                    node.machine.run(&["ip", "link", "set", "dev", name, "down"])?;
+                }
+                node.down.retain(is_link);
                 if !node.down.is_empty() {
                     node.needs(install::LINKS_DROP_IN, &install::links_drop_in(&node.down))?;
                 }

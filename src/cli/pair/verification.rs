@@ -78,6 +78,8 @@ fn wait_for_service(plan: &PairPlan<'_>) -> Result<(), String> {
                 let names = plan.summaries.iter().map(|summary| &summary.node);
                 let mut owners = names.filter(|name| group.prefer.contains(name));
                 if group.health.state != HealthState::Serving
+                    || !status.ready
+                    || group.blind_left_ms.is_some()
                     || !owners.all(|name| group.candidates.contains(name))
                 {
                     let what = format!("{}\n{}", health_line(group), status.problems.join("\n"));

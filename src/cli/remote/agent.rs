@@ -68,7 +68,7 @@ impl SetupAgent {
             AgentRequest::Status(runtime_dir) => encode(&status(Path::new(&runtime_dir))),
             AgentRequest::Read(path) => encode(&read(&path, FILE_MAX)),
             AgentRequest::Survey(address) => encode(&survey::survey(&address)),
-            AgentRequest::Probe(plan) => encode(&link_probe::probe(&plan)),
+            AgentRequest::Probe(plan) => encode(&Ok::<_, String>(link_probe::probe(&plan))),
             AgentRequest::Summarise(draft) => encode(&inspection::summarise(&draft)),
             AgentRequest::Examine(draft, how) => encode(&inspection::examine(&draft, how)),
             AgentRequest::Run(words, input, seconds) => encode(&execute(&words, &input, seconds)),

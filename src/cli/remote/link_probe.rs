@@ -7,7 +7,6 @@ use latido_core::limits::FRAME_MAX;
 use latido_core::wire::{FRAME_MIN, VERSION};
 use latido_node::link::{Port, Received};
 use latido_platform::filter::HeaderFilter;
-use latido_platform::netlink::NetlinkSocket;
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, Instant};
 
@@ -21,7 +20,7 @@ pub(in crate::cli) struct ProbePlan {
     /// The same on all machines.
     pub(in crate::cli) tag: u32,
     pub(in crate::cli) machine: u8,
-    /// `[[link]]` tables. An interface that is down is brought up during the search.
+    /// `[[link]]` tables.
     pub(in crate::cli) links: Vec<String>,
     pub(in crate::cli) seconds: u32,
 }
@@ -35,19 +34,12 @@ pub(in crate::cli) struct Reception {
     pub(in crate::cli) from: Option<(u8, u8)>,
 }
 
-pub(super) fn probe(plan: &ProbePlan) -> Result<Vec<Reception>, String> {
-    let mut netlink = NetlinkSocket::open().map_err(|error| format!("netlink: {error}"))?;
+pub(super) fn probe(plan: &ProbePlan) -> Vec<Reception> {
     let filter = HeaderFilter::new(VERSION, &[plan.tag]);
-    let (mut ports, mut raised) = (Vec::new(), Vec::new());
+    let mut ports = Vec::new();
     for (index, table) in (0..=u8::MAX).zip(&plan.links) {
         // A port that cannot be named or opened is no use for heartbeats either.
         let Ok(link) = link_of(table) else { continue };
-        if let Some(Ok(Some(card))) = link.medium.interface().map(|name| netlink.link(name))
-            && !card.up
-            && netlink.set_up(card.index, true).is_ok()
-        {
-            raised.push(card.index);
-        }
         ports.extend(Port::open(&link, &filter).ok().map(|port| (index, port)));
     }
     let (begun, mut received) = (Instant::now(), Vec::new());
@@ -57,10 +49,7 @@ pub(super) fn probe(plan: &ProbePlan) -> Result<Vec<Reception>, String> {
         }
         std::thread::sleep(INTERVAL);
     }
-    for index in raised {
-        netlink.set_up(index, false).map_err(|error| error.to_string())?;
-    }
-    Ok(received)
+    received
 }
 
 fn exchange(plan: &ProbePlan, link: u8, port: &mut Port, received: &mut Vec<Reception>) {

@@ -6,6 +6,7 @@ use super::super::known_versions::version;
 use super::super::rsync::{ItemChange, RsyncError, RsyncItem, RsyncScope, item};
 use super::{Applier, here};
 use latido_messages::{Message, msg};
+use latido_platform::sort::CollectTree;
 use latido_platform::thread::lock;
 use std::collections::BTreeSet;
 use std::fs::{self, Metadata};
@@ -133,7 +134,7 @@ impl<'a> Applier<'a> {
         }
         // A copy that was made by hand has the same content and other times.
         let differing = self.differing(root, &alike, true)?;
-        let alike: BTreeSet<&PathBuf> = alike.iter().collect();
+        let alike: BTreeSet<&PathBuf> = alike.iter().collect_tree();
         wanted.retain(|(name, _)| !alike.contains(name) || differing.contains(*name));
         wanted
             .into_iter()

@@ -27,6 +27,7 @@ use latido_core::replica::{Integrity, Replica};
 use latido_messages::{Message, msg};
 use latido_platform::changes::{Coverage, FsChange, FsChangeKind, FsChanges, FsWatcher};
 use latido_platform::process::Wake;
+use latido_platform::sort::CollectTree;
 use latido_platform::thread::{self, lock};
 use marks::GenerationMarks;
 use source_dirs::SourceDirs;
@@ -424,7 +425,7 @@ impl SyncOutbox {
     /// This puts the sum right.
     fn recount(&self) {
         let paths: BTreeSet<Arc<Path>> =
-            self.lock().peers.values_mut().flat_map(|peer| peer.lacks.miscounted()).collect();
+            self.lock().peers.values_mut().flat_map(|peer| peer.lacks.miscounted()).collect_tree();
         for NoticedChange { path, amount, .. } in
             paths.iter().filter_map(|it| self.find(it, true, None))
         {

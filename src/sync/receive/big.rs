@@ -7,7 +7,7 @@ use super::super::rsync::{Lane, RsyncError};
 use super::super::subprocess::Halt;
 use super::{ReceiverShared, STACK};
 use latido_messages::msg;
-use latido_platform::sort::SharedSort;
+use latido_platform::sort::{CollectTree, SharedSort};
 use latido_platform::thread::lock;
 use rustix::fd::AsFd;
 use std::collections::BTreeSet;
@@ -45,7 +45,7 @@ impl ReceiverShared {
         paths: &[PathBuf],
         fetch: FetchFn<'_>,
     ) -> Result<(), RsyncError> {
-        let paths: BTreeSet<&Path> = paths.iter().map(PathBuf::as_path).collect();
+        let paths: BTreeSet<&Path> = paths.iter().map(PathBuf::as_path).collect_tree();
         self.meddling.fetching(true);
         let done = loop {
             match self.attempt(applier, &paths, fetch) {

@@ -57,12 +57,12 @@ fn unlike_machines_are_paired_survive_a_power_cut_and_get_a_new_node() {
 
     // Other hardware, with names that a shell or systemd would take for code.
     lan.cut_power(PI, pi);
-    let cables = Some(("\"$x;'`>b`", "/dev/serial/by-id/a b$(>c)'", CableEnd::Second));
-    let model = Model { lan: "$(>a);x", cables, ..PI };
+    let cables = Some(("$x;'\\`>b`", "/dev/serial/by-id/a b$(>c)'", CableEnd::Second));
+    let model = Model { lan: "$(>a)&x", cables, ..PI };
     let pi = lan.install(model);
     laptop.does("umask 077; echo token >'/etc/latido/a $(>d)'");
     laptop.succeeds(&format!("ssh-keygen -R pi; {PAIR} --yes </dev/null"));
-    assert!(pi.config().contains("$(>a);x") && pi.config() == laptop.config());
+    assert!(pi.config().contains("$(>a)&x") && pi.config() == laptop.config());
     assert_eq!(pi.does("stat -c %a '/etc/latido/a $(>d)'"), "600\n");
     let pi = lan.power_on(model, lan.cut_power(model, pi));
     until_three_links_work(&laptop);

@@ -1,6 +1,7 @@
 //! The kernel's state of DRBD resources: the lines of `drbdsetup events2`, which DRBD 8.4 and 9
 //! write alike, and what follows from them.
 use latido_messages::{Message, msg};
+use latido_platform::sort::CollectTree;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Its connection to a peer is being made, or nobody answers.
@@ -87,7 +88,8 @@ impl DrbdState {
     pub fn read(&mut self, line: &str) {
         let mut words = line.split_whitespace();
         let (Some(what), Some(kind)) = (words.next(), words.next()) else { return };
-        let fields: BTreeMap<&str, &str> = words.filter_map(|word| word.split_once(':')).collect();
+        let fields: BTreeMap<&str, &str> =
+            words.filter_map(|word| word.split_once(':')).collect_tree();
         let field = |key| fields.get(key).copied().unwrap_or_default().to_owned();
         let place = [field("name"), kind.to_owned(), field("peer-node-id"), field("volume")];
         let name = &place[0];

@@ -2,6 +2,7 @@
 //! programs of it.
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::{MountTable, Mounted};
+use latido_platform::sort::CollectTree;
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,7 +41,7 @@ pub(super) fn mount_of(path: &Path) -> Option<u64> {
 
 /// Who keeps one of these mounts busy, or the same ones in another namespace.
 pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
-    let mut ids: BTreeSet<u64> = mounts.iter().map(|one| one.id).collect();
+    let mut ids: BTreeSet<u64> = mounts.iter().map(|one| one.id).collect_tree();
     let processes = Processes::read();
     // A service with a view of its own has a copy of each mount; both can only go together.
     for pid in processes.elsewhere.values().filter_map(|pids| pids.first()) {
@@ -51,7 +52,7 @@ pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
         };
         ids.extend(table.iter().flat_map(MountTable::iter).filter(same).map(|one| one.id));
     }
-    let disks: BTreeSet<(u32, u32)> = mounts.iter().map(|one| one.disk).collect();
+    let disks: BTreeSet<(u32, u32)> = mounts.iter().map(|one| one.disk).collect_tree();
     let holder = |pid: &i32| Some(processes.holder(*pid, how(*pid, &ids, &disks)?));
     processes.all.iter().filter_map(holder).collect()
 }
