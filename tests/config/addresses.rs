@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 const ADDRESS: &str = "{ address = \"192.168.0.20/24\", interface = \"eth0\" }";
 
-/// TOML with further keys of the group and of its address.
+/// TOML with extra keys for the group and for its address.
 fn with(group: &str, address: &str) -> Loaded {
     let text = TOML.replacen("failback = \"auto\"", &format!("failback = \"auto\"\n{group}"), 1);
     assert!(text.contains(ADDRESS), "{text}");
@@ -78,7 +78,7 @@ fn a_virtual_mac_is_the_same_on_both_nodes_and_they_agree_that_there_is_one() {
     assert_eq!(address(&with("", "virtual_mac = false")).virtual_mac, None);
     let without = with("", "");
     assert_ne!(good(&one).digest(), good(&without).digest());
-    // How often it is announced is each node's own.
+    // The announcement interval may differ between nodes.
     assert_eq!(good(&with("reannounce = 0", "")).digest(), good(&without).digest());
     assert!(matches!(address(&one).address, IpAddr::V4(_)));
 }

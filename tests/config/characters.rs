@@ -1,8 +1,7 @@
-//! Files as editors of other systems save them, and as they look when they are pasted from a web
-//! page.
+//! Files saved by editors on other systems, or pasted from a web page.
 use super::*;
 
-/// What a file says with a change in its bytes; nothing else is wrong with it.
+/// Loads these bytes as the file of an otherwise valid configuration.
 fn toml(text: &[u8]) -> (Dir, Loaded) {
     let (dir, _) = Dir::toml(TOML);
     let loaded = load(&ConfigSource::Latido(dir.write("latido.toml", text)));
@@ -32,7 +31,7 @@ fn what_is_harmless_is_read() {
         b"# contrase\xf1a\n".iter().chain(TOML.as_bytes()).copied().collect::<Vec<u8>>().as_slice(),
     );
     assert_eq!((good(&loaded).digest(), said(&loaded).as_str()), (expected, ""), "Latin-1");
-    // Others cannot read it: that is worth a word.
+    // Other programs cannot read UTF-16, so it gets a warning.
     for mark in ["\u{feff}", ""] {
         let (_dir, loaded) = toml(&utf16(&format!("{mark}{TOML}")));
         assert_eq!(good(&loaded).digest(), expected);
@@ -84,7 +83,7 @@ fn what_nobody_can_see_is_named() {
         "{}",
         said(&loaded)
     );
-    // A name may have any letters, so that this one works, and differs from the other node's.
+    // A name may contain any character, so this one is valid but differs from the other node's.
     let (_dir, loaded) = changed("\"ftp\"\nnodes", "\"ftp\u{200b}\"\nnodes");
     good(&loaded);
     let found = find(&loaded, "a zero-width space (U+200B) is hidden here");

@@ -3,7 +3,7 @@ use super::*;
 
 const NODES: &str = "keepalive 1\ndeadtime 10\nauto_failback on\nnode alpha beta\n";
 
-/// What comes of two Heartbeat directories whose ha.cf differ in these lines.
+/// Compares two Heartbeat directories whose ha.cf files differ in these lines.
 fn heartbeats(one: &str, other: &str) -> (check::ConfigCheck, [Dir; 2]) {
     let dirs = [one, other].map(|lines| {
         Dir::heartbeat(Some(&format!("{lines}\n{NODES}")), Some("alpha 10.1.1.5/24/eth0\n"), None)
@@ -14,7 +14,7 @@ fn heartbeats(one: &str, other: &str) -> (check::ConfigCheck, [Dir; 2]) {
     )
 }
 
-/// The same of two latido.toml with these links.
+/// Compares two latido.toml files with these links.
 fn tomls(one: &[&str], other: &[&str]) -> (check::ConfigCheck, [Dir; 2]) {
     let start = TOML.find("[[link]]").expect("links");
     let end = TOML.find("[[group]]").expect("groups");
@@ -117,7 +117,7 @@ fn what_has_to_be_copied_is_what_differs() {
     let said = pair(usual(), keys);
     assert!(said.contains("does not accept") && said.contains("copy authkeys"), "{said}");
     assert!(!said.contains("haresources") && !said.contains("ha.cf"), "{said}");
-    // The secret is the same; what the frames are sealed with follows from the names, too.
+    // The secret is the same, but the encryption key also depends on the node names.
     let names = HA_CF.replace("alpha beta", "alpha.example.org beta.example.org");
     let long = Dir::heartbeat(Some(&names), Some("alpha.example.org 10.1.1.5/24/eth0\n"), None);
     let said = pair(usual(), long);

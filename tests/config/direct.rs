@@ -1,7 +1,7 @@
-//! `direct = true`: a link that is a cable from machine to machine.
+//! `direct = true`: a link that is a direct cable between two machines.
 use super::*;
 
-/// The documented configuration with this link besides its own.
+/// The documented configuration with this link added.
 fn with(link: &str) -> Loaded {
     Dir::toml(&TOML.replacen("[[group]]", &format!("[[link]]\n{link}\n\n[[group]]"), 1)).1
 }
@@ -32,7 +32,7 @@ fn the_nodes_files_may_differ_in_it() {
     let link = "udp = \"broadcast\"\ninterface = \"eth1\"";
     let (with_it, without) = (with(&format!("{link}\ndirect = true")), with(link));
     let (with_it, without) = (good(&with_it), good(&without));
-    // A released node does not know the word.
+    // Earlier releases do not know this key.
     assert_eq!(with_it.digest(), without.digest());
     assert_eq!(with_it.outline().text, without.outline().text);
     assert!(differences(with_it, without).is_empty());

@@ -1,4 +1,4 @@
-//! Fencing, as `latido.toml` and Heartbeat's `ha.cf` write it.
+//! Fencing settings in `latido.toml` and Heartbeat's `ha.cf`.
 use super::*;
 use latido_config::{DeviceKind, Method, Parameters};
 
@@ -42,11 +42,11 @@ fn devices_are_read_checked_compared_and_written() {
         panic!("an agent")
     };
     assert!(options.0.contains(&("lanplus".into(), "1".into())), "{options:?}");
-    // What is written means the same.
+    // The configuration survives a round trip through TOML.
     let (_dir, again) = Dir::toml(&to_toml(config).replace("/etc/latido/keys", "keys"));
     assert_eq!(good(&again).fencing, config.fencing);
     assert_eq!(differences(config, good(&again)), Vec::<String>::new());
-    // Devices are each node's own, the delay is not.
+    // Fence devices may differ between nodes; the delay may not.
     let delay = "fence_delay = \"12200ms\"";
     let (_dir, other) =
         fencing(delay, "[[fence]]\nnodes = [\"pi\", \"debian\"]\ncommand = [\"/p\"]\n");
@@ -133,7 +133,7 @@ fn what_is_wrong_with_a_device_is_named_with_the_cure() {
     only_error(&loaded, first + 1, "has no target node", "node = ");
     let (_dir, loaded) = fencing("", "[[fence]]\nnode = \"pi\"\ncommand = [\"/p\"]\n");
     only_error(&loaded, line_of_rule(), "node debian has no fence device", "[[fence]]");
-    // An option's value never shows, not even in the line that is wrong.
+    // An option's value is never printed, not even in the invalid line.
     let agent = "agent = \"a\"\noptions = { passwd = \"hunter2\", action = \"x\" }";
     let (_dir, loaded) = fencing("", &format!("[[fence]]\nnode = \"pi\"\n{agent}\n{rest}"));
     assert!(!said(&loaded).contains("hunter2"), "{}", said(&loaded));

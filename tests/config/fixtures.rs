@@ -129,7 +129,7 @@ fn web_two_routers() {
                 { name = \"second\", interface = \"eth0\", gateway = \"192.168.2.1\", \
                 address = \"192.168.2.10/24\" }]";
     assert!(found.cure.contains(ways), "{found}");
-    // What is advised can be written so.
+    // The suggested configuration is valid.
     let dir = Dir::fixture("web-two-routers");
     let keys = dir.write("keys", latido_config::key_file(&config.keys));
     let text = format!("{ways}\n{}", latido_config::migrate_with_keys(config, &keys));
@@ -173,7 +173,7 @@ fn web_two_vms_differ() {
 
 #[test]
 fn node_local_lines_may_differ() {
-    // The two ha.cf name each other's address; with one haresources that is all right.
+    // Each ha.cf names the other node's address; with identical haresources files that is valid.
     let (master, slave) = (Dir::fixture("web-two-vms/master"), Dir::fixture("web-two-vms/slave"));
     slave.write("haresources", fs::read(master.0.join("haresources")).unwrap());
     let (one, two) = (master.load(), slave.load());
@@ -185,7 +185,7 @@ fn node_local_lines_may_differ() {
 fn every_good_one_survives_migration() {
     for name in ["pi-and-laptop", "web-mail-dns", "web-two-routers", "web-two-vms/slave"] {
         let dir = Dir::fixture(name);
-        // Without one, only the usual places would be written.
+        // Without this directory, only the default paths would be written.
         fs::create_dir(dir.0.join("resource.d")).unwrap();
         let loaded = dir.load();
         let config = good(&loaded);

@@ -262,7 +262,7 @@ fn a_line_that_was_broken_is_known_by_its_resource() {
     }
     only_error(&resources("10.1.1.5 drbddisk::r0"), 1, "is a resource", "`alpha 10.1.1.5`");
     only_error(&resources("  alhpa 10.1.1.5"), 1, "unknown node `alhpa`", "`alpha`");
-    // Blanks after the last character: the line goes on all the same.
+    // Trailing spaces after the backslash: the line still continues.
     only_error(&resources("alpha 10.1.1.5 \\ \n  drbddisk::r0\n"), 1, "very last", "spaces");
 }
 
@@ -277,7 +277,7 @@ fn resources_that_are_misspelt_are_spelt_out() {
     ] {
         only_error(&resources(line), 1, "", cure);
     }
-    // What can be read literally holds up its own group, and no other one.
+    // A mistake that can be parsed literally blocks only its own group.
     for (line, cure) in [
         ("alpha 10.1.1.5 /24 drbddisk::r0", "`10.1.1.5/24`"),
         ("alpha 10.1.1.5/24/eth0,drbddisk", "`10.1.1.5/24/eth0 drbddisk`"),
@@ -325,7 +325,7 @@ fn what_no_node_can_serve_does_not_work_though_the_other_groups_do() {
         let found = find(checked, "no node can serve this group");
         assert!(found.is_error() && found.line == 2, "{line}: {}", said(checked));
         assert!(found.cure.contains(cure), "{line}: {}", said(checked));
-        // The service manager asks before each start: the other group is to be served.
+        // The service manager runs the check before each start, and the other group must still run.
         assert!(!outcome.failed() && outcome.json()["ok"] == true, "{line}");
         let text = outcome.text(false);
         assert!(text.contains("does not work for every group; 1 error and"), "{line}: {text}");
@@ -352,7 +352,7 @@ fn zeros_and_colons_too_many_are_named() {
     let loaded = resources("alpha 10.1.1.5/24/eth0::web");
     good(&loaded);
     assert!(find(&loaded, "it has two colons").cure.contains("`eth0 web`"), "{}", said(&loaded));
-    // Commas within what a script gets are its own.
+    // Commas in a script's arguments are part of the arguments.
     let loaded = resources("alpha Filesystem::/dev/sda1::/data::ext4::rw,noatime WinPopup::a,b");
     assert_eq!(said(&loaded), "");
 }
@@ -412,7 +412,7 @@ fn authkeys() {
         (format!("auth 2\n1 sha1 {secret}"), 1, "active key 2 is not in", "2 sha1"),
         (format!("auth 16\n1 sha1 {secret}"), 1, "`auth` requires a key number", "auth 1"),
         (format!("auth 1\n1 sha256 {secret}"), 2, "unknown method `sha256`", "sha1"),
-        // The method forgotten, the number too, or typed without a blank between.
+        // The method is missing, or the number too, or the space between them.
         (format!("auth 1\n1 {secret}"), 2, "unknown method `********`", "sha1"),
         (format!("auth 1\n1-{secret} sha1"), 2, "invalid key number `********`", "SECRET"),
         (format!("auth 1\n{secret}"), 2, "`auth` requires a key number", "auth 1"),
@@ -435,12 +435,12 @@ fn authkeys() {
     assert_eq!((config.keys.active, ids), (1, vec![2, 1]));
     let key = derive(secret.as_bytes(), "heartbeat:alpha,beta");
     assert_eq!(config.keys.keys[1].1, key);
-    // Bytes are bytes, in any encoding.
+    // The secret is used as raw bytes, whatever its encoding.
     let loaded = keys(b"auth 1\n1 sha1 clave-m\xe1s-secreta-que-otras\n");
     let key = derive(b"clave-m\xe1s-secreta-que-otras", "heartbeat:alpha,beta");
     assert_eq!(good(&loaded).keys.keys[0].1, key);
     assert_eq!(find(&loaded, "the secret is not ASCII").line, 2);
-    // What would let anybody in is not accepted beside a secret.
+    // An unauthenticated method is not accepted alongside a secret.
     let loaded = keys(format!("auth 1\n1 sha1 {secret}\n2 crc\n").as_bytes());
     assert_eq!(good(&loaded).keys.keys.len(), 1);
     assert_eq!(find(&loaded, "key 2 (crc) is not accepted").line, 3);
@@ -458,7 +458,7 @@ fn authkeys_that_others_may_read() {
     only_error(&dir.load(), 0, "other users can read or modify this file (mode 0644)", "chmod 600");
     mode(0o600);
     good(&dir.load());
-    // Nothing is secret about a checksum; a file that others may change is another matter.
+    // A checksum is not secret, so the file may be world-readable, but not world-writable.
     dir.write("authkeys", "auth 1\n1 crc\n");
     mode(0o644);
     good(&dir.load());

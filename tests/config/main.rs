@@ -1,4 +1,4 @@
-//! Configurations that people really wrote, and all the ways to write them wrong.
+//! Real-world configurations, and the mistakes that can be made in them.
 
 mod addresses;
 mod characters;
@@ -37,7 +37,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// A directory that goes away at the end of the test.
+/// A directory that is removed at the end of the test.
 struct Dir(TempDir);
 
 impl Dir {
@@ -55,7 +55,7 @@ impl Dir {
         dir
     }
 
-    /// A Heartbeat directory with these files; a good one where `None`.
+    /// A Heartbeat directory with these files; `None` selects a valid default.
     fn heartbeat(hacf: Option<&str>, haresources: Option<&str>, authkeys: Option<&str>) -> Dir {
         let dir = Dir::new();
         dir.write("ha.cf", hacf.unwrap_or(HA_CF));
@@ -75,7 +75,7 @@ impl Dir {
         load(&ConfigSource::Heartbeat(self.0.to_path_buf()))
     }
 
-    /// A latido.toml, with a good key file beside it.
+    /// A latido.toml with a valid key file next to it.
     fn toml(text: &str) -> (Dir, Loaded) {
         let dir = Dir::new();
         dir.write("keys", format!("use 1\n1 {}\n", "0123456789abcdef".repeat(4)));
@@ -152,7 +152,7 @@ fn errors(loaded: &Loaded) -> Vec<&Diagnostic> {
     loaded.diagnostics.iter().filter(|one| one.severity == Severity::Error).collect()
 }
 
-/// The configuration is refused with exactly this one error, in this line, with this cure.
+/// Asserts that loading fails with exactly one error, with this line, message and fix.
 #[track_caller]
 fn only_error(loaded: &Loaded, line: usize, message: &str, cure: &str) {
     assert!(loaded.config.is_none(), "accepted, though: {message}\n{}", said(loaded));

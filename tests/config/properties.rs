@@ -2,7 +2,7 @@
 use super::*;
 use proptest::prelude::*;
 
-/// Pieces of real files among random bytes: they reach deeper than noise alone.
+/// Fragments of real files mixed with random bytes, which cover more code than noise alone.
 fn text(words: &'static [&'static str]) -> impl Strategy<Value = Vec<u8>> {
     let word = prop_oneof![
         4 => proptest::sample::select(words).prop_map(|word| word.as_bytes().to_vec()),
@@ -100,7 +100,7 @@ fn look(loaded: &Loaded) {
     }
 }
 
-/// A good configuration of any shape.
+/// An arbitrary valid configuration.
 fn config() -> impl Strategy<Value = String> {
     let millis = 1u64..5_000;
     let link = prop_oneof![
@@ -190,7 +190,7 @@ proptest! {
     #[test]
     fn what_is_written_is_read_back(text in config()) {
         let (dir, loaded) = Dir::toml(&text);
-        // Random links may be the same twice, which is refused.
+        // Random links may contain duplicates, which are rejected.
         prop_assume!(loaded.config.is_some() || said(&loaded).contains("same link as in line"));
         if let Some(config) = &loaded.config {
             let written = migrate_with_keys(config, Path::new("keys"));

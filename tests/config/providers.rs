@@ -1,4 +1,4 @@
-//! The parts of URLs and servers in `[[notify]]` and `[[ddns]]` that are not used: each is named.
+//! Diagnostics for the unused parts of URLs and servers in `[[notify]]` and `[[ddns]]`.
 use super::*;
 
 fn notify(lines: &str) -> Loaded {

@@ -1,7 +1,7 @@
-//! References and the probe, in both kinds of configuration.
+//! Reference hosts and the probe, in both configuration formats.
 use super::*;
 
-/// TOML with `[references]` of these lines.
+/// TOML with these lines in `[references]`.
 fn toml(lines: &str) -> Loaded {
     Dir::toml(&format!("{TOML}\n[references]\n{lines}\n")).1
 }
@@ -27,7 +27,7 @@ fn defaults() {
     assert!(good(&loaded).probe, "assume-dead probes");
     let (_dir, loaded) = Dir::toml(TOML);
     assert_eq!(good(&loaded).references.hosts.len(), 0);
-    // A short dead time of nodes is none for references.
+    // A short dead time for nodes does not apply to reference hosts.
     let times = "interval = \"10ms\"\nwarn = \"20ms\"\ndead = \"50ms\"\ninitial_dead = \"30s\"";
     let text = format!("{TOML}\n[references]\nhosts = [\"192.168.0.1\"]\n");
     let from = text.find("interval ").unwrap();
@@ -122,7 +122,7 @@ fn heartbeats_lines() {
     let timing = good(&loaded).timing;
     assert_eq!((references.interval, references.dead), (timing.interval, ms(20_000)));
     assert_eq!(references.settle, Some(ms(40_000)), "ipfail moves the groups");
-    // Without ipfail they move nothing; without deadping deadtime counts.
+    // Without ipfail they move no group; without deadping, deadtime applies.
     let loaded = ha_cf("ping 10.0.0.1");
     let references = &good(&loaded).references;
     assert_eq!((references.settle, references.dead), (None, good(&loaded).timing.dead));

@@ -23,7 +23,7 @@ fn the_relays_of_a_witness_are_a_device() {
     assert_eq!(relays.kind, DeviceKind::Witness("pico".into()));
     assert_eq!((relays.method, relays.nodes.len()), (Method::Reset, 2));
     assert_eq!(config.devices_of(0).map(FenceDevice::name).collect::<Vec<_>>(), ["witness pico"]);
-    // What is written means the same.
+    // The configuration survives a round trip through TOML.
     let (_dir, again) = Dir::toml(&to_toml(config).replace("/etc/latido/keys", "keys"));
     assert_eq!(good(&again).fencing, config.fencing);
 }

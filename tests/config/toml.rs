@@ -336,7 +336,7 @@ fn a_log_without_its_directory_is_a_warning() {
     assert!(found.cure.contains("mkdir -p /no-such-dir"), "{found}");
 }
 
-/// The documented one with this instead of its first link.
+/// The documented configuration with its first link replaced by these lines.
 fn with_link(lines: &str) -> Loaded {
     changed("udp = \"broadcast\"\ninterface = \"eth0\"", lines)
 }

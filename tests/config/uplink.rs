@@ -1,7 +1,7 @@
 //! Common mistakes in uplink configuration.
 use super::*;
 
-/// Two ways, the first with these lines.
+/// Two uplinks, the first with these lines.
 fn ways(lines: &str) -> Loaded {
     let second = "[[uplink]]\nname = \"lte\"\ninterface = \"eth1\"\naddress = \"192.168.8.9/24\"\n";
     let first = format!("[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\n{lines}\n");
@@ -48,7 +48,7 @@ fn wrong_ones_are_named_with_the_cure() {
     }
 }
 
-/// Many offices have no other name server than their router, and that one dies by itself.
+/// In many offices the router is the only name server, and its DNS service can fail separately.
 #[test]
 fn the_router_may_be_asked_for_names_if_others_show_the_line() {
     let router = "gateway = \"192.168.1.1\"\ndns = [\"192.168.1.1\"]";

@@ -29,7 +29,7 @@ fn a_table_alone_means_the_first_device_and_is_written_back() {
         assert_eq!(config.watchdog.as_ref(), Some(&expected));
         let (_dir, again) = Dir::toml(&to_toml(config).replace("/etc/latido/keys", "keys"));
         assert_eq!(good(&again).watchdog, config.watchdog);
-        // Each node has its own.
+        // The watchdog may differ between nodes.
         let (_dir, without) = Dir::toml(TOML);
         assert_eq!(differences(config, good(&without)), Vec::<String>::new());
     }

@@ -1,10 +1,10 @@
-//! Each option of rsync, scp, lsyncd and incron is carried over or named. The lists of options come
-//! from the real programs.
+//! Tests that each option of rsync, scp, lsyncd and incron is converted or reported. The lists of
+//! options come from the real programs.
 use latido_config::{Copied, Copier, read_copier};
 use latido_testing::TempDir;
 use std::process::Command;
 
-/// What `[[sync]]` does anyway (docs/sync.md), as rsync calls it.
+/// The rsync options that `[[sync]]` implies (docs/sync.md).
 const DONE: &str = "--archive -a --recursive -r --links -l --perms -p --executability -E --times \
     -t --owner -o --group -g --devices --specials -D --hard-links -H --acls -A --xattrs -X \
     --sparse -S --numeric-ids --partial --del --delete --delete-before --delete-during \
@@ -26,12 +26,12 @@ fn read(copier: Copier, text: &str) -> Copied {
     read_copier(copier, &directory.join("file"))
 }
 
-/// What is said about single lines.
+/// The diagnostics that refer to a specific line.
 fn said(copied: &Copied) -> Vec<&str> {
     copied.diagnostics.iter().filter(|it| it.line > 0).map(|it| &*it.message).collect()
 }
 
-/// The option is named in the one warning, or changes the table without any.
+/// Asserts that the option is named in a single warning, or changes the table without a warning.
 #[track_caller]
 fn is_named_or_carried(copied: &Copied, option: &str) {
     let (said, tables) = (said(copied), copied.tables(None));
@@ -166,7 +166,7 @@ fn each_symbol_of_incron() {
         |it: &&str| it.starts_with("IN_") || it.ends_with("=true") || it.ends_with("=false");
     let symbols: Vec<&str> = texts.filter(is_symbol).collect();
     assert!(symbols.len() >= 25, "{symbols:?}");
-    // After any change `[[sync]]` copies, too.
+    // `[[sync]]` also copies after any change.
     let changes = ["ATTRIB", "CLOSE_WRITE", "CREATE", "DELETE", "MODIFY", "MOVE", "ALL_EVENTS"];
     let same = ["IN_CLOSE", "IN_NO_LOOP", "loopable=true", "dotdirs=true"];
     let line = |mask: &str| format!("/srv/www {mask} rsync -a --delete $@/ b:$@\n");

@@ -51,8 +51,8 @@ fn a_power_cut_is_measured_run_by_run() {
         let cut = &run["steps"][0];
         assert_eq!(cut["name"], "power cut");
         assert_eq!(cut["owners"], serde_json::json!(["pi", "laptop"]));
-        // The last heartbeat came at most an interval before the cut. Upwards, the machine that
-        // runs the tests decides.
+        // The last heartbeat came at most one interval before the cut. The upper bound depends on
+        // the test machine.
         let silence = cut["silence_ms"].as_f64().expect("a number");
         assert!((480.0..5000.0).contains(&silence), "{cut}");
         assert!(cut["unanswered"].as_u64() > Some(100) || cut["unanswered"].as_f64() > Some(100.0));
@@ -69,7 +69,7 @@ fn a_crossover_cable_that_goes_dark_shortens_a_power_cut() {
     let result = json(&["--json", "--fault", "power-cut", "--dead", "8000"]);
     let cut = &result["runs"][0]["steps"][0];
     assert_eq!(cut["owners"], serde_json::json!(["pi", "laptop"]));
-    // 2.4 s without a heartbeat are enough, of which one interval may have been over.
+    // 2.4 s without a heartbeat is enough, and one interval of that may already have passed.
     let silence = cut["silence_ms"].as_f64().expect("a number");
     assert!((2200.0..7000.0).contains(&silence), "{cut}");
 }

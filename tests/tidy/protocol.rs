@@ -1,5 +1,5 @@
-//! Tests of the promises of docs/protocol.md: every rule that a comment cites is there, every
-//! deliberate mistake is named at its rule, and the example's bytes are those that the core writes.
+//! Consistency checks for docs/protocol.md: every rule that a comment cites exists, every
+//! deliberate mistake is listed under its rule, and the example's bytes match what the core writes.
 use super::Complaints;
 use crate::source::{Source, body, rest, words};
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
@@ -34,7 +34,7 @@ fn rules(page: &str) -> BTreeMap<u32, String> {
     found
 }
 
-/// Everything that the page and the sources say of each other.
+/// Checks all cross-references between the page and the sources.
 pub(crate) fn check(sources: &[Source], page: Option<&str>) -> Complaints {
     let Some(page) = page else { return vec![format!("{PAGE}:1: missing: comments cite it")] };
     let rules = rules(page);
@@ -74,7 +74,7 @@ fn check_places(sources: &[Source], page: &str, complaints: &mut Complaints) {
     }
 }
 
-/// A comment that sends its reader to a rule or a document must send him somewhere.
+/// A rule or document that a comment cites must exist.
 fn check_citations(source: &Source, rules: &BTreeMap<u32, String>, complaints: &mut Complaints) {
     let words = words(&source.comments);
     for (index, (at, word)) in words.iter().enumerate() {
@@ -93,7 +93,7 @@ fn check_citations(source: &Source, rules: &BTreeMap<u32, String>, complaints: &
     }
 }
 
-/// Each deliberate mistake says which rule it leaves out, and the page names it there.
+/// Each deliberate mistake names the rule that it omits, and the page lists it under that rule.
 fn check_mistakes(source: &Source, rules: &BTreeMap<u32, String>, complaints: &mut Complaints) {
     let all = words(&source.code);
     let list = all.windows(2).find(|pair| pair[0].1 == "enum" && pair[1].1 == "Mutation");
@@ -120,7 +120,7 @@ fn check_mistakes(source: &Source, rules: &BTreeMap<u32, String>, complaints: &m
     }
 }
 
-/// The fields of a frame, one a line, with the bytes that they take.
+/// The fields of a frame, one per line, with their bytes.
 #[derive(Default)]
 struct Table {
     bytes: Vec<u8>,
@@ -193,7 +193,7 @@ fn heartbeat() -> (Header, Body) {
     (header, body)
 }
 
-/// The example as the page shows it: the opened frame, and its last bytes.
+/// The example as the page shows it: the decrypted frame, and its last bytes.
 fn table() -> Table {
     let (header, body) = heartbeat();
     let mut table = Table::default();
@@ -252,7 +252,7 @@ fn the_page_shows_a_frame_as_the_core_writes_it() {
     let len = keys.seal(&header, &body, &mut frame).expect("fits");
     let frame = &frame[..len];
 
-    // What the table says is what is in the frame.
+    // The table must match the frame.
     let mut clear = [0; FRAME_MAX];
     assert_eq!(Header::decode(frame), Ok(header));
     let opened = keys.open(&header, frame, &mut clear).expect("our key");

@@ -1,4 +1,4 @@
-//! `latido check` on a machine whose network is not as the configuration has it.
+//! `latido check` on a machine whose network does not match the configuration.
 use crate::world::{SOON, Scene};
 use latido_lab::Exit;
 
@@ -7,7 +7,7 @@ fn run(scene: &Scene, command: &str) -> (Exit, String) {
     node.run(command.split(' '), SOON).unwrap_or_else(|why| panic!("{command}: {why}"))
 }
 
-/// What `check` says on `pi`, as one line; there are warnings, and no errors.
+/// The output of `check` on `pi`, as one line. Expects warnings but no errors.
 fn check(scene: &Scene, of: &str) -> String {
     let program = crate::world::PROGRAM;
     let dir = scene.lab.node("pi").dir().display().to_string();
@@ -72,7 +72,7 @@ fn what_does_not_fit_this_machine_is_named() {
         &said,
         &["serial port /dev/ttyS99 does not exist on this machine", "latido.toml:", "1 warning"],
     );
-    // The client has it.
+    // The client uses this address.
     let said = toml(&scene, &[&eth0, "ethernet = \"eth1\""], "address = \"10.77.0.3/24\"");
     says(&said, &["10.77.0.3 is already in use by 02:00:4c:61:02:00", "1 warning"]);
 
@@ -121,7 +121,7 @@ fn the_doctor_names_the_line_that_the_firewall_lacks() {
     let dir = scene.lab.node("pi").dir().display().to_string();
     let firewall = || {
         let command = format!("{} doctor --config {dir}/latido.toml", crate::world::PROGRAM);
-        // Whatever else is wrong with the machine that runs the tests.
+        // Ignore the exit code: the test machine may have unrelated problems.
         let (_, said) = run(&scene, &command);
         let start = said.find(" firewall ").unwrap_or_else(|| panic!("no word of it:\n{said}"));
         said[start..].lines().take(2).collect::<Vec<_>>().join("\n")
@@ -135,7 +135,7 @@ fn the_doctor_names_the_line_that_the_firewall_lacks() {
     nft(rules);
     let said = firewall();
     says(&said, &["incoming heartbeats on eth0 broadcast may be dropped", "UDP port 694"]);
-    // What it says is done, and helps.
+    // The suggested fix works.
     let line = said.split("-> `nft ").nth(1).and_then(|cure| cure.split('`').next());
     nft(line.unwrap_or_else(|| panic!("no line to add:\n{said}")));
     says(&firewall(), &["no rule is known to drop heartbeats"]);

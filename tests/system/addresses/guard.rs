@@ -1,4 +1,4 @@
-//! Tests that a removed address is put back, but not where it does not belong.
+//! Tests that a removed address is restored, but only where it belongs.
 use super::scene::{Pair, Setup};
 use latido_lab::{LAN, wait};
 use latido_platform::bpf::{BpfDirection, attached};
@@ -14,7 +14,7 @@ fn an_address_that_is_deleted_five_times_a_second_is_hardly_missed() {
     let end = Instant::now();
     assert!(times >= 30, "it was deleted {times} times only");
     pair.answered_by("pi");
-    std::thread::sleep(Duration::from_millis(300)); // what is in the air is counted then
+    std::thread::sleep(Duration::from_millis(300)); // so that packets in flight count
     let missed = pair.client.missed(begin, end);
     let held = pair.lab.ownership().of(pair.address);
     let mut gaps: Vec<Duration> = held
@@ -56,7 +56,7 @@ fn an_interface_that_is_exchanged_gets_its_address_back_behind_the_gate() {
         let here = pair.places("pi").first().is_some_and(|place| place.index != before);
         (here || pair.holders(pair.address) == ["laptop"]).then_some(())
     });
-    // Without a carrier for a moment the group may have moved; then it is to come back.
+    // The brief loss of carrier may have moved the group; if so, move it back.
     if pair.holders(pair.address) != ["pi"] {
         pair.settled("web", "laptop");
         pair.wait_status("pi", "it is able again", |status| {
@@ -83,7 +83,7 @@ fn an_ipv6_address_is_back_at_once_and_after_its_interface_was_off() {
     vandal.end();
     pair.answered_by("pi");
     let heard = pair.listen();
-    // The kernel drops the IPv6 addresses of an interface that is off.
+    // The kernel drops the IPv6 addresses of an interface that is down.
     let bounce = || {
         let mut socket = latido_platform::netlink::NetlinkSocket::open().expect("netlink");
         let index = socket.link("eth0").expect("asked").expect("there").index;

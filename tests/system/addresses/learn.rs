@@ -1,4 +1,4 @@
-//! Tests that a neighbour that ignores announcements reaches the new owner all the same.
+//! Tests that a neighbour that ignores announcements still reaches the new owner.
 use super::scene::{Pair, Setup};
 use latido_lab::wait;
 use std::time::Duration;
@@ -10,11 +10,12 @@ const DEAF: [(&str, &str); 4] = [
     ("ipv4/conf/eth0/arp_accept", "0"),
     ("ipv4/neigh/eth0/locktime", "1000"),
 ];
-/// What the client's kernel needs to doubt what it knows: the time that it believes it (at least
-/// half of this), five seconds of delay, three questions.
+/// The client's ARP entry expires after its reachable time (at least half of this value), a delay
+/// of five seconds and three probes.
 const BELIEF: (&str, &str) = ("ipv4/neigh/eth0/base_reachable_time_ms", "120000");
 
-/// From the new owner's taking the address until it answers the client, after a power cut.
+/// After a power cut, the time from when the new owner adds the address until it answers the
+/// client.
 pub(crate) fn outage(keys: &'static str, patience: Duration) -> Option<Duration> {
     let pair = Pair::running(Setup { keys, ..Setup::default() });
     pair.set_client(&DEAF);
@@ -35,7 +36,7 @@ pub(crate) fn outage(keys: &'static str, patience: Duration) -> Option<Duration>
     answered.ok().map(|at| at.saturating_duration_since(taken))
 }
 
-/// Without any of it the client would go on asking the dead machine for a minute.
+/// Without these settings the client would keep sending to the dead machine for a minute.
 const SOON_ENOUGH: Duration = Duration::from_secs(10);
 
 #[test]
@@ -52,7 +53,7 @@ fn a_client_that_ignores_announcements_needs_to_learn_nothing_with_a_virtual_mac
     outage.expect("the client has nothing to learn");
 }
 
-/// The figures of docs/addresses.md; takes a few minutes.
+/// The measurements in docs/addresses.md; takes a few minutes.
 #[test]
 #[ignore = "prints figures"]
 fn figures_of_a_client_that_ignores_announcements() {

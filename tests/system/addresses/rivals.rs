@@ -11,14 +11,14 @@ use std::time::{Duration, Instant};
 const STRANGER: [u8; 6] = [0x02, 0xbe, 0xef, 0, 0, 0x66];
 const CLAIM: &str = "conflict: 02:be:ef:00:00:66 on eth0 claims";
 
-/// A gratuitous ARP reply of a stranger.
+/// A gratuitous ARP reply from a host outside the cluster.
 fn arp(address: Ipv4Addr) -> Vec<u8> {
     let ip = address.octets();
     [&[0xff; 6][..], &STRANGER, &[8, 6, 0, 1, 8, 0, 6, 4, 0, 2], &STRANGER, &ip, &[0xff; 6], &ip]
         .concat()
 }
 
-/// A neighbour advertisement of a stranger, to all nodes.
+/// A neighbour advertisement to all nodes from a host outside the cluster.
 fn advertisement(address: Ipv6Addr) -> Vec<u8> {
     let icmp = Icmpv6Repr::Ndisc(NdiscRepr::NeighborAdvert {
         flags: NdiscNeighborFlags::OVERRIDE,
@@ -55,10 +55,10 @@ fn claim(address: IpAddr) -> Vec<u8> {
     }
 }
 
-/// Claims ten times a second for two seconds; how many lines the owner wrote of it, and how often
-/// it said that the address is its own.
+/// Claims the address ten times a second for two seconds. Returns how many lines the owner logged
+/// about it, and how often it defended the address.
 fn contest(pair: &Pair) -> (usize, usize) {
-    // The announcements after the takeover come at set times; the last one after five seconds.
+    // Announcements after a takeover follow a fixed schedule that ends after five seconds.
     std::thread::sleep(Duration::from_millis(5_500));
     let (from, listener, mac) = (pair.end_of_log("pi"), pair.listen(), pair.mac("pi"));
     let begin = Instant::now();
@@ -76,9 +76,9 @@ fn a_stranger_who_claims_the_address_is_named_and_answered_no_more_than_rfc_5227
     let pair = Pair::running(Setup::default());
     let (lines, defended) = contest(&pair);
     assert_eq!(lines, 1, "one line in ten seconds");
-    // An announcement is a request and a reply; besides, the owner's kernel may ask the client.
+    // An announcement is a request and a reply; the owner's kernel may also query the client.
     assert!((1..=6).contains(&defended), "{defended} frames name the owner");
-    // The client believed the last claim, which came too soon to be answered at once.
+    // The client accepted the last claim, which came too soon for an immediate response.
     let from = pair.end_of_log("pi");
     pair.logged("pi", from, &[CLAIM, "more times since the last report"]);
     pair.answered_by("pi");
@@ -104,7 +104,7 @@ fn an_address_that_stays_is_announced_again_and_again() {
     let pair = Pair::running(Setup { keys: ", reannounce = \"1s\"", ..Setup::default() });
     let (listener, mac) = (pair.listen(), pair.mac("pi"));
     let mut heard = 0;
-    // After a takeover four times two frames are sent; the rest is `reannounce`.
+    // A takeover sends four pairs of frames; any others come from `reannounce`.
     pair.wait("more than the announcements after a takeover", || {
         heard += listener.heard().iter().filter(|one| one.mac == mac).count();
         (heard >= 16).then_some(())

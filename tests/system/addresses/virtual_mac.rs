@@ -1,4 +1,4 @@
-//! An Ethernet address that moves with the address.
+//! A virtual MAC address that moves with the floating address.
 use super::scene::{Pair, Setup};
 use latido_platform::bpf::{BpfDirection, attached};
 use latido_platform::netlink::Interface;
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 const KEYS: &str = ", virtual_mac = true";
 
-/// The interfaces of a node that were made for virtual MACs.
+/// The interfaces that a node created for virtual MACs.
 fn made(pair: &Pair, node: &str) -> Vec<Interface> {
     pair.links(node).into_iter().filter(is_ours).collect()
 }
@@ -29,7 +29,7 @@ fn it_answers_alone_moves_with_the_address_and_leaves_nothing_behind() {
         move || BpfDirection::BOTH.map(|side| attached(index, side).map_or(0, |all| all.len()));
     assert_eq!(pair.lab.node("pi").inside(gates).unwrap(), [1, 1], "the gate stands there");
     assert_eq!(setting(&pair, "pi", "eth0/arp_ignore"), "1");
-    // The client is made to ask again and again: nobody else ever answers for the address.
+    // Force the client to resolve the address repeatedly: no other host ever answers.
     let listener = pair.listen();
     let begin = Instant::now();
     let mut heard = Vec::new();
@@ -37,7 +37,7 @@ fn it_answers_alone_moves_with_the_address_and_leaves_nothing_behind() {
         pair.lab.client(latido_lab::CLIENT).run(|| {
             let mut socket = latido_platform::netlink::NetlinkSocket::open().expect("netlink");
             let index = socket.link("eth0").expect("asked").expect("there").index;
-            // Switched off and on, an interface forgets its neighbours.
+            // Taking an interface down and up flushes its neighbour cache.
             socket.set_up(index, false).expect("off");
             socket.set_up(index, true).expect("on");
         });

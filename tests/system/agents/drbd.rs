@@ -1,5 +1,5 @@
-//! DRBD's `fence-peer` handler between real daemons. A script stands in for DRBD's programs and its
-//! kernel; `tests/system/machines/drbd.rs` has the real ones.
+//! DRBD's `fence-peer` handler between real daemons. A script mocks DRBD's tools and kernel driver;
+//! `tests/system/machines/drbd.rs` uses the real ones.
 use super::shell;
 use crate::world::{PROGRAM, Scene, group_of};
 use std::fs;
@@ -27,7 +27,7 @@ resources = [{ drbd = "r0" }]
 const SERIAL: &str = "serial = \"{serial}\"\nbaud = 115200";
 const ETHERNET: &str = "ethernet = \"eth1\"";
 
-/// Both `drbdsetup` and `drbdadm`. Each part of the state is a file.
+/// A mock of both `drbdsetup` and `drbdadm`. Each part of the state is a file.
 const DRBD: &str = r#"#!/bin/sh
 cd {dir}/drbd
 put() { echo $2 > $1.$$; mv $1.$$ $1; }
@@ -56,7 +56,7 @@ case "$1 $2" in
 esac
 "#;
 
-/// It also covers the real programs, which may come first in `PATH`.
+/// Also hides the real programs, which may come first in `PATH`.
 const INSTALL: &str = "mount -t tmpfs tmpfs /sys/module && mkdir /sys/module/drbd && \
     mount -t tmpfs -o mode=755 tmpfs /usr/local/bin && \
     install {dir}/drbd/program /usr/local/bin/drbdadm && \
@@ -77,7 +77,7 @@ fn get(scene: &Scene, node: &str, name: &str) -> String {
     fs::read_to_string(path).unwrap_or_default().trim().to_owned()
 }
 
-/// After each boot.
+/// Installs the mock; required after each boot.
 fn install(scene: &Scene, node: &str) {
     let dir = scene.lab.node(node).dir().display().to_string();
     let line = INSTALL.replace("{dir}", &dir).replace("{program}", PROGRAM);
@@ -104,7 +104,7 @@ fn pair(link: &str) -> Scene {
     scene
 }
 
-/// What the kernel does when it has lost the peer: the handler's exit code and words.
+/// Runs the handler as the kernel does on losing the peer. Returns its exit code and output.
 fn handler(scene: &Scene, node: &str) -> (i32, String) {
     scene.latido(node, &["drbd", "fence-peer", "--resource", "r0"])
 }
@@ -189,7 +189,7 @@ fn the_peer_is_outdated_over_a_serial_line_and_gets_no_group_until_it_is_connect
     });
     scene.settled("data", "laptop");
 
-    // Somebody promotes the other node by hand; here by the name of Heartbeat's handler.
+    // The other node is promoted manually; the handler is called by its Heartbeat name.
     set(&scene, "pi", &APART);
     let dir = scene.lab.node("pi").runtime_dir().display().to_string();
     let line = format!("LATIDO_RUNTIME_DIR={dir} drbd-peer-outdater -t 20 -r r0 2>&1; echo $?");
@@ -208,7 +208,7 @@ fn a_peer_that_was_off_is_outdated_before_it_claims_also_after_a_reboot_of_the_w
     scene.logged("laptop", 0, &["fence-peer handler exits with 5", "pi is unreachable"]);
     scene.lab.node("laptop").power_cut().expect("off");
 
-    // Both return, and the disks stay apart. The preferred node takes its data for the newest.
+    // Both nodes return with disconnected disks. The preferred node assumes its data is the newest.
     set(&scene, "pi", &APART);
     for node in ["laptop", "pi"] {
         set(&scene, node, &[("role", "Secondary"), ("promotions", "")]);
@@ -232,7 +232,7 @@ fn without_an_answer_drbd_is_told_nothing() {
     let (code, said) = handler(&scene, "laptop");
     assert!(code == 1 && said.contains("cannot reach the daemon"), "{code}: {said}");
 
-    // To the request this daemon is what an earlier release is: it does not know the disk.
+    // This daemon does not know the disk, so it treats the request as an earlier release would.
     scene.wait("its end", || scene.lab.node("laptop").daemon().is_none().then_some(()));
     let other =
         CONFIG.replace("{link}", ETHERNET).replace("{ drbd = \"r0\" }", "{ drbd = \"r1\" }");

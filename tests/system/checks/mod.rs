@@ -1,5 +1,5 @@
-//! Checks of services by real daemons: what fails is started again, then moved; and the companion
-//! that asks can die or hang without anybody else noticing.
+//! Service checks with real daemons: a failed service is restarted, then moved. The check companion
+//! can crash or hang without affecting anything else.
 
 mod servers;
 
@@ -11,7 +11,7 @@ use serde_json::Value;
 use std::fs;
 use world::{PROGRAM, SOON, Scene, cluster, group_of};
 
-/// What every file of these tests begins with.
+/// The common start of every configuration file in these tests.
 const PAIR: &str = concat!(
     cluster!(
         "test",
@@ -27,7 +27,7 @@ prefer = ["pi", "laptop"]
 "#
 );
 
-/// Answers with what stands in a file of the node's name beside it.
+/// Responds with the contents of an adjacent file that is named after the node.
 const SERVER: &str = r#"
 use IO::Socket::INET;
 chomp(my $node = `uname -n`);
@@ -40,7 +40,7 @@ while (1) {
 }
 "#;
 
-/// The companions of a node: those that ask.
+/// A node's check companions.
 fn companions(scene: &Scene, node: &str) -> Vec<NodeProcess> {
     let all = scene.lab.node(node).processes();
     let asks =
@@ -48,7 +48,7 @@ fn companions(scene: &Scene, node: &str) -> Vec<NodeProcess> {
     all.into_iter().filter(asks).collect()
 }
 
-/// The service of the group, as a node's status has it.
+/// The group's service in a node's status.
 fn service(status: &Value) -> Option<&Value> {
     group_of(status, "web")?["resources"].get(1)
 }
@@ -68,7 +68,7 @@ fn works(scene: &Scene, node: &str, restarts: u64) {
 #[test]
 fn a_server_that_hangs_is_started_again_and_one_that_fails_again_is_moved() {
     let scene = Scene::pair();
-    // The same path on both nodes, as their files are to be the same.
+    // The same path on both nodes, because their configurations must match.
     let dir = scene.lab.dir();
     let answer = |node: &str, text: &str| {
         fs::write(dir.join(format!("{node}.answer")), text).expect("written");
@@ -108,7 +108,7 @@ fn a_server_that_hangs_is_started_again_and_one_that_fails_again_is_moved() {
     companions_may_die(&scene);
 }
 
-/// The pair goes on meanwhile, the status says what is missing, and they are started again.
+/// When companions die, the pair keeps running, the status reports it, and they are restarted.
 fn companions_may_die(scene: &Scene) {
     let term = |status: &Value| group_of(status, "web").map(|group| group["term"].clone());
     let engine = || scene.lab.node("laptop").engine().map(|engine| engine.pid);
@@ -138,7 +138,7 @@ fn companions_may_die(scene: &Scene) {
 #[test]
 fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
     let scene = Scene::pair();
-    // capabilities(7): those that an echo request takes are not for programs.
+    // capabilities(7): check programs must not inherit those needed for echo requests.
     let who = "echo $(id -un) $(grep CapEff /proc/self/status)";
     let resources = format!(
         r#"resources = [
@@ -153,7 +153,7 @@ fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
     );
     scene.toml(&format!("{PAIR}{resources}"));
     let expected = ["responding", "nobody CapEff: 0000000000000000", "daemon CapEff: 0000"];
-    // Without a daemon, by hand.
+    // Run manually, without a daemon.
     let pi = scene.lab.node("pi");
     let [option, path] = scene.config_args("pi");
     let by_hand = || pi.run([PROGRAM, "check", "--now", &option, &path], SOON).expect("it ends");

@@ -1,9 +1,9 @@
-//! Checks of real servers whose answers a mock would not have foreseen.
+//! Checks of real servers, whose responses a mock would not reproduce.
 use super::PAIR;
 use crate::world::{PROGRAM, SOON, Scene};
 use latido_lab::Exit;
 
-/// Configures these checks, and has `pi` run a line of the shell in its own directory.
+/// Configures these checks and runs a shell command on `pi`, in that node's directory.
 fn scene(checks: &str, line: &str) -> Scene {
     let scene = Scene::pair();
     let resources = format!("resources = [{{ run = [\"/bin/true\"], check = [{checks}] }}]\n");

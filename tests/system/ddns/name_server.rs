@@ -1,4 +1,4 @@
-//! A real name server (BIND), whose zone a key may change.
+//! A real name server (BIND), whose zone accepts updates signed with a key.
 use super::{OUTSIDE, events, pair, problem};
 use crate::world::web::Web;
 use crate::world::{PAIR, Scene};
@@ -33,7 +33,7 @@ zone "example.org" {
 const ZONE: &str = "$TTL 300\n@ SOA ns hostmaster 1 3600 600 86400 60\n@ NS ns\nns A 10.77.0.3\n\
     office A 203.0.113.200\noffice TXT \"stays\"\nalias CNAME office\n";
 
-/// It ends with the test.
+/// The server process, killed at the end of the test.
 pub(super) struct Named(Child);
 
 impl Drop for Named {
@@ -43,7 +43,7 @@ impl Drop for Named {
     }
 }
 
-/// Starts it; the key as `tsig-keygen` prints it.
+/// Starts the server. Also returns the key as `tsig-keygen` prints it.
 pub(super) fn start(scene: &Scene) -> (Named, String) {
     let key = Command::new("tsig-keygen").args(["-a", "hmac-sha256", "pair"]).output();
     let key = String::from_utf8(key.expect("tsig-keygen runs").stdout).expect("text");
@@ -63,7 +63,7 @@ pub(super) fn start(scene: &Scene) -> (Named, String) {
     (Named(scene.lab.client(CLIENT).run(run)), key)
 }
 
-/// What it answers when it is asked for the records of this kind.
+/// Queries the server for records of this type.
 pub(super) fn ask(scene: &Scene, kind: &str) -> String {
     let kind = kind.to_owned();
     let output = scene.lab.client(CLIENT).run(move || {
@@ -92,7 +92,7 @@ fn a_name_server_takes_what_the_right_key_has_sealed() {
         events(&scene, "pi").contains(&text.to_owned()).then_some(())
     });
 
-    // A key that it does not have, one that may not, a name that it does not have.
+    // An unknown key, an unauthorised key, and an unknown name.
     let refused = |from: &str, to: &str, word: &str| {
         let tables = TABLE.replace("{outside}", OUTSIDE).replace(from, to);
         scene.toml(&format!("{PAIR}{tables}"));

@@ -5,7 +5,7 @@ use latido_lab::{Exit, wait};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 
-/// A provider that is told as DynDNS is.
+/// A provider that uses the DynDNS protocol.
 pub(super) const DYNDNS: &str = r#"
 [[ddns]]
 provider = "dyndns2"
@@ -17,10 +17,10 @@ ask = ["http://{outside}:8001/ip"]
 every = "10s"
 "#;
 
-/// What the test gives out as the addresses of the two lines.
+/// The simulated public addresses of the two uplinks.
 type Lines = Arc<Mutex<[&'static str; 2]>>;
 
-/// A page that says from which line it is asked.
+/// A page that returns the address of the uplink that the request came from.
 fn line_of(lines: &Lines) -> impl FnMut(&Got) -> (u16, String) + Send + 'static {
     let lines = lines.clone();
     move |got| {
@@ -49,7 +49,7 @@ fn the_owner_tells_its_address_once_and_after_a_takeover_the_next_one_does() {
     let text = "office.example.org now points to 203.0.113.1";
     scene.wait("the history to say so", || (events(&scene, "pi") == [text]).then_some(()));
 
-    // It goes on looking, and says nothing as long as nothing is new.
+    // It keeps polling, and sends no update while the address is unchanged.
     let looked = page.got().len();
     scene.wait("it to look again", || (page.got().len() > looked).then_some(()));
     assert_eq!(provider.got().len(), 1, "{:?}", provider.got());
@@ -97,7 +97,7 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
     scene.start("pi");
     let text = problem(&scene, "pi", "office.example.org");
     assert!(text.contains("wrong user name or password; correct `user` or"), "{text}");
-    // Not even by a machine that has been off and on again.
+    // No update after a power cycle either.
     scene.lab.node("pi").power_cut().expect("it is off");
     super::boot(&scene, "pi");
     scene.settled("web", "pi");
@@ -115,7 +115,7 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
     });
     assert!(text.contains("returned `badauth`"), "{text}");
 
-    // Who corrects the password need not say so.
+    // A corrected password is picked up automatically.
     scene.write("pi", "password", "right\n");
     scene.wait_status("pi", "nothing is wrong with names", |status| {
         let all = status["problems"].as_array()?;
@@ -166,7 +166,7 @@ fn one_family_that_is_missing_for_a_moment_is_not_given_up() {
 
     *answers.lock().expect("no panic") = (503, "");
     let looked = page.got().len();
-    // The second look follows half a minute after the first one.
+    // The second poll comes half a minute after the first.
     let twice = || (page.got().len() >= looked + 2).then_some(());
     wait::until(super::SOON * 2, "it to look twice", twice).unwrap_or_else(|why| panic!("{why}"));
     assert_eq!(provider.got().len(), 1, "{:?}", provider.got());
@@ -216,7 +216,7 @@ ask = ["http://{outside}:8001/broken", "http://{outside}:8001/ip"]
     );
     let mut content = "203.0.113.200".to_owned();
     let provider = Web::start(&scene, 8000, move |got| cloudflare(got, &mut content));
-    // A page that answers nonsense, as that of a hotel does, is none.
+    // A page with an invalid response, such as a hotel's captive portal, is ignored.
     let page = |got: &Got| match got.line.ends_with("/ip") {
         true => (200, "203.0.113.1".to_owned()),
         false => (200, "<html>10.0.0.1</html>".to_owned()),

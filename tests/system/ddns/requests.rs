@@ -1,11 +1,11 @@
-//! The contents of updates: parameters of the provider's own, names that share a request, and the
+//! The contents of updates: provider-specific parameters, names that share a request, and the
 //! choice among a node's IPv6 addresses.
 use super::providers::DYNDNS;
 use super::{PAIR, impatient_pair, pair_of, problem, shell};
 use crate::world::web::{Got, Web};
 
-/// OVH wants `system=dyndns`. deSEC refuses a whole request for names of two domains, or for one
-/// name that it does not have.
+/// OVH requires `system=dyndns`. deSEC rejects the whole request if it has names from two domains,
+/// or one unknown name.
 fn provider(got: &Got) -> (u16, String) {
     let has = |text: &str| got.line.contains(text);
     let (status, text) = match () {

@@ -1,4 +1,4 @@
-//! Notes of a record that are out of date, because the other node has updated it unseen.
+//! Cached DNS records that are stale because the other node updated them unnoticed.
 use super::name_server::{TABLE, ask, start};
 use super::providers::DYNDNS;
 use super::{OUTSIDE, boot, events, impatient_pair, shell};
@@ -9,7 +9,7 @@ fn points_to(scene: &Scene, address: &str) {
     scene.wait(format!("the name to be {address}"), || (ask(scene, "A") == address).then_some(()));
 }
 
-/// Waits until a node has the address on its disk.
+/// Waits until a node has saved the address to disk.
 fn noted(scene: &Scene, node: &str, address: &str) {
     let file = scene.node(node).dir().join(format!("state/desk-home-{node}/names.json"));
     let entry = format!("\"addresses\":[\"{address}\"]");
@@ -23,7 +23,7 @@ fn noted(scene: &Scene, node: &str, address: &str) {
 fn a_node_that_returns_alone_takes_the_name_back_from_the_dead_one() {
     let scene = impatient_pair(TABLE);
     let (_named, key) = start(&scene);
-    // Each node has a line of its own.
+    // Each node has its own uplink.
     Web::start(&scene, 8001, |got| (200, got.from.replace("10.77.0", "203.0.113")));
     ["pi", "laptop"].iter().for_each(|node| scene.write(node, "key", &key));
     points_to(&scene, "203.0.113.200");
@@ -57,18 +57,18 @@ fn a_node_without_its_peer_asks_dns_and_updates_unless_that_agrees() {
     };
     let before = lookups();
     boot(&scene, "pi");
-    // By the second one the first has had its effect.
+    // The second lookup shows that the first has been processed.
     for count in [1, 2] {
         scene.wait("a lookup", || (lookups() >= before + count).then_some(()));
     }
     assert_eq!(provider.got().len(), 1, "the record is right: {:?}", provider.got());
 
-    // The power cut may have taken the first update from the history.
+    // The first update may be missing from the history after the power cut.
     let sent =
         || events(&scene, "pi").iter().filter(|event| event.contains(" now points to ")).count();
     let sent_before = sent();
 
-    // As the other node would, on the far side of a partition.
+    // Update the record as the other node would during a network partition.
     let update = format!(
         "server {OUTSIDE}\nzone example.org\nupdate delete office.example.org A\n\
          update add office.example.org 60 A 203.0.113.2\nsend\n"
@@ -79,7 +79,7 @@ fn a_node_without_its_peer_asks_dns_and_updates_unless_that_agrees() {
     let updates = |count| scene.wait("an update", || (provider.got().len() == count).then_some(()));
     updates(2);
 
-    // Notes from the disk that nothing can confirm count for nothing.
+    // Records cached on disk are ignored if they cannot be confirmed.
     drop(named);
     scene.wait("the update to be noted", || (sent() == sent_before + 1).then_some(()));
     scene.cut_power("pi");

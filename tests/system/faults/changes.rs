@@ -1,5 +1,5 @@
-//! Changes to a running pair, which must be uneventful: a new engine, a second one by mistake, what
-//! was left behind.
+//! Changes that must not disturb a running pair: a new engine, a second one started by mistake, and
+//! leftover state.
 use crate::world::{PROGRAM, SOON, Scene, VIRTUAL};
 use latido_lab::client::Probe;
 use latido_lab::{CLIENT, wait};
@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// Prints without end, from a process of its own that `stop` ends unless told otherwise.
+/// Prints endlessly from a background process, which `stop` kills by default.
 const CHATTY: &str = "#!/bin/sh
 case $1 in
 start) (while echo a word; do echo x >> {dir}/words; sleep 0.02; done) &
@@ -20,7 +20,7 @@ status) [ ! -e {dir}/leave ] && kill -0 $(cat {dir}/chatty.pid) || exit 3;;
 esac
 ";
 
-/// Times of a pair, and the resources of its group.
+/// The configuration of a pair with this timing and these resources in its group.
 fn toml(times: &str, resources: &str) -> String {
     format!(
         "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n{times}\n\
@@ -64,7 +64,7 @@ fn a_service_that_prints_outlives_reload_crash_and_stop() {
     scene.settled("web", "pi");
     let dir = scene.lab.node("pi").dir().to_owned();
     let words = || std::fs::metadata(dir.join("words")).map_or(0, |words| words.len());
-    // The pipe holds some thousand words that nobody reads: it must not only have room.
+    // The pipe buffers thousands of unread words, so free space in it is not enough.
     let talks = |when: &str| {
         let before = words();
         scene.wait(format!("the service to go on printing {when}"), || {
@@ -81,7 +81,7 @@ fn a_service_that_prints_outlives_reload_crash_and_stop() {
     let kept = scene.lab.node("pi").runtime_dir().join("output/web.chatty");
     let kept = std::fs::read_to_string(kept).expect("the end of its output is kept");
     assert!(kept.contains("a word\na word\n"), "{kept}");
-    // Its script leaves it alone, as many do with what they have started.
+    // Like many scripts, this one leaves its background process running.
     scene.write("pi", "leave", "");
     let (code, said) = scene.latido("pi", &["stop"]);
     assert_eq!(code, 0, "{said}");
@@ -119,7 +119,7 @@ fn a_second_daemon_changes_nothing_and_says_who_runs() {
     };
     let elsewhere = run(node.dir().join("elsewhere"));
     assert!(elsewhere.contains(&format!("also manages {VIRTUAL}: process ")), "{elsewhere}");
-    // A half-edited file is no reason either.
+    // A half-edited file makes no difference.
     scene.write("pi", "latido.toml", "x = [");
     let here = run(node.runtime_dir().to_owned());
     assert!(here.contains("another latido is running on") && here.contains("since 20"), "{here}");
@@ -146,7 +146,7 @@ fn a_gate_whose_daemon_has_gone_silences_nobody() {
     node.spawn("trial", command).unwrap();
     scene.wait("the trial to serve", || (scene.holders(VIRTUAL) == ["pi"]).then_some(()));
     node.signal_family(node.daemon().expect("the trial").pid, Signal::KILL);
-    // The engine's, too: as long as that one lives, the address is its.
+    // Wait for the engine too: it holds the address for as long as it runs.
     scene.wait("its end", || (node.daemon().is_none() && node.engine().is_none()).then_some(()));
     scene.start("pi");
     let client = scene.client(Probe::Udp, VIRTUAL);
@@ -170,7 +170,7 @@ fn a_real_server_behind_a_balancer_is_not_silenced() {
     }
     scene.start_all();
     scene.settled("web", "pi");
-    // As the balancer does: to the Ethernet address of a standby.
+    // Send to a standby's MAC address, as the load balancer does.
     scene.lab.client(CLIENT).run(move || ip("route add 10.77.0.100/32 via 10.77.0.2"));
     let client = scene.client(Probe::Udp, VIRTUAL);
     scene.answered_by(&client, "laptop");
@@ -180,8 +180,8 @@ fn a_real_server_behind_a_balancer_is_not_silenced() {
     assert!(!scene.log("laptop").contains("still on this machine"), "{}", scene.log("laptop"));
 }
 
-/// Neither a reload nor a crash of the owner's engine may take so long that its peer counts it as
-/// dead, however many addresses there are; and neither do start and stop.
+/// However many addresses there are, a reload, crash, start or stop of the owner's engine must not
+/// take so long that its peer declares it dead.
 #[test]
 fn many_addresses_make_no_failover_of_a_reload() {
     const COUNT: u32 = 256;

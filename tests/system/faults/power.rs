@@ -15,8 +15,8 @@ fn a_power_cut_moves_the_group_to_the_other_node() {
     pair.answered_by("laptop");
     assert_eq!(pair.record(), ["laptop start"]);
     mark.wait("node pi is dead");
-    // Not before the dead time: it is counted from the last heartbeat, at most one interval
-    // (and a little for the wires) before the cut.
+    // No takeover before the dead time. It runs from the last heartbeat, at most one interval (plus
+    // network latency) before the cut.
     let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from - cut;
     assert!(taken > pair.setup.dead - pair.setup.interval - ms(30), "{taken:?}");
     assert!(taken < pair.setup.dead * 3, "{taken:?}");
@@ -35,7 +35,7 @@ fn a_killed_engine_is_no_failover() {
     pair.kill("pi", engine);
     ours.wait("killed by signal 9");
     ours.wait("found running here and kept");
-    // The kernel's lifetime of the address is renewed by the new engine: a second would show.
+    // The new engine renews the address's lifetime in the kernel; a one-second expiry would show.
     still.for_as_long_as(ms(3000));
     pair.settled("pi");
     ours.never("stopping here");
@@ -46,7 +46,7 @@ fn a_killed_engine_is_no_failover() {
 
 #[test]
 fn a_killed_engine_is_no_failover_at_the_shortest_promised_dead_time() {
-    // The promise begins at 200 ms, for a machine with nothing else to do.
+    // The guarantee holds from 200 ms, on an otherwise idle machine.
     let setup = Setup { interval: ms(20), dead: ms(200), ..Setup::default() };
     let pair = Pair::running(setup);
     let still = pair.still();
@@ -64,7 +64,7 @@ fn an_engine_killed_five_times_keeps_its_group() {
         let ours = pair.mark("pi");
         pair.kill("pi", pair.node("pi").engine().expect("an engine").pid);
         ours.wait("found running here and kept");
-        // Sometimes at once, sometimes after a while, never in the same moment of its life.
+        // Vary the delay, so that each engine is killed at a different age.
         still.for_as_long_as(ms(300 * round));
     }
     still.for_as_long_as(ms(2000));
@@ -80,7 +80,7 @@ fn an_engine_killed_while_its_successor_looks_around_keeps_its_group() {
     let first = pair.node("pi").engine().expect("an engine").pid;
     pair.kill("pi", first);
     let second = wait::until(SOON, "a second engine", || {
-        // Its control socket answers: it is past its start, and probes.
+        // Its control socket responds: it has started and is probing.
         let status = pair.node("pi").status().ok()?;
         let local = status["groups"][0]["local"] == "unknown";
         pair.node("pi").engine().filter(|one| one.pid != first && local)
@@ -100,7 +100,7 @@ fn the_engine_goes_on_without_its_supervisor_and_says_so() {
     ours.wait("the supervisor has exited");
     still.for_as_long_as(ms(3000));
     assert!(pair.node("pi").processes().iter().any(|one| one.pid == engine), "the engine ended");
-    // It still ends in order.
+    // It still shuts down cleanly.
     let (code, said) = pair.latido("pi", &["stop"]);
     assert_eq!(code, 0, "{said}");
     pair.owned("laptop");
@@ -137,7 +137,7 @@ fn a_frozen_node_finds_itself_dead_and_lets_go_at_once() {
     while frozen.elapsed() < pair.setup.dead * 3 {
         std::thread::sleep(ms(10));
     }
-    // The kernel took the address away from the frozen daemon: it was not renewed.
+    // The kernel removed the address because the frozen daemon did not renew it.
     assert_eq!(pair.holders(), ["laptop"]);
     let (thawed, arrivals) = (Instant::now(), pair.lab.ownership().of(VIRTUAL).len());
     pair.node("pi").thaw();
@@ -149,7 +149,7 @@ fn a_frozen_node_finds_itself_dead_and_lets_go_at_once() {
     assert_eq!(pair.lab.ownership().of(VIRTUAL).len(), arrivals, "the address moved again");
     assert_eq!(pair.record(), ["laptop start", "pi stop"]);
     ours.never("claimed by this node");
-    // It doubts itself, not its peer.
+    // It attributes the silence to its own stall, not to its peer.
     ours.never("node laptop is dead");
     theirs.never("stopping here");
     pair.answered_by("laptop");
@@ -160,7 +160,7 @@ fn a_standby_node_that_wakes_from_a_long_pause_does_not_take_over() {
     let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
     let still = pair.still();
     let theirs = pair.mark("laptop");
-    // It heard nothing for three dead times; that was its own fault.
+    // It receives nothing for three dead times, but only because it is frozen.
     let frozen = pair.node("laptop").freeze();
     while frozen.elapsed() < pair.setup.dead * 3 {
         std::thread::sleep(ms(10));

@@ -5,7 +5,7 @@ use latido_lab::{process, wait};
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-/// What each node's status said about its own part of the group, while something was waited for.
+/// The group's local state that each node's status showed during a wait.
 struct Watched {
     running_at_pi: Cell<bool>,
 }
@@ -37,7 +37,7 @@ fn start_trouble(kind: &str) -> Pair {
     assert!(log.contains("start failed on this node"), "{log}");
     assert!(!log.contains("running here"), "{log}");
     assert_eq!(pair.status("pi")["groups"][0]["failed_here"], true);
-    // What was started before it is stopped: the address came first.
+    // Resources started earlier are stopped again, here the address.
     assert_eq!(pair.holders(), ["laptop"]);
     let held = pair.lab.ownership().held(VIRTUAL, begin, Instant::now());
     assert_eq!(held.both, Duration::ZERO, "{held:?}");
@@ -49,9 +49,9 @@ fn start_trouble(kind: &str) -> Pair {
 fn a_group_whose_start_fails_goes_to_the_other_node() {
     let pair = start_trouble("fail-start");
     let log = pair.log("pi");
-    // The line names the script, its exit code, and what it said last.
+    // The log line has the script's name, exit code and last output.
     assert!(log.contains("recorder: start failed: exited with code 1: made to fail"), "{log}");
-    // Mended, it is wanted back by hand.
+    // After the fix, fail back manually.
     pair.trouble("pi", "fail-start", false);
     let (code, said) = pair.latido("pi", &["failback", "--group", "web"]);
     assert_eq!(code, 0, "{said}");
@@ -64,7 +64,7 @@ fn a_group_whose_start_hangs_is_released_when_its_time_is_over() {
     let log = pair.log("pi");
     assert!(log.contains("timed out and was killed"), "{log}");
     assert_no_sleeper(&pair, "pi");
-    // It works again, which nobody has told. When the other node dies, it is tried.
+    // The script is fixed without the daemon's knowledge. It is retried when the other node dies.
     pair.trouble("pi", "hang-start", false);
     pair.node("laptop").power_cut().unwrap();
     pair.owned("pi");
@@ -80,8 +80,8 @@ fn assert_no_sleeper(pair: &Pair, node: &str) {
     .unwrap();
 }
 
-/// The owner is told to hand over, but its stop does not work; the other node takes over all the
-/// same, since `stop_failure = "release"`.
+/// The owner's stop fails during a switchover. The other node still takes over, because
+/// `stop_failure = "release"`.
 fn stop_trouble(kind: &str) -> Pair {
     let setup = Setup { stop_timeout: ms(2000), ..Setup::default() };
     let pair = Pair::running(setup);
@@ -97,7 +97,7 @@ fn stop_trouble(kind: &str) -> Pair {
     let record = pair.record();
     assert_eq!(record.last().map(String::as_str), Some("laptop start"), "{record:?}");
     assert!(record.iter().any(|call| call == "pi stop"), "{record:?}");
-    // The address was taken away although the script before it failed.
+    // The address was removed although the script before it failed.
     assert_eq!(pair.holders(), ["laptop"]);
     pair
 }
@@ -134,7 +134,7 @@ fn a_group_that_cannot_be_stopped_stays_blocked_if_so_wanted() {
     })
     .unwrap();
     theirs.never("claimed by this node");
-    // Stopped by hand, and told so: the group moves.
+    // The group moves once the administrator has stopped it manually and confirmed that.
     pair.trouble("pi", "fail-stop", false);
     let (code, said) = pair.latido("pi", &["failback", "--group", "web"]);
     assert_eq!(code, 0, "{said}");
@@ -153,7 +153,7 @@ fn both_nodes_failing_to_start_leave_the_group_alone_and_say_so() {
         mark.wait("start failed on this node");
         mark.wait("no node is able and willing to run it");
     }
-    // Nobody tries again and again.
+    // There is no retry loop.
     let record = pair.record();
     wait::never(pair.setup.dead * 2, "another attempt", || {
         Some(pair.record()).filter(|now| *now != record)
@@ -175,8 +175,8 @@ fn an_engine_killed_in_the_middle_of_a_start_leaves_no_script_behind() {
     pair.wait("the script to sleep", || hangs(pair.node("pi").processes()));
     let ours = pair.mark("pi");
     pair.trouble("pi", "hang-start", false);
-    // Whatever it left half done is stopped first; a start that went on behind the daemon's back
-    // could end after that stop, and the service would run where nobody knows of it.
+    // The half-finished start is stopped first. If it continued unsupervised, it could finish after
+    // that stop and leave the service running unnoticed.
     pair.kill("pi", pair.node("pi").engine().expect("an engine").pid);
     ours.wait("engine restarted");
     pair.settled("pi");

@@ -1,4 +1,4 @@
-//! Fence devices that fail: reported before they are needed, and never a reason to take a group.
+//! Failing fence devices: they are reported before they are needed, and never justify a takeover.
 use super::scene::Pair;
 use crate::world::{GROUP, VIRTUAL};
 use latido_lab::wait;
@@ -49,7 +49,7 @@ fn nobody_takes_over_while_the_device_fails_until_somebody_vouches() {
     assert_eq!(code, 0, "{said}");
     pair.owned("laptop");
     assert_eq!(pair.fence_of("laptop", "pi")["proof"], "word");
-    // The word is over as soon as the node is heard again; it leaves the group where it is.
+    // The confirmation expires as soon as the node is heard again; the group does not move.
     pair.boot("pi");
     pair.met();
     pair.settled(GROUP, "laptop");

@@ -4,7 +4,8 @@ use crate::world::{GROUP, VIRTUAL};
 use latido_lab::wait;
 use std::time::Duration;
 
-/// The address came to `owner` only after the strip had been told to switch the other node off.
+/// Asserts that `owner` got the address only after the power strip received the command to switch
+/// the other node off.
 fn taken_after_off(pair: &Pair, owner: &str, off: &str) {
     let taken = pair.lab.ownership().of(VIRTUAL).last().expect("it was taken").clone();
     assert_eq!(taken.node, owner);
@@ -48,7 +49,7 @@ fn with_every_path_cut_the_owner_shoots_and_the_other_node_waits_for_it() {
     pair.wait("laptop to be shot and switched on again", || {
         (pair.orders() == ["off laptop", "on laptop"]).then_some(())
     });
-    // It has not seen pi since it started: it neither shoots nor takes anything, and says so.
+    // It has not seen pi since it started, so it neither fences nor takes over, and reports that.
     let text = pair.problem("laptop", &["pi has not been seen since this node started"]);
     assert!(text.contains("latido confirm-dead pi"), "{text}");
     let moved = || (pair.holders(VIRTUAL) != ["pi"]).then(|| pair.holders(VIRTUAL));
@@ -79,7 +80,7 @@ fn a_node_that_cannot_stop_its_service_is_shot_by_the_other_one() {
 fn a_node_that_cannot_stop_its_service_resets_itself_where_that_is_wanted() {
     let pair = Pair::with("rule = \"assume-dead\"\nstop_failure = \"reset\"");
     pair.make_stubborn("pi");
-    // A command would end with the node on which it waits.
+    // A command-line client would be killed along with the node that it waits on.
     let reply = pair.lab.node("pi").ask(&serde_json::json!({ "command": "standby" })).unwrap();
     assert_eq!(reply["ok"], true, "{reply}");
     pair.owned("laptop");

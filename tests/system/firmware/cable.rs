@@ -12,7 +12,7 @@ fn a_board_takes_its_keys_once() {
     let (code, said) = site.provision("laptop", &[]);
     assert_eq!(code, 0, "{said}");
     assert!(said.contains("start 2 (it was told to)") && said.contains("keys 1"), "{said}");
-    // Whoever comes next, on whatever line, changes nothing.
+    // Provisioning it again changes nothing, on any serial line.
     let (code, refused) = site.provision("pi", &[]);
     assert!(code == 1 && refused.contains("--erase"), "{refused}");
     let (_, after) = site.board_tool("pi", "identify", &[]);

@@ -3,10 +3,10 @@ use super::scene::Site;
 use crate::world::{GROUP, NODES, VIRTUAL};
 use std::time::{Duration, Instant};
 
-/// What the board waits for after its start, and after a cut, before it cuts the other node.
+/// How long the board waits after booting, and after a cut, before it fences the other node.
 const HOLD: Duration = Duration::from_secs(30);
 
-/// The relays of `laptop` and `pi`: the order of the alphabet.
+/// The relays of `laptop` and `pi`, in alphabetical order.
 const AT_REST: [bool; 2] = [false, false];
 
 #[test]
@@ -28,7 +28,7 @@ fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
     let hangs = site.lab.node("pi").freeze();
     let cut = site.wait("the relay of pi", || (site.relays() == [false, true]).then(Instant::now));
     assert_eq!(site.acted("laptop", "start", from), [""; 0], "its service may still run on pi");
-    // What the relay does.
+    // Simulate the relay's effect.
     site.cut_power("pi");
     let taken = site.taken_by("laptop");
     site.wait("the service", || (site.acted("laptop", "start", from) == ["db"]).then_some(()));
@@ -39,7 +39,7 @@ fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
     site.settled(GROUP, "laptop");
     site.never_two();
 
-    // `laptop` hangs right after that: its service waits until it may be cut.
+    // `laptop` hangs right afterwards: its service waits until the node may be fenced.
     site.lab.node("laptop").freeze();
     let again = site
         .wait_long("the relay of laptop", || (site.relays() == [true, false]).then(Instant::now));
@@ -53,7 +53,7 @@ fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
 fn the_board_obeys_the_owner_and_gives_the_power_back_when_it_is_reset() {
     let site = Site::fencing();
     site.older_than(HOLD);
-    // Whoever holds no lease is not obeyed.
+    // A request from a node without a lease is refused.
     let (code, said) = site.latido("laptop", &["fence", "pi", "--yes-really"]);
     assert!(code == 1 && said.contains("from a node whose lease it voted for"), "{said}");
     assert_eq!((site.relays(), site.holders(VIRTUAL)), (AT_REST, vec!["pi".to_owned()]));

@@ -33,7 +33,7 @@ fn the_memory_is_enough() {
     let site = Site::running();
     let from = site.cut_power("pi");
     site.within_bound("taken over", from, site.taken_by("laptop"));
-    // `pi` has no daemon now: its line is free for the question.
+    // No daemon is running on `pi` now, so its serial line is free for the query.
     site.lab.node("pi").power_on().unwrap();
     let (code, said) = site.board_tool("pi", "identify", &[]);
     assert_eq!(code, 0, "{said}");
@@ -47,7 +47,7 @@ fn the_memory_is_enough() {
 #[test]
 fn whichever_cable_is_cut_there_is_one_owner() {
     let site = Site::running();
-    // Between the nodes: each sees only the board.
+    // Cut the link between the nodes: each sees only the board.
     site.lab.node("laptop").set_cable("pair", false).unwrap();
     for (node, peer) in [(NODES[0], NODES[1]), (NODES[1], NODES[0])] {
         site.wait_status(node, "the peer is dead", |status| {
@@ -57,7 +57,7 @@ fn whichever_cable_is_cut_there_is_one_owner() {
         });
     }
     site.stays(Some("pi"), site.bound * 2);
-    // And the owner's line to the board: it is alone, the other one is not.
+    // Also cut the owner's line to the board: only the owner is isolated.
     let line = site.lab.cable(0).unwrap();
     line.set(CableEnd::First, false);
     line.set(CableEnd::Second, false);
@@ -67,7 +67,7 @@ fn whichever_cable_is_cut_there_is_one_owner() {
     line.set(CableEnd::Second, true);
     site.lab.node("laptop").set_cable("pair", true).unwrap();
     site.settled(GROUP, "laptop");
-    // The line of the one that stays: the owner dies, and the other has no majority.
+    // Cut the standby's line: when the owner dies, the standby has no majority.
     let line = site.lab.cable(0).unwrap();
     line.set(CableEnd::First, false);
     line.set(CableEnd::Second, false);
@@ -103,7 +103,7 @@ fn a_board_that_is_reset_or_loses_power_moves_nothing() {
     site.stays(Some("pi"), site.bound);
     site.power_board();
     starts("power came on", 4);
-    // It remembers nothing: while it waits, two nodes without it are no majority for a takeover.
+    // The board has lost its state. While it waits, there is no majority for a takeover.
     site.cut_power("pi");
     site.stays_gone();
     site.taken_by("laptop");
@@ -115,14 +115,14 @@ fn a_frozen_board_moves_nothing() {
     let site = Site::running();
     let board = site.board().expect("a board");
     let node = site.lab.node(WITNESS);
-    // Its clock runs on, and its watchdog …
+    // First its clock and watchdog keep running during the freeze.
     node.signal(board, Signal::STOP).unwrap();
     site.witness_is("dead");
     site.stays(Some("pi"), site.bound);
     node.signal(board, Signal::CONT).unwrap();
     site.witness_is("alive");
     site.votes();
-    // … and stands still: it comes back and knows nothing of the time between.
+    // Then they stop too: the board resumes unaware that time has passed.
     site.order("stop");
     site.witness_is("dead");
     let cut = site.cut_power("pi");
@@ -138,7 +138,7 @@ fn garbage_on_its_lines_costs_nothing() {
     let site = Site::running();
     let noise: Vec<u8> = (0..3000_u32).map(|at| (at * 197 % 251) as u8).collect();
     let mut runs = vec![noise, vec![0x55; 3000], vec![0; 500], vec![0xFF; 3000]];
-    // Frames of the cable that nobody prepared it with, and halves of them.
+    // Unexpected provisioning frames, whole and truncated.
     runs.push([&[0_u8, 3, 0xA5, 0x7F, 0][..], &[0, 2, 0xA5][..], &[0x99; 1400][..], &[0]].concat());
     for bytes in &runs {
         for line in 0..2 {
@@ -169,7 +169,7 @@ fn a_second_witness_by_mistake_makes_no_second_owner() {
     site.stays_with_one(LONG);
     site.lab.node("laptop").set_cable("pair", true).unwrap();
     site.lab.node("twin").power_cut().unwrap();
-    // The mistake is undone: a board that starts anew is heard again.
+    // Recovery from the mistake: the board is heard again after a reset.
     site.order("system_reset");
     site.witness_is("alive");
     site.never_two();
@@ -183,7 +183,7 @@ fn the_pico_votes_too() {
     // No bound: the emulator is slower than the chip.
     site.taken_by("laptop");
     site.never_two();
-    // A loss of power of the board costs its memory, not its key.
+    // A power cut clears the board's memory, but not its key.
     site.cut_board();
     site.power_board();
     site.lab.node("pi").power_on().unwrap();

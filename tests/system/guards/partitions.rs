@@ -1,17 +1,17 @@
-//! Two owners: for how long, with the guards and without; and how that is reported.
+//! Split brain: how long it lasts with and without the guards, and how it is reported.
 use super::scene::{Pair, Setup};
 use crate::world::ms;
 use latido_lab::wait;
 use std::time::{Duration, Instant};
 
-/// Where everything breaks.
+/// Where the network is partitioned.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Cut {
-    /// The heartbeat links (crossover, serial), which are apart from the LAN.
+    /// The heartbeat links (crossover, serial), which are separate from the LAN.
     Heartbeats,
-    /// The peer is cut off from everybody.
+    /// The peer is completely isolated.
     Peer,
-    /// The owner is cut off from everybody.
+    /// The owner is completely isolated.
     Owner,
     /// The nodes are cut from each other; the client and the gateway reach both.
     Between,
@@ -20,7 +20,7 @@ enum Cut {
 /// How long a cut lasts.
 const LASTS: Duration = Duration::from_secs(4);
 
-/// For how long there were two owners, and for how long the client could have met both.
+/// How long there were two owners, and how long the client could have reached both.
 fn two_owners(cut: Cut, guards: bool) -> (Duration, usize) {
     let settle = guards.then_some(ms(1_500));
     let lan = cut != Cut::Heartbeats;
@@ -55,9 +55,9 @@ fn for_how_long_there_are_two_owners_before_and_with_the_guards() {
             Cut::Heartbeats | Cut::Peer => {
                 assert_eq!((with, served), (Duration::ZERO, 1), "{cut:?}");
             }
-            // Nobody can tell the owner that somebody else has taken over, but it has no clients.
+            // The owner cannot learn of the takeover, but it has no clients.
             Cut::Owner => {}
-            // Both are as good: what the guards see is the same on both sides.
+            // A tie: the guards see the same on both sides.
             Cut::Between => {}
         }
     }
@@ -93,13 +93,13 @@ fn both_sides_tell_who_held_what_for_how_long() {
         let (theirs, rest) = rest.split_once(" there, ").unwrap();
         let ours = rest.split(" here;").next().unwrap();
         let spans = [seconds(theirs), seconds(ours)];
-        // Each was an owner for as long as both were, at least; heartbeats tell it a little late.
+        // Each node was an owner for at least the overlap; heartbeats report that slightly late.
         let least = both.saturating_sub(pair.setup.interval * 4).as_secs_f64();
         assert!(spans.iter().all(|span| *span >= least), "{line}: both for {both:?}");
     }
 }
 
-/// `1.25 s`, `980 ms`.
+/// Parses a duration such as `1.25 s` or `980 ms`.
 fn seconds(span: &str) -> f64 {
     let (number, unit) = span.trim().split_once(' ').unwrap_or_else(|| panic!("{span}"));
     let number: f64 = number.parse().unwrap_or_else(|why| panic!("{span}: {why}"));

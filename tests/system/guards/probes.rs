@@ -9,7 +9,7 @@ fn heartbeats_lost_while_the_lan_is_whole_move_nothing() {
     let pair = Pair::running(Setup { lan: false, settle: None, ..Setup::default() });
     let (begin, from) = (Instant::now(), pair.end_of_log("laptop"));
     pair.cut_crossover_and_serial(true);
-    // The interface of the owner: its address in the laboratory.
+    // The MAC address is that of the owner's interface in the lab.
     let words =
         ["heartbeats lost, but the peer still answers for 10.77.0.100", "02:00:4c:61:00:00"];
     pair.logged("laptop", from, &words);
@@ -26,7 +26,7 @@ fn heartbeats_lost_while_the_lan_is_whole_move_nothing() {
     .unwrap();
     let log = pair.log_since("laptop", from);
     assert_eq!(log.matches("heartbeats lost, but the peer").count(), 1, "{log}");
-    // The owner may be cut off later: then it is taken over.
+    // When the links are restored, the group is still on its owner.
     pair.cut_crossover_and_serial(false);
     pair.met();
     pair.settled("web", "pi");
@@ -51,7 +51,7 @@ fn a_frozen_owner_is_taken_over_once_its_kernel_is_silent() {
     let pair = Pair::running(Setup { settle: None, ..Setup::default() });
     let frozen = pair.lab.node("pi").freeze();
     pair.answered_by("laptop");
-    // Whatever the client was told by the frozen node's kernel came before.
+    // Any reply to the client from the frozen node's kernel came before the takeover.
     let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from;
     assert!(taken - frozen >= pair.setup.dead - pair.setup.interval, "{:?}", taken - frozen);
     pair.lab.node("pi").thaw();
@@ -59,8 +59,8 @@ fn a_frozen_owner_is_taken_over_once_its_kernel_is_silent() {
     pair.met();
 }
 
-/// Prints by how much the probe delays a takeover after a power cut: not at all, if it is answered
-/// by nobody between `warn` and `dead`.
+/// Prints how much the probe delays a takeover after a power cut: not at all if it gets no reply
+/// between `warn` and `dead`.
 #[test]
 fn a_power_cut_is_taken_over_with_and_without_the_probe() {
     let mut medians = Vec::new();

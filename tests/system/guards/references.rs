@@ -1,4 +1,4 @@
-//! References: a node that lost its own connection neither keeps nor takes a group.
+//! Reference hosts: a node that has lost connectivity neither keeps nor takes a group.
 use super::scene::{GATEWAY, Pair, Setup};
 use crate::world::ms;
 use latido_lab::{CLIENT, wait};
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
     let pair = Pair::running(Setup::default());
     let (begin, from) = (Instant::now(), pair.end_of_log("pi"));
-    // The owner's way to its clients is gone; the nodes hear each other on every path.
+    // The owner cannot reach its clients; all links between the nodes still work.
     for other in [CLIENT, GATEWAY] {
         pair.cut("pi", other, true);
     }
@@ -21,7 +21,7 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
         let mut problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
         problems.find(|one| one.contains("this node reaches 0 of 1 reference hosts")).map(drop)
     });
-    // It is as good as the other again: nothing moves back by that.
+    // Its connectivity equals its peer's again, which causes no failback.
     for other in [CLIENT, GATEWAY] {
         pair.cut("pi", other, false);
     }
@@ -44,7 +44,7 @@ fn a_reference_that_comes_and_goes_moves_nothing() {
         pair.cut("pi", GATEWAY, false);
         pair.reaches("pi", 1);
     }
-    // And one that is gone for both.
+    // A reference host that is unreachable from both nodes.
     for node in ["pi", "laptop"] {
         pair.cut(node, GATEWAY, true);
     }

@@ -1,5 +1,5 @@
-//! Machines that look like the silent node and are not: a router that answers for everybody, a
-//! reference that is that node itself. Also the override of what holds a takeover back.
+//! Hosts that can be confused with the silent node: a router that answers for every address, and a
+//! reference host that is the node itself. Also the override for a blocked takeover.
 use super::scene::{Pair, Setup};
 use crate::world::ms;
 use latido_lab::{CLIENT, wait};
@@ -21,11 +21,12 @@ fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
         let pair = Pair::running(Setup { lan, ..APART });
         let router = pair.proxy();
         let words = ["on eth0", "answers ARP for addresses that are not its own", "proxy ARP"];
-        // A reload looks round anew; else it is noticed within a minute.
+        // A reload probes again; otherwise it is detected within a minute.
         let (code, said) = pair.latido("laptop", &["reload"]);
         assert_eq!(code, 0, "{said}");
         pair.complains("laptop", &words);
-        // The owner's kernel is still known from it: while only heartbeats are lost, nothing moves.
+        // The owner's kernel is still distinguished from the router: if only heartbeats are lost,
+        // nothing moves.
         if !lan {
             let from = pair.end_of_log("laptop");
             pair.cut_crossover_and_serial(true);
@@ -61,7 +62,7 @@ fn a_node_that_boots_alone_takes_over_beside_such_a_router() {
 
 #[test]
 fn a_reference_that_is_the_silent_node_does_not_count() {
-    // Its address on the LAN, where no heartbeats go, alone; then both nodes and the router.
+    // First only its address on a LAN without heartbeats; then both nodes and the router.
     for (lan, hosts) in [
         (false, "\"10.77.0.1\""),
         (true, "\"10.77.0.1\", \"10.77.0.2\", \"10.77.0.254\""),
@@ -71,7 +72,7 @@ fn a_reference_that_is_the_silent_node_does_not_count() {
         let pair = Pair::running(setup);
         pair.logged("laptop", 0, &["10.77.0.1", "is the peer or a floating address"]);
         if hosts.contains("254") {
-            // Whoever is cut off is still told by the router.
+            // The router still lets a node detect that it is isolated.
             pair.isolate("laptop", true);
             pair.complains("laptop", &["web is not taken over", "0 reference hosts, pi reached 1"]);
             pair.isolate("laptop", false);
@@ -84,7 +85,7 @@ fn a_reference_that_is_the_silent_node_does_not_count() {
 
 #[test]
 fn a_reference_that_is_reached_through_the_silent_node_does_not_count() {
-    // It is another address of the owner's machine, and the way to it leads there.
+    // The reference host is another address of the owner, and is routed through it.
     let pair = Pair::off(Setup { hosts: "\"10.88.0.1\"", ..Setup::default() });
     for (node, command) in [
         ("pi", "ip address add 10.88.0.1/32 dev lo"),
@@ -103,12 +104,12 @@ fn a_reference_that_is_reached_through_the_silent_node_does_not_count() {
 
 #[test]
 fn whatever_holds_a_takeover_back_can_be_overruled() {
-    // An answer for the owner's address.
+    // The owner's address still responds.
     let pair = Pair::running(APART);
     pair.cut_crossover_and_serial(true);
     pair.complains("laptop", &["pi still responds on its addresses"]);
     pair.overrule();
-    // References that went down with the owner; and the same for a node that never heard it.
+    // Reference hosts that went down with the owner, whether or not the node ever heard the owner.
     for heard in [true, false] {
         let setup = Setup { settle: Some(ms(1_500)), hosts: "\"10.77.0.254\"", ..APART };
         let pair = if heard { Pair::running(setup) } else { Pair::off(setup) };
@@ -131,7 +132,7 @@ fn two_nodes_that_boot_together_with_different_keys_have_one_owner() {
     let pair = Pair::off(Setup { lan: true, ..APART });
     pair.write("laptop", "keys", &format!("use 1\n1 {}\n", "a5".repeat(32)));
     pair.start_all();
-    // Nodes are counted in the order of their names: `laptop` is the first.
+    // Nodes are numbered in name order, so `laptop` is first.
     pair.owned("laptop");
     pair.complains("pi", &["web is not taken over", "laptop still responds"]);
     pair.complains("pi", &["its frames fail authentication"]);

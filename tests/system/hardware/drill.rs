@@ -1,4 +1,4 @@
-//! `latido drill` on a real pair: what it does, finds, and leaves as it was.
+//! `latido drill` on a real pair: its actions, its findings, and what it leaves unchanged.
 use super::PAIR;
 use crate::world::{PROGRAM, Scene, group_of};
 use latido_lab::{CROSSOVER, LAN};
@@ -14,7 +14,7 @@ fn pair(extra: &str) -> Scene {
     scene
 }
 
-/// Waits until `node` has every link to the other one both ways.
+/// Waits until every link from `node` to its peer works in both directions.
 fn linked(scene: &Scene, node: &str) {
     scene.wait_status(node, "every link works both ways", |status| {
         let peer = status["nodes"].as_array()?.iter().find(|node| node["me"] == false)?;
@@ -22,7 +22,7 @@ fn linked(scene: &Scene, node: &str) {
     });
 }
 
-/// What a step came to, and its text.
+/// A step's result and text.
 fn step(report: &Value, name: &str) -> (String, String) {
     let steps = report["steps"].as_array().expect("steps");
     let step = steps.iter().find(|step| step["step"] == name);
@@ -92,7 +92,7 @@ fn a_pair_that_is_not_in_order_is_told_and_not_touched() {
 #[test]
 fn whoever_stands_there_is_told_what_to_pull_and_to_push() {
     let scene = pair("");
-    // Told to the drill only: the pin is not there, and whoever pushes it is this test.
+    // Only the drill reads this: the pin does not exist, and the test simulates the button.
     scene.toml(&format!("{PAIR}[panel]\nbutton = \"gpiochip9:1\"\n"));
     let pi = scene.lab.node("pi");
     let runtime = pi.runtime_dir().display().to_string();
@@ -111,7 +111,7 @@ fn whoever_stands_there_is_told_what_to_pull_and_to_push() {
         pi.set_cable(network, true).expect("plugged in");
     }
     said("hold this node's button");
-    // The drill fetches the group back so soon that this command may see it come back, and say so.
+    // The drill moves the group back so quickly that this command may see that and report it.
     let _ = scene.latido("pi", &["standby", "--group", "web"]);
     let text = said("left out\n");
     for line in ["passed    cables", "passed    panel"] {

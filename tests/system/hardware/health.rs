@@ -1,4 +1,4 @@
-//! Tests that an unhealthy node gives up its groups while it still can.
+//! Tests that an unhealthy node releases its groups while it still can.
 use super::PAIR;
 use crate::world::{Scene, node_of};
 use latido_lab::Exit;
@@ -47,11 +47,11 @@ fn a_disk_that_turns_read_only_costs_the_groups_until_it_is_mended() {
     scene.wait_status("pi", "that it is fit", |status: &Value| {
         (!standby(status) && status["unfit"].as_array().is_some_and(Vec::is_empty)).then_some(())
     });
-    // It fails back by itself: so it is configured.
+    // It fails back automatically, as configured.
     scene.settled("web", "pi");
 }
 
-/// pi, started alone, and its card, which is mounted with these options.
+/// Starts pi alone, with its SD card mounted with these options.
 fn alone(options: &str) -> (Scene, String) {
     let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{HEALTH}").replace("\"30s\"", "\"2s\""));
@@ -79,7 +79,7 @@ fn where_nobody_else_can_a_sick_node_goes_on() {
     on_pi(&scene, &["mount", "-o", "remount,ro", &card]);
     scene.logged("pi", 0, &["unhealthy", "mounted read-only"]);
     scene.settled("web", "pi");
-    // The other one comes, and takes it from there.
+    // The other node starts and takes the group over.
     scene.start("laptop");
     scene.settled("web", "laptop");
 }

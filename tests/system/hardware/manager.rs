@@ -5,10 +5,10 @@ use rustix::process::Signal;
 use std::os::unix::net::UnixDatagram;
 use std::time::{Duration, Instant};
 
-/// The service manager would kill an engine that was silent for so long.
+/// The service manager would kill an engine that was silent for this long.
 const LIMIT: Duration = Duration::from_secs(2);
 
-/// Receives until `end`: how many times the engine has vouched for itself, and the longest pause.
+/// Receives until `end`. Returns the number of keep-alive notifications and the longest gap.
 fn vouched(manager: &UnixDatagram, end: Instant) -> (u32, Duration) {
     let (mut count, mut longest, mut last) = (0, Duration::ZERO, Instant::now());
     let mut buffer = [0; 1000];
@@ -26,7 +26,7 @@ fn vouched(manager: &UnixDatagram, end: Instant) -> (u32, Duration) {
 #[test]
 fn a_slow_heartbeat_is_no_reason_to_be_killed_and_a_stopped_engine_is() {
     let scene = Scene::pair();
-    // An interval that is longer than the manager's patience.
+    // An interval longer than the service manager's watchdog timeout.
     let slow = PAIR
         .replace("interval = \"50ms\"", "interval = \"10s\"")
         .replace("warn = \"500ms\"", "warn = \"30s\"")
@@ -69,7 +69,7 @@ fn a_slow_heartbeat_is_no_reason_to_be_killed_and_a_stopped_engine_is() {
 
     let engine = pi.engine().expect("an engine");
     pi.signal(engine.pid, Signal::STOP).unwrap_or_else(|why| panic!("{why}"));
-    // What was on its way.
+    // Drain the notifications that are still in flight.
     vouched(&manager, Instant::now() + LIMIT / 4);
     let (count, _) = vouched(&manager, Instant::now() + LIMIT);
     assert_eq!(count, 0, "a stopped engine vouches for nothing");

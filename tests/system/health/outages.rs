@@ -65,7 +65,7 @@ fn what_starts_nowhere_is_tried_in_turns_and_the_all_clear_is_good_news() {
     assert!(down.is_urgent && names_once && down.title.len() < 100, "{down:?}");
     wait_health(&scene, "down", None);
     scene.logged("laptop", 0, &["start failed: "]);
-    // Nobody gives a command, and it is not the preferred node that was repaired.
+    // Recovery needs no command, although the repaired node is not the preferred one.
     site.set(&scene, "laptop", Flaw::Broken, false);
     let back = site.alert(&scene, 1);
     assert!(!back.is_urgent && back.title.starts_with("web is back on laptop after"), "{back:?}");

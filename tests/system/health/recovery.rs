@@ -28,7 +28,7 @@ fn with_default_settings_a_healthy_peer_serves_within_a_minute() {
     });
     served.expect("the promise");
 
-    // One command, on the other node, and pi could take it again.
+    // One command on the other node makes pi a candidate again.
     assert_eq!(web(&scene, "laptop")["candidates"], serde_json::json!(["laptop"]));
     assert_eq!(scene.latido("laptop", &["resource", "clear", "web"]).0, 0);
     scene.wait("pi to forget", || {
@@ -45,7 +45,7 @@ fn a_check_that_fails_everywhere_does_not_move_the_group_again_and_again() {
     let first = term();
     NODES.iter().for_each(|node| site.set(&scene, node, Flaw::Wrong, true));
     wait_health(&scene, "failing", Some("laptop"));
-    // Each has its turn: the one that was repaired would be found.
+    // The nodes are tried in turn, so a repaired one would be found.
     wait_health(&scene, "failing", Some("pi"));
     scene.stays(Some("pi"), Duration::from_secs(16));
     assert_eq!((term() - first, site.alerts().len()), (2, 1));
@@ -100,7 +100,7 @@ fn a_script_that_does_not_know_status_is_called_only_when_its_group_comes_or_goe
         let by = &group_of(status, "web")?["resources"][1]["watched_by"];
         by.as_str()?.contains("does not know `status`").then_some(())
     });
-    // Nor by a new engine, which finds the group running.
+    // A new engine finds the group running and does not restart it either.
     let engine = scene.node("pi").engine().expect("it runs").pid;
     scene.node("pi").signal(engine, Signal::KILL).expect("killed");
     scene.logged("pi", 0, &["found running here and kept"]);

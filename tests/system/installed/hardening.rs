@@ -5,7 +5,7 @@ use super::{ADDRESS, CONFIG, install, pair};
 
 const DROP_INS: &str = "/etc/systemd/system/latido.service.d";
 const BREAKS: &str = "the hardening of latido.service";
-/// What needs no more than the file as it is shipped.
+/// Features that work with the drop-in as shipped.
 const WORKS: &str = r#"
 [[group]]
 name = "data"
@@ -49,7 +49,7 @@ resources = [{ address = "10.88.0.100/24", interface = "eth0" }]
 [[sync]]
 paths = ["/srv/my files"]
 "#;
-/// What the file breaks.
+/// Features that the drop-in breaks.
 const BROKEN: &str = r#"
 [[group]]
 name = "data"
@@ -80,7 +80,7 @@ fn harden(node: &Machine, tables: &str) {
     ));
 }
 
-/// Adds the lines that `latido check` asks for; what it says then.
+/// Adds the lines that `latido check` suggests, and returns its output afterwards.
 fn follow_advice(node: &Machine) -> String {
     let said = node.does("latido check");
     let advice =
@@ -171,7 +171,7 @@ fn files_are_copied_with_the_lines_that_check_names_also_after_the_machines_sshd
     let list = "cd '/srv/my files' && stat -c '%n %U %G %a %s' a a/hostname";
     laptop.until("copied", || laptop.run(list).text == pi.does(list));
 
-    // Its unit takes /run/sshd along, without which no sshd serves a connection.
+    // Stopping the unit removes /run/sshd, which every sshd needs to serve a connection.
     pi.does("systemctl start ssh && systemctl stop ssh && ! test -e /run/sshd");
     laptop.does("systemctl restart latido");
     pi.does("touch '/srv/my files/later'");
@@ -183,7 +183,7 @@ fn check_names_what_the_hardening_breaks() {
     let [pi, _laptop] = pair();
     pi.does("mknod /dev/ttymxc0 c 207 16; install /bin/true /home/notify");
     harden(&pi, BROKEN);
-    // As the drop-in of an earlier version has it.
+    // An earlier version's drop-in has this line.
     pi.does(&format!("echo NoNewPrivileges=yes >> {DROP_INS}/hardening.conf"));
     let said = pi.does("systemctl daemon-reload && latido check");
     let lasting = ["breaks mount /mnt", "may break /etc/site/web"];

@@ -1,5 +1,5 @@
-//! Machines that run the real systemd: its process 1, journal and control groups, and this
-//! machine's programs, in namespaces of their own.
+//! Machines that run the real systemd (process 1, journal and control groups) and the host's
+//! programs, in their own namespaces.
 use crate::world::SOON;
 use latido_testing::TempDir;
 use std::fs;
@@ -8,7 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Where the package is, as `./test` makes it.
+/// The path of the package that `./test` builds.
 pub(super) fn package() -> PathBuf {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/packages");
     let architecture = output(Command::new("dpkg").arg("--print-architecture"));
@@ -16,7 +16,7 @@ pub(super) fn package() -> PathBuf {
     let files = fs::read_dir(&dir).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut fitting: Vec<PathBuf> =
         files.filter(|path| path.to_string_lossy().ends_with(&ending)).collect();
-    // A former version may lie beside it.
+    // The directory may also contain an older version.
     fitting.sort_by_key(|path| path.metadata().and_then(|known| known.modified()).ok());
     fitting.pop().unwrap_or_else(|| {
         panic!(
@@ -33,22 +33,22 @@ pub(super) fn output(command: &mut Command) -> String {
     String::from_utf8_lossy(&done.stdout).into_owned()
 }
 
-/// What a command came to.
+/// The result of a command.
 #[derive(Debug)]
 pub(super) struct Ran {
     pub(super) code: Option<i32>,
-    /// What it printed, errors too.
+    /// Its standard output and standard error.
     pub(super) text: String,
 }
 
-/// A machine; it ends with this value, and leaves nothing.
+/// A machine. Dropping it stops the machine and cleans up.
 pub(super) struct Machine {
     name: String,
     pub(super) dir: Arc<TempDir>,
     boot: Child,
-    /// systemd's, as seen from here.
+    /// The PID of its systemd, as seen from the host.
     pub(super) pid: u32,
-    /// Its network. The other machine's `eth0` stays when this one is switched off.
+    /// Its network namespace, kept so that the peer's `eth0` survives when this machine is off.
     _network: fs::File,
 }
 
@@ -101,12 +101,12 @@ impl Machine {
         Arc::new(dir)
     }
 
-    /// Runs the script `boot` through `wrapper`, with its arguments from the name on.
+    /// Runs the script `boot` through `wrapper`; `arguments` starts with the machine's name.
     pub(super) fn boot(dir: Arc<TempDir>, wrapper: &[&str], arguments: &[&str]) -> Machine {
         let name = arguments[0];
         let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/installed/boot");
         let log = fs::File::create(dir.join("boot.log")).expect("a log");
-        // It ends with this test, however that ends.
+        // The machine is killed when the test exits, for whatever reason.
         let mut boot = Command::new("setpriv")
             .args(["--pdeathsig", "KILL"])
             .args(wrapper)
@@ -119,7 +119,7 @@ impl Machine {
             .expect("util-linux is installed");
         let started = Instant::now();
         let pid = loop {
-            // `unshare` has taken the place of the script, and has one child.
+            // `unshare` has replaced the script and has one child.
             let children = format!("/proc/{0}/task/{0}/children", boot.id());
             let name = fs::read_to_string(format!("/proc/{}/comm", boot.id())).unwrap_or_default();
             let child = fs::read_to_string(children).unwrap_or_default();
@@ -135,7 +135,7 @@ impl Machine {
         Machine { name: name.to_owned(), dir, boot, pid, _network: network }
     }
 
-    /// Runs a shell's command line there.
+    /// Runs a shell command on the machine.
     pub(super) fn run(&self, line: &str) -> Ran {
         let done = Command::new("nsenter")
             .args(["--target", &self.pid.to_string(), "--all"])
@@ -149,7 +149,7 @@ impl Machine {
         Ran { code: done.status.code(), text }
     }
 
-    /// The same, which must succeed; what it printed.
+    /// Runs a shell command that must succeed, and returns its output.
     pub(super) fn does(&self, line: &str) -> String {
         let ran = self.run(line);
         assert!(ran.code == Some(0), "{}: {line}: {ran:?}", self.name);
@@ -167,7 +167,7 @@ impl Machine {
         self.does("ip -o address show").contains(&format!(" {address}/"))
     }
 
-    /// Waits until it is so; shows the journal if that never comes.
+    /// Waits for a condition; prints the journal on timeout.
     pub(super) fn until(&self, what: &str, mut so: impl FnMut() -> bool) {
         let begun = Instant::now();
         while !so() {
@@ -182,7 +182,7 @@ impl Machine {
 }
 
 impl Machine {
-    /// Whether its process 1 has ended.
+    /// Whether its process 1 has exited.
     pub(super) fn is_off(&mut self) -> bool {
         self.boot.try_wait().expect("a child").is_some()
     }
@@ -199,7 +199,7 @@ impl Machine {
 impl Drop for Machine {
     fn drop(&mut self) {
         let group = self.control_group();
-        // Process 1 ends with `unshare`, and everything in the machine with that.
+        // Killing `unshare` kills process 1, and with it every process of the machine.
         let _ = self.boot.kill();
         let _ = self.boot.wait();
         let begun = Instant::now();
@@ -210,7 +210,7 @@ impl Drop for Machine {
 }
 
 impl Machine {
-    /// The branch that the script has made.
+    /// The control group that the script created.
     fn control_group(&self) -> Option<PathBuf> {
         let mounts = fs::read_to_string("/proc/mounts").ok()?;
         let mut mounts = mounts.lines().map(|line| line.split(' ').collect::<Vec<_>>());
@@ -219,7 +219,7 @@ impl Machine {
     }
 }
 
-/// Removes a control group with those below; false while a process is left.
+/// Removes a control group recursively; returns false while it still has a process.
 fn removed(group: &Path) -> bool {
     for entry in fs::read_dir(group).into_iter().flatten().flatten() {
         if entry.path().is_dir() {

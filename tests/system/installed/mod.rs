@@ -1,7 +1,7 @@
 //! Latido as it is installed: the package, the unit, the real systemd.
 //!
-//! Root is needed, systemd, dpkg, and the package that `./test` makes. Each machine is this one's
-//! own system in namespaces of its own ([`machine`]); nothing of it is changed.
+//! Requires root, systemd, dpkg, and the package that `./test` builds. Each machine runs the host's
+//! system in its own namespaces ([`machine`]); the host is not modified.
 mod apply;
 mod disk;
 mod hardening;
@@ -50,7 +50,7 @@ resources = [
   { address = "10.88.0.100/24", interface = "eth0" },
 ]
 "#;
-/// Mounts what stands for the shared disk.
+/// Mounts a substitute for the shared disk.
 const DISK: &str = "#!/bin/sh
 case $1 in
 start) mkdir -p /srv/data && mount -t tmpfs disk /srv/data && touch /srv/data/table;;
@@ -63,8 +63,8 @@ const DATABASE: &str = "[Service]
 ExecStartPre=/usr/bin/test -e /srv/data/table
 ExecStart=/usr/bin/sleep infinity
 ";
-/// A daemon that a script starts itself, and that speaks to the service manager as Apache and
-/// MariaDB do: it names itself as the main process, and says at its end that the service stops.
+/// A daemon that a script starts directly. It notifies the service manager as Apache and MariaDB
+/// do: it declares itself the main process, and reports on exit that the service is stopping.
 const WEB: &str = "#!/bin/sh
 speak() { systemd-notify \"$@\" || true; }
 case $1 in
@@ -99,7 +99,7 @@ fn install(machine: &Machine) -> String {
     machine.does("dpkg --install /opt/latido.deb")
 }
 
-/// What a node says of the resource at this place of its only group.
+/// The status of the resource at this index in a node's only group.
 fn resource(machine: &Machine, place: usize) -> Value {
     let status = machine.run("latido status --json").text;
     let status: Value = serde_json::from_str(&status).unwrap_or_default();
@@ -118,7 +118,7 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
         assert_eq!(broken, "", "the pages lead where they say");
     }
 
-    // Without a configuration it is started once, and says what is missing.
+    // Without a configuration it is started once, and reports what is missing.
     assert_ne!(pi.run("systemctl start latido").code, Some(0));
     let said = pi.does("systemctl status latido --no-pager -l || true");
     assert!(said.contains("no configuration") && said.contains("latido init"), "{said}");
@@ -129,7 +129,7 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
         node.does("systemctl enable --now latido");
     }
     pi.until("serving", || pi.has(ADDRESS));
-    // The disk is there for the whole machine, not for Latido alone.
+    // The mount is visible to the whole machine, not only to Latido.
     pi.does("mountpoint /srv/data && systemctl is-active database");
     let environment = pi.does("cat /run/web.environment");
     assert!(environment.contains("LATIDO_GROUP=data"), "{environment}");
@@ -137,7 +137,7 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
     let status = || pi.unit("StatusText");
     pi.until("telling", || status().contains("runs data") && status().contains("laptop alive"));
 
-    // Whatever the group's daemons say to the service manager, it believes Latido alone.
+    // The service manager accepts notifications only from Latido, not from the group's daemons.
     let main = pi.unit("MainPID");
     pi.does("latido standby");
     laptop.until("serving", || laptop.has(ADDRESS));
@@ -146,8 +146,8 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
     pi.does("latido failback && latido takeover");
     pi.until("serving again", || pi.has(ADDRESS));
 
-    // Everything of the unit is killed, while somebody edits the file: the next start goes on with
-    // what is left, by what was in force.
+    // The whole unit is killed while the file is being edited. The next start adopts what is still
+    // running, and uses the last active configuration.
     pi.does("echo 'half a li' >> /etc/latido/latido.toml");
     pi.does("systemctl kill --signal=KILL latido");
     pi.until("started again", || pi.unit("MainPID") != main && pi.unit("SubState") == "running");
@@ -158,7 +158,7 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
 
     pi.does("cp /etc/site/latido.toml /etc/latido/");
 
-    // A new version: the old one goes on until somebody says otherwise.
+    // After an upgrade the old version keeps running until it is restarted.
     let main = pi.unit("MainPID");
     let said = install(&pi);
     assert!(said.contains("keeps running until you run: systemctl restart latido"), "{said}");
@@ -182,7 +182,7 @@ fn hardened_and_killed_its_addresses_are_reached_again() {
     let [pi, laptop] = pair();
     install(&pi);
     pi.does("cp /etc/site/latido.toml /etc/site/keys /etc/latido/");
-    // Groups of addresses and units alone.
+    // Groups with only addresses and units.
     pi.does("sed -i '/script =/d; /service =/d' /etc/latido/latido.toml");
     pi.does("systemctl start latido");
     let answers = || laptop.run("ping -c 1 -W 1 10.88.0.100").code == Some(0);
@@ -190,7 +190,7 @@ fn hardened_and_killed_its_addresses_are_reached_again() {
     let drop_in = "/etc/systemd/system/latido.service.d";
     let example = "/usr/share/doc/latido/examples/hardening.conf";
     pi.does(&format!("mkdir {drop_in} && cp {example} {drop_in} && systemctl daemon-reload"));
-    // Its gate was left by a start that had all rights; the next one may not look at programs.
+    // A fully privileged run left its gate behind; the next run may not inspect BPF programs.
     let main = pi.unit("MainPID");
     pi.does("systemctl kill --signal=KILL latido");
     pi.until("started again", || pi.unit("MainPID") != main && pi.unit("SubState") == "running");
@@ -213,12 +213,12 @@ fn a_manager_that_reboots_for_a_hung_engine_does_not_for_a_wrong_file() {
     pi.does("systemctl start latido");
     pi.until("serving", || pi.has(ADDRESS));
     assert!(!pi.is_off());
-    // The engine hangs: the machine is to end, and its namespaces with it.
+    // The engine hangs: the machine must go down, along with its namespaces.
     pi.does("kill -STOP $(pgrep -f '^latido engine')");
     pi.until_off();
 }
 
-/// What the router gives out, by systemd-networkd on both sides.
+/// The settings that the router assigns; both sides use systemd-networkd.
 const ROUTER: &str = "[Match]
 Name=eth0
 [Network]
@@ -279,7 +279,7 @@ fn what_a_machine_has_by_dhcp_and_slaac_is_its_own_and_stays() {
             assert!(text.contains("DHCP"), "{text}");
         }
     }
-    // A group's address beside them comes and goes.
+    // A floating address is added and removed alongside them.
     install(&laptop);
     for node in [&pi, &laptop] {
         node.does("cp /etc/site/latido.toml /etc/site/keys /etc/latido/");
@@ -297,13 +297,13 @@ fn what_a_machine_has_by_dhcp_and_slaac_is_its_own_and_stays() {
     assert_eq!(network_of(&pi), before, "the addresses and their routes stay");
 }
 
-/// Addresses and routes, without what counts down.
+/// Addresses and routes, without their remaining lifetimes.
 fn network_of(machine: &Machine) -> String {
     let address = "ip -o address show dev eth0 | sed 's/\\\\.*//'";
     machine.does(&format!("{address}; ip route; ip -6 route | sed 's/ expires [0-9]*sec//'"))
 }
 
-/// Prints each relative link of the pages here that leads nowhere.
+/// Prints each broken relative link in the pages under the current directory.
 const LINKS: &str = r#"find . -name '*.md' | while read -r page; do
     grep -oE '\]\([^)#:]+' "$page" | cut -c3- | while read -r target; do
         [ "$target" = https ] || [ -e "$(dirname "$page")/$target" ] || echo "$page: $target"

@@ -1,5 +1,5 @@
-//! Users that the static program cannot look up by itself, and an upgrade that finds programs which
-//! others than root can change.
+//! Users that the static binary cannot look up by itself, and an upgrade that finds programs
+//! writable by non-root users.
 use super::{ADDRESS, install, pair};
 
 /// A user, and a second group of that user, that only libnss-systemd knows (nss-systemd(8)).

@@ -37,13 +37,14 @@ fn the_same_key_under_another_name_is_named() {
 
 #[test]
 fn a_wrong_key_and_another_clusters_stranger_get_no_such_hint() {
-    // The right name and a wrong key: that is said, and nothing of names.
+    // Right name, wrong key: the log reports the key and does not mention names.
     let scene = at_odds(|text| text, "77");
     scene.logged("pi", 0, &["frames from node laptop", "fail authentication"]);
     scene.logged("pi", 0, &["node laptop is unreachable: its frames on"]);
     let text = problems(&scene, "pi");
     assert!(text.contains("fail authentication") && !text.contains("right key"), "{text}");
-    // Another name and another key: a stranger, of whom a few frames are counted and nothing said.
+    // Different name and key: an unrelated cluster. A few frames are counted, and nothing is
+    // logged.
     let scene = at_odds(|text| text.replace("\"Home\"", "\"office\""), "77");
     scene.wait_status("pi", "some of its frames are let through", |status| {
         (status["counters"]["foreign"].as_u64()? > 20).then_some(())

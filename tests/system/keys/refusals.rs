@@ -1,5 +1,5 @@
-//! Key changes in the wrong order: what would lock a node out changes nothing, and says what comes
-//! first.
+//! Key changes in the wrong order: a step that would lock a node out is refused, and the error says
+//! what to do first.
 use super::{key, keys_of, pair, refused};
 use crate::world::{Scene, fixture};
 use std::path::Path;
@@ -24,13 +24,13 @@ fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
     said(&shown, &[&line]);
     let added = keys_of(&scene, "pi");
     said(&refused(&scene, "pi", &["use", "2"]), &["laptop did not accept", "--without laptop"]);
-    // By hand it is no better.
+    // A manual edit is refused too.
     scene.write("pi", "keys", &added.replace("use 1", "use 2"));
     let (code, text) = scene.latido("pi", &["reload"]);
     assert_eq!(code, 1, "{text}");
     said(&text, &["laptop did not accept", "latido key use 2 --without laptop"]);
     scene.write("pi", "keys", &added);
-    // Another key of the same number is not the key.
+    // A different key with the same number does not count.
     scene.write("laptop", "keys", &added.replace(&line[2..], &"77".repeat(32)));
     assert_eq!(scene.latido("laptop", &["reload"]).0, 0);
     said(&refused(&scene, "pi", &["use", "2"]), &["laptop did not accept"]);
@@ -40,7 +40,8 @@ fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
         &["key 2 is different", "key retire 2"],
     );
 
-    // In order: laptop gets it, pi uses it; the old one is not retired while laptop uses it.
+    // The correct order: laptop gets the key, then pi activates it. The old key cannot be retired
+    // while laptop uses it.
     scene.write("laptop", "keys", &added);
     let (code, text) = scene.latido("laptop", &["reload"]);
     assert_eq!(code, 0, "{text}");
@@ -52,7 +53,7 @@ fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
     assert_eq!(code, 1, "{text}");
     said(&text, &["laptop still uses key 1"]);
     scene.write("pi", "keys", &added.replace("use 1", "use 2"));
-    // Nobody knows what a silent node has, unless somebody vouches for it.
+    // A silent node's keys are unknown, unless the administrator confirms them.
     key(&scene, "laptop", &["use", "2"]);
     let (code, text) = scene.latido("laptop", &["stop"]);
     assert_eq!(code, 0, "{text}");
@@ -108,7 +109,7 @@ fn heartbeats_authkeys_are_rotated_in_place_and_a_checksum_is_no_key() {
     for node in ["pi", "laptop"] {
         assert!(!scene.log(node).contains("is late"), "{}", scene.log(node));
     }
-    // The same by hand, each step on both nodes: a third key comes, is used, and the second goes.
+    // The same manually, each step on both nodes: add a third key, activate it, remove the second.
     let second = text(&out);
     let third = "3 sha1 another-secret-of-some-length\n";
     for lines in [

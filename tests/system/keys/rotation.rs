@@ -1,4 +1,4 @@
-//! A pair whose key is changed under load: every heartbeat is there, in order, and nothing moves.
+//! Key rotation under load: no heartbeat is lost or reordered, and no group moves.
 use super::{WEB, key, keys_of, pair};
 use crate::world::Scene;
 use latido_core::id::NodeId;
@@ -53,14 +53,15 @@ fn hex(text: &str) -> [u8; 32] {
     bytes.try_into().expect("32 bytes")
 }
 
-/// The key of this number in a key file.
+/// The key with this number in a key file.
 fn secret(text: &str, number: u8) -> [u8; 32] {
     let start = format!("{number} ");
     let line = text.lines().find(|line| line.starts_with(&start)).expect("a line");
     hex(line[start.len()..].trim())
 }
 
-/// Of one node: one incarnation, numbers that grow, no frame missing; the keys in order.
+/// Asserts that a node's frames have one incarnation and increasing numbers, with none missing.
+/// Returns the keys used, in order.
 fn unbroken(frames: &[Vec<u8>], node: usize, keys: &Keys) -> Vec<u8> {
     let (mut last, mut used): (Option<(Header, u16)>, Vec<u8>) = (None, Vec::new());
     let mut clear = [0; FRAME_MAX];
@@ -110,7 +111,7 @@ fn a_running_pair_gets_another_key_without_a_lost_heartbeat_or_a_takeover() {
     assert!(text.contains("latido key use 2") && text.contains("laptop"), "{text}");
     let mode = std::fs::metadata(&file).expect("there").permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
-    // As scp does it.
+    // Copy the file as scp would.
     let copy = scene.lab.node("laptop").dir().join("copy");
     std::fs::copy(&file, &copy).expect("copied");
     let text = key(&scene, "laptop", &["add", "--from", &copy.display().to_string()]);
@@ -152,7 +153,7 @@ fn a_running_pair_gets_another_key_without_a_lost_heartbeat_or_a_takeover() {
     scene.answered_by(&client, "pi");
     assert_eq!(client.missed(since, Instant::now()).order, ["pi"], "served by pi all the time");
     scene.logged("pi", 0, &["laptop", "now uses key 2 for its frames"]);
-    // A new start goes by the new keys alone.
+    // After a restart only the new keys are used.
     scene.lab.node("laptop").power_cut().expect("it was on");
     scene.boot("laptop");
     scene.met();

@@ -1,4 +1,4 @@
-//! `latido advise`, and what `latido status` says of the links, on a network made worse.
+//! `latido advise` and the link statistics of `latido status`, on a degraded network.
 use super::scene::{Links, running};
 use crate::world::{Scene, node_of, run};
 use latido_core::wire::Header;
@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 const INTERVAL_MS: u64 = 10;
-/// A thousand heartbeats, on a busy machine too.
+/// Enough for a thousand heartbeats, even on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);
 const ETHERTYPE_IPV4: u16 = 0x0800;
 /// Ethernet, IPv4 without options, UDP.
@@ -26,14 +26,14 @@ fn lan(scene: &Scene, fate: Impairment) {
 }
 
 fn advice(scene: &Scene) -> (i32, Value) {
-    // From outside: the node itself is busy with the tap.
+    // Run from outside, because the node itself is busy with the tap.
     let place = scene.lab.node("laptop").runtime_dir().display().to_string();
     let (code, text, complaint) = run(&["advise", "--json", "--runtime-dir", &place]);
     let answer = serde_json::from_str(&text);
     (code, answer.unwrap_or_else(|why| panic!("{why}: {text}{complaint}")))
 }
 
-/// Ends the tap, whatever becomes of the test.
+/// Stops the tap, even if the test fails.
 struct Ends(Arc<AtomicBool>);
 
 impl Drop for Ends {
@@ -42,8 +42,8 @@ impl Drop for Ends {
     }
 }
 
-/// When each frame of `pi` that was newer than all before it came to `laptop`, as its network
-/// interface saw it, until `end`.
+/// Records until `end` when frames from `pi` arrive at the interface of `laptop`. Only frames newer
+/// than all previous ones count.
 fn tap(end: &AtomicBool) -> Vec<Instant> {
     let links = netlink::NetlinkSocket::open().expect("a socket").links().expect("links");
     let eth0 = links.iter().find(|link| link.name == "eth0").expect("eth0");
@@ -84,7 +84,7 @@ fn what_is_advised_on_a_jittery_link_is_confirmed_by_a_replay_of_its_gaps() {
                 .then_some(answer)
         })
         .unwrap();
-        // As much again, which the advice has not seen.
+        // Collect as many samples again, which the advice was not based on.
         let seen = enough["measured"]["peers"][0]["gaps"]["count"].as_u64().expect("a number");
         wait::until(PATIENCE, "as much again", || {
             let (_, answer) = advice(&scene);
@@ -109,7 +109,7 @@ fn what_is_advised_on_a_jittery_link_is_confirmed_by_a_replay_of_its_gaps() {
     assert!(gaps.len() >= 1_500, "{} gaps", gaps.len());
     assert!(alarms(dead) as f64 <= told.ceil(), "{} alarms, told {told}", alarms(dead));
     assert!(told < 1.0, "{answer}");
-    // It is no better than it has to be, and what is measured is what was on the wire.
+    // The advice is not overly cautious, and the measurements match what was on the wire.
     assert!(alarms(2_500 * INTERVAL_MS) > 10, "the network is not bad enough");
     assert!(dead <= 500_000, "{answer}");
     let longest = answer["measured"]["peers"][0]["gaps"]["longest_us"].as_u64().expect("longest");

@@ -6,7 +6,7 @@ use latido_lab::{CROSSOVER, Exit, LAN, Switch};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// Waits until `laptop` says this of `pi`: in its status, among its events, and in its log.
+/// Waits until `laptop` reports this cause for `pi` in its status, events and log.
 fn said(scene: &Scene, from: usize, cause: &str, words: &[&str]) {
     scene.wait_status("laptop", format!("pi is silent because: {cause}"), |status| {
         let pi = node_of(status, "pi")?;
@@ -40,7 +40,7 @@ fn a_stopped_daemon_on_a_living_machine_hangs() {
     let (scene, from) = scene();
     scene.lab.node("pi").freeze();
     said(&scene, from, "hung", &["still responds", "10.77."]);
-    // It is told no longer once it is back.
+    // The diagnosis is cleared once the peer is back.
     scene.lab.node("pi").thaw();
     scene.met();
     let status = scene.status("laptop");
@@ -51,7 +51,7 @@ fn a_stopped_daemon_on_a_living_machine_hangs() {
 fn a_firewall_is_named_before_a_hung_daemon() {
     let scene = running(Switch::Bridge, Links::Lan, 100);
     let from = scene.log("laptop").len();
-    // As a distribution's own: what is asked for comes in, and what answers.
+    // Like a distribution's default firewall: only allowed services and replies are accepted.
     let rules = "table inet filter { chain input { type filter hook input priority 0; policy drop; \
                  iif lo accept; ct state established,related accept; ip protocol icmp accept; }; }";
     for node in ["pi", "laptop"] {
@@ -85,7 +85,7 @@ fn a_pulled_cable_is_named() {
 #[test]
 fn a_console_on_the_line_is_told() {
     let (scene, from) = scene();
-    // It starts anew, and a kernel writes to its serial port.
+    // It reboots, and the kernel writes to its serial port.
     scene.lab.node("pi").power_cut().unwrap();
     let (cable, end) = (scene.lab.cable(0).expect("a cable"), AtomicBool::new(false));
     cable.set(CableEnd::First, true);

@@ -1,4 +1,4 @@
-//! `direct = true`: a cable from machine to machine that goes dark.
+//! `direct = true`: loss of carrier on a direct cable between two machines.
 use super::scene::{Bare, SERVED, link};
 use crate::world::{GROUP, PROGRAM, SOON};
 use latido_lab::pair::{Expect, PairLink, PairSettings};
@@ -6,7 +6,7 @@ use latido_lab::{CROSSOVER, Pair};
 use std::path::Path;
 use std::time::Duration;
 
-/// Long enough for a busy machine: `warn` is 2.4 s then, and nobody takes that for `dead`.
+/// Long enough for a busy machine: `warn` is then 2.4 s, which cannot be mistaken for `dead`.
 const DEAD: Duration = Duration::from_secs(8);
 
 fn start(links: Vec<PairLink>) -> (Pair, String) {
@@ -16,7 +16,7 @@ fn start(links: Vec<PairLink>) -> (Pair, String) {
     (pair, owner)
 }
 
-/// What is said of the crossover of a node, until it contains `words`.
+/// Waits until the status of a node's crossover link contains `words`.
 fn told(pair: &Pair, node: &str, words: &str) {
     let said = || {
         let status = pair.lab.node(node).status().ok()?;

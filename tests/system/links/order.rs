@@ -1,4 +1,4 @@
-//! Two nodes that list the same links in another order.
+//! Two nodes that list the same links in a different order.
 use super::scene::{Bare, link, toml};
 use crate::world::GROUP;
 use latido_lab::cable::CableEnd;
@@ -11,7 +11,7 @@ fn links_listed_in_another_order_are_told_with_the_cure() {
     let bare = Bare::new(&here);
     bare.write("laptop", "latido.toml", &toml(&there));
     bare.start_all();
-    // While every path works nothing is amiss, and nothing moves.
+    // While all links work there is no problem, and nothing moves.
     bare.met();
     bare.settled(GROUP, "pi");
     for place in 0..2 {
@@ -44,7 +44,7 @@ fn links_listed_in_another_order_are_told_with_the_cure() {
     bare.settled(GROUP, "pi");
 }
 
-/// `latido check` of both files: its code, and all that it says.
+/// Runs `latido check` on both files; returns its exit code and output.
 fn checked(files: &[String; 2]) -> (i32, String) {
     let (code, out, err) =
         crate::world::run(&["check", "--config", &files[0], "--config", &files[1]]);

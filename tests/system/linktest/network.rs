@@ -1,4 +1,4 @@
-//! UDP links between machines of a laboratory, and links that a daemon uses.
+//! UDP links between lab machines, and links that a daemon is using.
 use super::{CONFIG, said};
 use crate::world::{PROGRAM, SOON, Scene};
 use latido_lab::{Exit, LAN};
@@ -37,7 +37,7 @@ fn a_daemon_at_the_other_end_answers_and_the_one_here_is_asked() {
     for link in [&["udp", "eth0"][..], &["eth0", "broadcast"], &["serial", &serial]] {
         said(&test(&scene, "pi", link), 0, "none", &["works both ways with laptop"]);
     }
-    // The daemon has answered a test, and believes in no node by it.
+    // The daemon answered the test, but does not treat it as a sign that the node is alive.
     let status = scene.status("laptop");
     let state = &crate::world::node_of(&status, "pi").expect("pi")["state"];
     assert!(state != "alive" && state != "late", "{status:#}");

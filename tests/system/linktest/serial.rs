@@ -3,7 +3,7 @@ use super::line::{DAEMON, Far, Line, NOBODY};
 use super::{Place, said, world};
 use std::process::{Command, Stdio};
 
-/// The verdict on a line with this other end.
+/// The verdict for a serial line with this remote end.
 fn verdict(far: Far, args: &[&str]) -> (i32, serde_json::Value) {
     let line = Line::new(far);
     let place = Place::new(&line.device);
@@ -15,7 +15,7 @@ fn a_good_line_works_both_ways_without_the_daemon_taking_us_for_its_peer() {
     let found = verdict(DAEMON, &[]);
     said(&found, 0, "none", &["works both ways with laptop", "round trip"]);
     assert_eq!(found.1["heard_by"][0][0], "laptop");
-    // By its name in the configuration too.
+    // The line's name in the configuration works too.
     let line = Line::new(DAEMON);
     let place = Place::new(&line.device);
     said(&place.test(&[&line.path()]), 0, "none", &["works both ways with laptop"]);
@@ -74,7 +74,7 @@ fn without_a_configuration_the_port_can_be_tested_all_the_same() {
         (NOBODY, 1, "silence"),
     ] {
         let line = Line::new(far);
-        // An empty place instead of /etc.
+        // An empty location instead of /etc.
         let none = ["--runtime-dir", "/nonexistent/latido"];
         let path = line.path();
         let args = [&["link", "test", "--json", "serial", &path, "--seconds", "1"], &none[..]];

@@ -3,10 +3,10 @@ use super::board::Board;
 use super::site::Site;
 use std::time::Instant;
 
-/// The first serial line's modem control register: in loop-back with its outputs low, what comes in
-/// reads low. (No emulated cable carries the lines themselves.)
+/// Sets the first serial line's modem control register to loopback with its outputs low, so the
+/// inputs read low. (No emulated cable carries the modem lines.)
 const LOW: &str = "o /b 0x2fc 0x10";
-/// As the driver had set it.
+/// Restores the driver's setting.
 const HIGH: &str = "o /b 0x2fc 0x0b";
 
 #[test]
@@ -28,7 +28,7 @@ fn modem_lines_that_drop_are_asked_about_and_move_nothing() {
     let log = site.log(1);
     assert!(log.contains("the peer's modem lines have dropped"), "{log}");
     assert!(log.contains("probing it on all links"), "{log}");
-    // It answers: silence would have been believed by now.
+    // The peer responds; otherwise it would be declared dead within this time.
     std::thread::sleep(std::time::Duration::from_secs(5));
     let status =
         site.until(1, "together with its peer", |status| status["nodes"][0]["state"] == "alive");

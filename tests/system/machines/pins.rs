@@ -1,5 +1,5 @@
-//! Pins of the kernel's simulated chip: a relay that really switches the other machine off, a wire
-//! that beats, lamps and a button. The test is the electrician.
+//! Pins of the kernel's simulated GPIO chip: a relay that really switches the other machine off, a
+//! heartbeat wire, LEDs and a button. The test simulates the wiring.
 use super::board::Board;
 use super::chip::{self, level, pull};
 use super::site::{Kit, LONG, Site, up};
@@ -37,8 +37,7 @@ alarm = "gpiochip0:6"
 button = "!gpiochip0:7"
 "#;
 
-/// Joins a machine's pin 2 to the other's pin 3, over a serial line that the daemon knows nothing
-/// of.
+/// Connects a machine's pin 2 to the other's pin 3, over a serial line unknown to the daemon.
 const WIRE: &str = r#"
 world=$(echo /sys/devices/platform/gpio-sim.0/gpiochip*)
 stty -F /dev/witness raw -echo
@@ -54,7 +53,7 @@ while read -r level; do
 done </dev/witness &
 "#;
 
-/// Two PCs with such a chip.
+/// Two PCs with the simulated chip.
 fn pair(config: &str, script: &str, extra: [&[std::path::PathBuf]; 2]) -> Site {
     let module = chip::module();
     let site = Site::new(&Kit {
@@ -114,7 +113,7 @@ fn lamps_a_button_and_a_wire_that_beats() {
         until(&site, 1 - owner, STANDBY, true);
     };
     lamps(0);
-    // To ground, and let go again: too short, and long enough.
+    // Pull the pin to ground and release it: first too briefly, then for long enough.
     let push = |seconds: f32| {
         let world = "$(echo /sys/devices/platform/gpio-sim.0/gpiochip*)";
         let line = format!("{world}/sim_gpio{BUTTON}/pull");
@@ -129,7 +128,7 @@ fn lamps_a_button_and_a_wire_that_beats() {
     site.taken_by(1, pushed);
     lamps(1);
     assert_eq!(site.owners(pushed), ["alpha", "beta"]);
-    // Every path for frames is cut, but the wire still beats: the owner's loop turns.
+    // All links are cut, but the wire still pulses, so the owner's main loop is running.
     let cut = Instant::now();
     site.isolate(true);
     let taken = site.taken_by(0, cut);

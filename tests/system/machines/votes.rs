@@ -1,4 +1,4 @@
-//! Two machines and a microcontroller that votes: never two owners, whatever stands still.
+//! Two machines and a microcontroller witness: never two owners, whichever of them freezes.
 use super::board::Board;
 use super::parts::target;
 use super::site::{Kit, NODES, Site, up};
@@ -33,7 +33,7 @@ impl Drop for Three {
     }
 }
 
-/// All three at work: `alpha` owns the group, and the board's vote is given to it.
+/// Starts all three: `alpha` owns the group and has the board's vote.
 fn three() -> Three {
     let folder = Folder::new();
     let line = |number: usize| {
@@ -66,7 +66,7 @@ fn three() -> Three {
 }
 
 impl Three {
-    /// Waits until a failure more would stop nothing: a witness votes ten seconds after its start.
+    /// Waits until another failure can be tolerated: a witness votes ten seconds after it starts.
     fn all_vote(&self) {
         self.site.met();
         for node in [0, 1] {
@@ -105,7 +105,7 @@ fn the_boards_vote_decides() {
     three.lines[0].set(CableEnd::Second, true);
     three.all_vote();
     assert_eq!(three.site.owners(cut), NODES, "who comes back takes nothing");
-    // A plug pulled.
+    // A power cut.
     let cut = three.site.machines[1].cut();
     let taken = three.site.taken_by(0, cut);
     println!("{} has taken over {:?} after the cut", NODES[0], taken - cut);
@@ -116,7 +116,7 @@ fn the_boards_vote_decides() {
 fn an_owner_that_stood_still_lets_go() {
     let mut three = three();
     let lease = three.lease();
-    // Its clocks run on without it: nothing is left of its lease when it wakes.
+    // Its clocks keep running while it is frozen, so its lease has expired when it resumes.
     let frozen = Instant::now();
     three.site.machines[0].signal(Signal::STOP);
     three.site.taken_by(1, frozen);
@@ -124,7 +124,7 @@ fn an_owner_that_stood_still_lets_go() {
     three.site.machines[0].signal(Signal::CONT);
     three.all_vote();
     assert_eq!(three.site.owners(woken), NODES[1..], "its clocks have jumped");
-    // They stand still with it: it believes in the rest of its lease, until it hears who owns now.
+    // Its clocks freeze too: it considers its lease valid until it hears from the new owner.
     let by_term = |site: &Site| site.log(1).contains("owns it with a higher term");
     assert!(!by_term(&three.site), "{}", three.site.log(1));
     let frozen = Instant::now();

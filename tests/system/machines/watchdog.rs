@@ -1,5 +1,4 @@
-//! Tests that a node whose engine hangs, or whose stop does, is really reset; one that is stopped
-//! is not.
+//! Tests that a node is really reset when its engine or a stop hangs, but not after a clean stop.
 use super::board::Board;
 use super::machine::{Machine, Plan};
 use super::site::{KEYS, LONG};
@@ -40,7 +39,7 @@ case $1 in
 esac
 "#;
 
-/// Starts the daemon, and waits for longer than the watchdog would.
+/// Starts the daemon and waits longer than the watchdog timeout.
 const UP: &str = r#"
 latido run --config /etc/latido/latido.toml >/tmp/log 2>&1 &
 running "the group runs"
@@ -71,7 +70,7 @@ impl DerefMut for Alone {
     }
 }
 
-/// Plays `before`, starts the daemon and waits for longer than the watchdog would, plays `after`.
+/// Runs `before`, starts the daemon, waits longer than the watchdog timeout, then runs `after`.
 fn play(watchdog: &Watchdog, config: &str, before: &str, after: &str) -> Alone {
     let folder = Folder::new();
     let ends = ["one", "two"].map(|end| folder.path().join(end));
@@ -95,7 +94,7 @@ fn play(watchdog: &Watchdog, config: &str, before: &str, after: &str) -> Alone {
     Alone { machine: Machine::start(folder.path(), &plan), _cable: cable, _folder: folder }
 }
 
-/// What resets the machine.
+/// The device that resets the machine.
 struct Watchdog {
     hardware: &'static [&'static str],
     drivers: &'static [&'static str],
@@ -116,7 +115,7 @@ fn majority() -> String {
         .replace("serial = \"/dev/ttyS1\"", "serial = \"/dev/ttyS1\"\nbaud = 115200")
 }
 
-/// What a test of this device has left before the machine started.
+/// The saved result of a test of this device from an earlier boot.
 const TESTED: &str = "mkdir -p /var/lib/latido\nprintf '4\\nanother boot\\n3500\\n3750\\n' \
                       >/var/lib/latido/watchdog-test-i6300ESB-timer\n";
 const FREEZE: &str = r#"
@@ -141,7 +140,7 @@ fn an_engine_that_hangs_costs_its_machine() {
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
 fn the_kernels_own_timer_does_it_where_nothing_else_is() {
-    // What is configured is not there: the next in the order of trust applies, and status says so.
+    // The configured device does not exist: the next most trusted one is used, and status shows it.
     let config = PAIR.replace("/dev/watchdog0", "/dev/watchdog7");
     let mut machine = play(&SOFTWARE, &config, "", FREEZE);
     machine.until("petted", START);
@@ -157,7 +156,7 @@ fn the_kernels_own_timer_does_it_where_nothing_else_is() {
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
 fn an_orderly_stop_and_a_crash_of_the_engine_reset_nothing() {
-    // An engine needs seconds to start here: its successor must be there in time.
+    // An engine takes seconds to start here, and its successor must be up before the timeout.
     let config = PAIR.replace("\"4s\"", "\"15s\"");
     let script = r#"
 old=$(engine)
@@ -184,7 +183,7 @@ poweroff -f
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
 fn a_lease_that_ends_with_a_hanging_stop_costs_the_machine() {
-    // The own reset hangs too, so that the watchdog is the only one left.
+    // Self-fencing hangs too, which leaves only the watchdog.
     let config =
         majority() + "[self_fence]\ncommand = [\"/bin/sleep\", \"1000\"]\ntakes = \"1s\"\n";
     let mut machine = play(&HARDWARE, &config, VOTE, VOTE_LOST);
@@ -198,7 +197,7 @@ fn a_lease_that_ends_with_a_hanging_stop_costs_the_machine() {
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
 fn who_cannot_stop_something_resets_itself() {
-    // Whoever holds the device is named; what is left is the machine's own reboot.
+    // The process that holds the device is named; the fallback is for the machine to reboot itself.
     let held = "exec 7>/dev/watchdog0\n(while :; do echo >&7; sleep 1; done) &\n";
     let mut machine = play(&HARDWARE, &majority(), &(held.to_owned() + VOTE), VOTE_LOST);
     machine.until("petted", START);

@@ -1,5 +1,5 @@
-//! The founding cluster: its `mon.cf` and `auth.cf` as they stand, a name, a web and an IMAP server
-//! on each node, and the page as a person sees it.
+//! The founding cluster: its unmodified `mon.cf` and `auth.cf`, a DNS, a web and an IMAP server on
+//! each node, and the status page in a browser.
 use super::desk::{self, add_user, curl};
 use super::scene::{ADDRESS, Site};
 use crate::world::{NODES, fixture};
@@ -43,7 +43,7 @@ const FILES: [(&str, &str); 5] = [
     ),
     ("snmpd.conf", "rocommunity public\nproc named\nproc absent\n"),
 ];
-/// What only the test of all built-in monitors asks. The last three stand in for real ones.
+/// Servers used only by the test of all built-in monitors. The last three are mocks.
 const MORE_SERVERS: [(&str, &str); 8] = [
     ("snmpd", "SNMP_PERSISTENT_DIR=/usr/srv exec snmpd -f -Lo -C -c snmpd.conf"),
     (
@@ -80,7 +80,7 @@ const MORE_SERVERS: [(&str, &str); 8] = [
     ),
 ];
 
-/// Gives each node a /usr of its own, the names of the cluster, and its servers.
+/// Gives each node its own /usr, the cluster's host names, and its servers.
 fn equip(site: &Site) {
     let shared = site.shared.0.display().to_string();
     site.shared.write("hosts", HOSTS);
@@ -105,7 +105,7 @@ fn equip(site: &Site) {
     }
 }
 
-/// Opens the page in a browser; what it shows. With a file it leaves a picture there.
+/// Opens the page in a browser and returns its contents. Saves a screenshot if given a file.
 fn seen(site: &Site, picture: &str) -> serde_json::Value {
     let mut command = Command::new("node");
     command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/page/watches.mjs"));
@@ -216,7 +216,7 @@ fn look_and_acknowledge(site: &Site) {
 #[test]
 fn the_built_in_monitors_ask_real_servers() {
     let one = "clusternodo1.cluster.com.ec";
-    // Each with whether it is well.
+    // Each monitor, and whether it should succeed.
     let monitors = [
         ("fping.monitor -r 1 -t 500", true),
         ("fping.monitor -r 0 -t 300 10.77.0.9", false),

@@ -7,7 +7,7 @@ use latido_testing::repository;
 /// One of these is a valid value of each keyword.
 const VALUES: [&str; 7] = ["7", "7m", "yes", "hm", "w:s", "hr {7}", "userfile"];
 
-/// The text of a function of mon.
+/// The source of one of mon's functions.
 fn function(name: &str) -> String {
     let mon = std::fs::read("/usr/sbin/mon").expect("mon is installed");
     let mon = String::from_utf8_lossy(&mon);
@@ -40,7 +40,7 @@ fn each_keyword_of_mon_is_used_or_named() {
     let code = function("read_cf");
     let (globals, others) = (compared(&code, "$1"), compared(&code, "$var"));
     assert!(globals.len() >= 33 && others.len() >= 32, "{globals:?} {others:?}");
-    // Everything that reads a plan, without the parser's own table of keywords.
+    // All code that reads a plan, except the parser's own keyword table.
     let users = std::process::Command::new("grep")
         .args(["-rh", "--include=*.rs", "--exclude=keywords.rs", "--exclude=mon_cf.rs", ""])
         .args([repository("src/mon"), repository("src/config/monitor")])

@@ -94,7 +94,7 @@ fn an_alert_has_a_resource_started_anew() {
         .wait("a restart", || (site.scene.acted("pi", "start", before) == ["httpd"]).then_some(()));
 }
 
-/// 1,000 services in 100 watches, each asked once in a minute by this monitor.
+/// 1,000 services in 100 watches, each checked once a minute by this monitor.
 fn thousand(monitor: &str) -> String {
     let services: String = (0..10)
         .map(|it| {
@@ -108,8 +108,8 @@ fn thousand(monitor: &str) -> String {
         .collect()
 }
 
-/// Sends so many traps a second for ten seconds, each the opposite of the one before it for its
-/// service; and waits until each failure has ended in an outage on both nodes.
+/// Sends traps at this rate for ten seconds, alternating between failure and recovery for each
+/// service. Then waits until both nodes have recorded an outage for each failure.
 fn traps(site: &Site, each_second: u32) {
     let count = each_second * 10;
     site.scene.lab.client(CLIENT).run(move || {
@@ -164,8 +164,8 @@ fn a_thousand_services_are_asked_and_of_a_thousand_traps_a_second_none_is_lost()
     site.scene.settled("web", "pi");
 }
 
-/// Milliseconds of CPU that the processes with these words have used: themselves, and the children
-/// that they have waited for. And their memory (PSS) in KiB.
+/// Resource use of the matching processes: their own CPU time and that of their reaped children in
+/// milliseconds, and their memory (PSS) in KiB.
 fn used(site: &Site, node: &str, word: &str) -> [u64; 3] {
     let mut sum = [0; 3];
     for process in site

@@ -1,10 +1,10 @@
-//! One alert for each failure, whichever node dies or hands over meanwhile.
+//! One alert for each failure, even across a takeover or switchover.
 use super::scene::{ADDRESS, OPEN, Site};
 use crate::world::PROGRAM;
 use crate::world::web::Web;
 use rustix::process::Signal;
 
-/// A service that is asked each second, and alerted once in an hour.
+/// A service that is checked every second and alerts once an hour.
 fn service(name: &str, more: &str) -> String {
     format!(
         "service {name}\ninterval 1s\nmonitor file.monitor\nperiod\nalertevery 1h\n\
@@ -32,7 +32,7 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
     site.alerted("failure acked host @pi");
     site.until_service("laptop", "acked", |it| it["state"] == "failing");
     site.done("laptop", &["monitor", "ack", "host/acked", "on", "my", "way"]);
-    // The power goes while this alert is being sent.
+    // The power fails while this alert is being sent.
     site.scene.wait("an alert that hangs", || site.shared.0.join("waits").exists().then_some(()));
     site.asked_again("pi", "told");
     site.scene.lab.node("pi").power_cut().expect("it was on");
@@ -45,7 +45,7 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
     site.shared.remove("told");
     site.alerted("up told host @laptop");
 
-    // The node that was off hears what it has missed before it watches again.
+    // The node that was off catches up before it resumes monitoring.
     site.scene.boot("pi");
     site.scene.met();
     site.done("pi", &["takeover"]);
@@ -91,7 +91,7 @@ fn handovers_reloads_and_a_killed_watcher_repeat_no_alert() {
     pi.signal(watcher.expect("it runs").pid, Signal::KILL).expect("it lives");
     site.asked_again("pi", "down");
 
-    // A mistake changes nothing, and is said; the right file comes into force.
+    // An invalid file is reported and changes nothing; the corrected file is applied.
     site.write_mon_cf(&(watch(&["down", "new"]) + "alertevery soon\n"));
     let (code, text) = site.scene.latido("pi", &["reload"]);
     assert!(code == 1 && text.contains("`soon`"), "{text}");
@@ -168,7 +168,7 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
     let file = site.shared.write("password", "s3cret\n");
     let send = |words: &str| site.as_client(&format!("{PROGRAM} trap send {words}"));
     let sealed = format!("--user cron --password-file {}", file.display());
-    // With no password, and with one in the clear: as mon's own client sends it.
+    // Without a password, and with a plaintext one, as mon's own client sends it.
     let by_mon = |summary: &str| {
         site.as_client(&format!(
             "perl -MMon::Client -e 'Mon::Client->new(host => \"{ADDRESS}\", username => \"old\", \
@@ -178,7 +178,7 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
     };
     send(&format!("nas/disk stranger --status 1 --to {ADDRESS}"));
     assert_eq!(by_mon("in the clear"), "");
-    // To the node that does not watch.
+    // Send to the node that is not monitoring.
     assert!(
         send(&format!("nas/disk \"it's full\" --status 1 --to 10.77.0.2 {sealed}"))
             .contains("sent")
@@ -283,12 +283,12 @@ fn monitors_and_alerts_find_their_daemon() {
     let lines = "watch host\nservice app\ninterval 1s\nmonitor disk.monitor 90 ;;\nperiod\n\
                  numalerts 1\nalert leave.alert\n";
     let site = Site::new(lines, OPEN, "alert_user = \"root\"\n");
-    // A program of one's own, although a monitor of this name is built in.
+    // A custom program with the same name as a built-in monitor.
     let monitor = "#!/bin/sh\necho $1 $LATIDO_RUNTIME_DIR >> {shared}/seen\n\
                    test ! -e {shared}/full\n";
     site.shared.write("disk.monitor", monitor);
     std::os::unix::fs::symlink(PROGRAM, site.shared.0.join("hb_standby")).expect("linked");
-    // Without the variable it would ask this machine's own daemon.
+    // Without the variable it would contact the test host's own daemon.
     let alert = "#!/bin/sh\n[ \"$LATIDO_RUNTIME_DIR\" ] && exec {shared}/hb_standby\n";
     site.shared.write("leave.alert", alert);
     site.start();

@@ -1,4 +1,4 @@
-//! Host names that the C library does not find and `getent` does, as mDNS names with musl.
+//! Host names that `getent` resolves but the C library does not, such as mDNS names with musl.
 use super::receivers::{broker, certify, mail_server, well};
 use super::world::web::Web;
 use super::world::{PROGRAM, SOON};
@@ -26,7 +26,7 @@ hosts = ["nas.local"]
 check = { http = "http://{host}:8000/watched", every = "1s" }
 "#;
 
-/// The tests' program has glibc, which would ask a real module by itself.
+/// The test binary uses glibc, which would query a real NSS module directly.
 const GETENT: &str = r#"#!/bin/sh
 case "$*" in
 "-s hosts:lab_minimal -- ahosts "*.local) echo "{host}       STREAM $5" ;;

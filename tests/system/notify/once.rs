@@ -1,4 +1,4 @@
-//! Tests that each notification is sent once: whoever dies, whatever is cut.
+//! Tests that each notification is sent once, whichever node or link fails.
 use super::receivers::{titles, well};
 use super::world::SOON;
 use super::world::web::{Got, Web};
@@ -8,7 +8,7 @@ use rustix::process::Signal;
 use serde_json::Value;
 use std::time::Duration;
 
-/// What would be told twice is told within this time.
+/// A duplicate notification would arrive within this time.
 const LATER: Duration = Duration::from_secs(15);
 
 fn hook(path: &str, more: &str) -> String {
@@ -19,7 +19,7 @@ fn hook(path: &str, more: &str) -> String {
 #[test]
 fn a_takeover_is_one_message_though_the_way_was_cut_and_the_desk_has_died() {
     let scene = pair(&hook("/a", ""));
-    // First nobody answers, then the server is ill, then it is well.
+    // The server first does not respond, then returns an error, then succeeds.
     let mut answers = [0, 0, 500].into_iter();
     let answer = move |_: &Got| (answers.next().unwrap_or(200), String::new());
     let web = Web::start(&scene, 8000, answer);
@@ -67,7 +67,7 @@ fn what_the_dying_node_has_told_the_other_one_does_not_repeat() {
     let told = || Some(titles(&web, "/moved")).filter(|titles| !titles.is_empty());
     let told = wait::until(SOON, "the switchover", told).expect("it is told");
     assert_eq!(told, ["web runs on laptop now"]);
-    // Whoever has told it dies a moment later.
+    // The node that sent it dies a moment later.
     std::thread::sleep(Duration::from_millis(500));
     let message: Value = serde_json::from_str(&web.got()[0].body).expect("JSON");
     let node = message["node"].as_str().expect("a node");
@@ -84,7 +84,7 @@ fn who_does_not_get_through_is_helped_by_the_other_one() {
     let scene = pair(&hook("/moved", "events = [\"switchover\"]"));
     let web = Web::start(&scene, 8000, well);
     start(&scene);
-    // That node tells people when both are well.
+    // This node sends the notifications when both are healthy.
     let route = |what: &str| {
         let words = ["ip", "route", what, "prohibit", RECEIVER];
         let (exit, text) = scene.lab.node("laptop").run(words, SOON).expect("it ends");

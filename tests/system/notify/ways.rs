@@ -38,7 +38,7 @@ ping = "http://{host}:8001/alive"
 every = "10s"
 "#;
 
-/// Whom nobody trusts, and who is not there.
+/// An untrusted receiver and an unreachable one.
 const BROKEN: &str = r#"
 [[notify]]
 mail = "other@example.org"
@@ -142,7 +142,7 @@ fn discovery_is_complete(scene: &Scene) {
     }
 }
 
-/// Somebody says on the command line that he takes care of it.
+/// An administrator acknowledges the notification on the command line.
 fn acknowledged(scene: &Scene) {
     let (code, text) = scene.latido("laptop", &["notify", "list"]);
     assert!(code == 0 && text.contains("node:pi  web runs on laptop now: pi is dead"), "{text}");
@@ -180,7 +180,7 @@ fn what_does_not_work_says_why_and_what_to_do() {
     assert!(problem.contains("mail to other@example.org"), "{problem}");
 }
 
-/// Postfix as a machine has it for itself: only its files are the test's own.
+/// A standard local Postfix; only its files are specific to the test.
 const OWN_MAIL: &str = "pickup unix n - n 5 1 pickup\ncleanup unix n - n - 0 cleanup\n\
     qmgr unix n - n 300 1 qmgr\nrewrite unix - - n - - trivial-rewrite\nbounce unix - - n - 0 bounce\n\
     defer unix - - n - 0 bounce\ntrace unix - - n - 0 bounce\nvirtual unix - n n - - virtual\n\
@@ -189,7 +189,7 @@ const OWN_MAIL: &str = "pickup unix n - n 5 1 pickup\ncleanup unix n - n - 0 cle
 #[test]
 fn this_machines_own_sendmail_takes_it_from_a_user_without_rights() {
     let scene = pair("");
-    // A reload is enough to be told.
+    // A reload is enough to enable notifications.
     scene.start("pi");
     scene.wait_status("pi", "it serves", |status| {
         (group_of(status, "web")?["local"] == "running").then_some(())

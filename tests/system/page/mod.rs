@@ -1,8 +1,8 @@
-//! The page in a real browser: it follows the cluster, goes on when its node loses its power, obeys
-//! the keyboard, and hides nothing from anybody.
+//! The status page in a real browser: it updates live, survives a power cut of its node, works with
+//! the keyboard, and is accessible.
 //!
-//! Chromium runs headless within the client's network namespace, driven by the scripts beside this
-//! file. Their tools come from npm: `./test --set-up` brings them.
+//! Chromium runs headless in the client's network namespace, driven by the scripts next to this
+//! file. `./test --set-up` installs their tools from npm.
 
 use crate::web::scene;
 use crate::world;
@@ -17,10 +17,10 @@ use std::time::Instant;
 use world::{SOON, Scene};
 
 const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\n";
-/// Where each node answers, and whoever has the group.
+/// The URLs of each node, and of the group's owner.
 const NODES: [&str; 2] = ["http://10.77.0.1:7694/", "http://10.77.0.2:7694/"];
 const SHARED: &str = "http://10.77.0.100:7694/";
-/// A change is on an open page within this time.
+/// An open page shows a change within this time.
 const AT_ONCE: f64 = 1.0;
 
 /// A script beside this file.
@@ -30,7 +30,7 @@ fn script(name: &str, words: &[&str]) -> Command {
     assert!(tools.exists(), "the browser's tools are missing: run ./test --set-up");
     let mut command = Command::new("node");
     command.arg(root.join("tests/system/page").join(name)).args(words);
-    // A proxy knows no addresses of the laboratory.
+    // A proxy cannot reach the lab's addresses.
     for name in ["http_proxy", "https_proxy", "all_proxy"] {
         command.env_remove(name).env_remove(name.to_uppercase());
     }
@@ -59,7 +59,7 @@ impl Pages {
         Pages { browser, lines }
     }
 
-    /// Waits until a page shows what is looked for.
+    /// Waits until a page shows the expected content.
     fn until(&self, page: usize, what: &str, fine: impl Fn(&Value) -> bool) -> Value {
         let patience = Instant::now() + SOON;
         let mut last = Value::Null;
@@ -68,7 +68,7 @@ impl Pages {
             let line = self.lines.recv_timeout(left);
             let line = line.unwrap_or_else(|_| panic!("page {page} never shows {what}: {last}"));
             assert!(line.get("error").is_none(), "{line}");
-            // The browser's own remarks, such as a request that has failed.
+            // Skip the browser's console messages, such as failed requests.
             if line.get("console").is_some() {
                 continue;
             }
@@ -82,7 +82,7 @@ impl Pages {
 
 impl Drop for Pages {
     fn drop(&mut self) {
-        // The script ends with its input.
+        // The script exits when its input is closed.
         drop(self.browser.stdin.take());
         let _ = self.browser.wait();
     }
@@ -92,7 +92,7 @@ fn shows_group(line: &Value, text: &str) -> bool {
     line["groups"].as_array().is_some_and(|groups| groups.iter().any(|group| group == text))
 }
 
-/// When a node says that the group runs there, in seconds since 1970.
+/// The time at which a node reported the group as running there, in seconds since 1970.
 fn running_since(scene: &Scene, node: &str) -> f64 {
     let (_, text) = scene.latido(node, &["events", "--json"]);
     let records = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
@@ -120,7 +120,7 @@ fn an_open_page_follows_a_takeover_and_goes_on_without_its_node() {
     println!("the takeover was on the page {late:.3} s after it");
     assert!(late < AT_ONCE, "the takeover was on the page {late} s late");
 
-    // The other one was served by the node that is gone.
+    // The other page was served by the failed node.
     let lost = |line: &Value| line["lost"].as_str().unwrap_or_default().to_owned();
     let other = pages.until(shared, "that laptop answers", |line| {
         line["from"] == "seen from laptop" && lost(line).is_empty()
@@ -165,7 +165,7 @@ fn nodes_whose_heartbeats_alone_are_blocked_are_not_called_dead() {
         until(&scene, &[address], "the whole page", |reply| reply.body.contains("All is well"));
     }
     let pages = Pages::open(&scene, &[NODES[1]]);
-    // A firewall that lets the page through and no heartbeat.
+    // A firewall that allows the page but blocks heartbeats.
     let rules =
         "table inet cut { chain in { type filter hook input priority 0; udp dport 694 drop; }; }";
     for node in ["pi", "laptop"] {
@@ -198,7 +198,7 @@ fn the_keyboard_alone_logs_in_moves_a_group_and_logs_out() {
     assert!(events.contains("ana"), "it is known who did it: {events}");
 }
 
-/// Every situation as a file, for a browser.
+/// Writes a sample page for every situation, for a browser to open.
 fn samples() -> PathBuf {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/page");
     std::fs::create_dir_all(&place).expect("a directory");
@@ -218,7 +218,7 @@ fn nothing_keeps_anybody_from_reading_any_page() {
     assert!(looked.is_some_and(|count| count > 40), "{text}");
 }
 
-/// The pictures of the manual, made anew: docs/page.md says how.
+/// Regenerates the manual's screenshots; see docs/page.md.
 #[test]
 #[ignore = "it changes docs/pictures"]
 fn pictures() {

@@ -96,7 +96,7 @@ fn a_node_in_standby_takes_nothing_until_failback() {
     });
     let (_, text) = scene.latido("pi", &["status"]);
     assert!(text.contains("standby") && text.contains("latido failback"), "{text}");
-    // Nobody is left to take what laptop has.
+    // No node is left to take over laptop's groups.
     refused(&scene, "laptop", &["standby"], &["no other node can take", "latido status"]);
     done(&scene, "pi", &["failback"], "web runs on pi");
     assert_eq!(now(&scene, "pi", "web"), runs_on("pi"));
@@ -109,10 +109,10 @@ fn one_group_moves_by_hand_and_stays() {
     let scene = two_groups("10s");
     done(&scene, "pi", &["standby", "--group", "web"], "web moved to laptop");
     assert_eq!(now(&scene, "laptop", "web"), runs_on("laptop"));
-    // failback = "auto" with a delay of 200 ms must not undo what a person did.
+    // failback = "auto" with a delay of 200 ms must not undo a manual move.
     let away = || (scene.holders(super::WEB) != ["laptop"]).then(|| scene.holders(super::WEB));
     wait::never(Duration::from_secs(1), "web moves by itself", away).unwrap();
-    // pi stands back from it until it says otherwise itself.
+    // pi stays on standby for the group until that is cancelled on pi itself.
     let words = ["no preferred node of web", "`latido failback` on that node"];
     refused(&scene, "laptop", &["failback", "--group", "web"], &words);
     done(&scene, "pi", &["failback", "--group", "web"], "web runs on pi");
@@ -122,7 +122,7 @@ fn one_group_moves_by_hand_and_stays() {
     assert_eq!(now(&scene, "pi", "mail"), runs_on("pi"));
     let away = || (scene.holders(super::MAIL) != ["pi"]).then(|| scene.holders(super::MAIL));
     wait::never(Duration::from_secs(1), "mail moves by itself", away).unwrap();
-    // Again: it is there already.
+    // Repeat the command when the group is already there.
     done(&scene, "pi", &["takeover", "--group", "mail"], "mail runs on pi");
     done(&scene, "pi", &["failback", "--group", "mail"], "mail runs on laptop");
     assert_eq!(now(&scene, "pi", "mail"), runs_on("laptop"));
@@ -154,7 +154,7 @@ fn refused_commands_say_why_and_change_nothing() {
         "a refusal is no standby"
     );
     assert_eq!(scene.holders(super::WEB), ["pi"]);
-    // The preferred node returns: its group follows by itself.
+    // The preferred node returns, and its group fails back automatically.
     scene.start("laptop");
     scene.settled("mail", "laptop");
 }
@@ -170,7 +170,7 @@ fn nothing_is_handed_to_a_node_that_has_just_fallen_silent() {
     refused(&scene, "pi", &["standby"], &["no other node can take web", "not late"]);
     refused(&scene, "pi", &["standby", "--group", "web"], &["no other node can take web"]);
     assert_eq!(node_of(&scene.status("pi"), "laptop").expect("it")["state"], "late", "not dead");
-    // Long after its silence has become death it is the same.
+    // The same applies long after it has been declared dead.
     scene.settled("mail", "pi");
     let (_, text) = scene.latido("pi", &["status"]);
     assert!(text.contains("PROBLEMS") && text.contains("laptop is dead"), "{text}");
@@ -224,7 +224,7 @@ fn stop_hands_over_and_leaves_nothing() {
     scene.logged("laptop", 0, &["node pi said goodbye"]);
     assert_eq!(scene.latido("pi", &["status"]).0, 3);
     done(&scene, "pi", &["stop"], "nothing to do");
-    // The last one leaves nothing either.
+    // The last node leaves nothing behind either.
     done(&scene, "laptop", &["stop"], "laptop has stopped");
     scene.wait_for_end("laptop");
     for address in [super::WEB, super::MAIL] {
@@ -292,7 +292,7 @@ fn what_people_say_holds_until_they_say_otherwise() {
     assert!(text.contains("accepts no groups that another node can run"), "{text}");
     done(&scene, "laptop", &["failback"], "mail runs on laptop");
     stays("after a reboot");
-    // The other one is away, and learns it when it is back.
+    // The other node is down, and learns of the change when it returns.
     done(&scene, "laptop", &["stop"], "laptop has stopped");
     done(&scene, "pi", &["start", "--group", "web"], "web runs on pi");
     done(&scene, "pi", &["stop", "--group", "web"], "web is stopped");

@@ -1,5 +1,5 @@
-//! `latido explain` after a real takeover: the survivor tells why, and replays it to the same
-//! decisions; a file for somebody else has no key in it.
+//! `latido explain` after a real takeover: the survivor explains it, a replay reaches the same
+//! decisions, and an exported file contains no key.
 use super::safety::{MAJORITY, three};
 use super::{config, two_groups};
 use crate::world::{Scene, node_of, run};
@@ -21,7 +21,7 @@ fn state(scene: &Scene, node: &str) -> PathBuf {
     scene.lab.node(node).dir().join("state")
 }
 
-/// What the latest record tells once `words` stand in one of its events.
+/// Waits until an event in the latest record contains `words`, and returns the explanation.
 fn told(scene: &Scene, node: &str, words: &str) -> Value {
     scene.wait(format!("a record of {node} with: {words}"), || {
         let (_, text, _) = explain(scene, node, &["--json"]);

@@ -1,4 +1,5 @@
-//! Two files that differ: whatever value it is, both nodes hear each other and one of them serves.
+//! Mismatched configuration files: whichever value differs, the nodes hear each other and one of
+//! them serves.
 use crate::world::{PROGRAM, Scene, key_file, node_of};
 use latido_lab::plan::{Machine, MachinePort};
 use latido_lab::{LAN, LabPlan};
@@ -10,7 +11,7 @@ use std::time::{Duration, Instant};
 const WEB: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
 /// Address of the group `mail`, which no change touches.
 const MAIL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 101));
-/// Pairs at work at the same time: they mostly wait.
+/// The number of pairs that run in parallel; they are mostly idle.
 const AT_ONCE: usize = 6;
 
 const BASE: &str = r#"
@@ -46,7 +47,7 @@ failback = "auto"
 resources = [{ address = "10.77.0.101/24", interface = "eth0" }]
 "#;
 
-/// A line of [`BASE`] and what stands there in the other file.
+/// A line of [`BASE`] and its replacement in the other file.
 const CHANGES: &[(&str, &str)] = &[
     // Cluster.
     (r#"nodes = ["pi", "laptop"]"#, r#"nodes = ["laptop", "pi"]"#),
@@ -117,24 +118,24 @@ const CHANGES: &[(&str, &str)] = &[
     ),
 ];
 
-/// Who has the address, if one node has it.
+/// The node that holds the address, if exactly one does.
 fn owner(scene: &Scene, address: IpAddr) -> Option<String> {
     let mut holders = scene.holders(address);
     (holders.len() == 1).then(|| holders.pop()).flatten()
 }
 
-/// Nothing has moved since, nor been without an owner.
+/// Asserts that no group has moved or been without an owner since `since`.
 fn undisturbed(scene: &Scene, since: Instant, what: &str) {
     for (address, node) in [(WEB, "pi"), (MAIL, "laptop")] {
         let held = scene.lab.ownership().held(address, since, Instant::now());
-        // With another Ethernet address it is set up anew.
+        // A change of MAC address recreates the address.
         let anew = Duration::from_millis(if what.contains("virtual_mac") { 500 } else { 0 });
         assert!(held.nobody <= anew && held.both == Duration::ZERO, "{what}: {held:?}");
         assert_eq!(scene.holders(address), [node], "{what}");
     }
 }
 
-/// The same pair by Heartbeat's files, and what stands in the other machine's.
+/// The same pair in Heartbeat's format, and the changes in the other node's files.
 const HA_CF: &str = "keepalive 100ms\nwarntime 500ms\ndeadtime 1500ms\ninitdead 2\nudpport 694\n\
                      bcast eth0 eth1\nauto_failback on\nlogfacility none\nnode pi\nnode laptop\n";
 const HARESOURCES: &str = "pi 10.77.0.100/24/eth0\nlaptop IPaddr::10.77.0.101/24/eth0\n";
@@ -161,9 +162,9 @@ const DIRECTIVES: &[(&str, &str)] = &[
     ("pi 10.77.0.100/24/eth0", "pi 10.77.0.102/24/eth0 10.77.0.100/24/eth0"),
 ];
 
-/// A pair by one kind of files.
+/// A pair's configuration in one of the formats.
 struct Kind {
-    /// Each file, and what stands in it.
+    /// The name and contents of each file.
     files: &'static [(&'static str, &'static str)],
     changes: &'static [(&'static str, &'static str)],
 }
@@ -177,7 +178,7 @@ static KINDS: [Kind; 2] = [
 ];
 
 impl Kind {
-    /// The files of a node; `change`: with this instead of that.
+    /// Writes a node's files, with the replacement in `change` applied.
     fn write(&self, scene: &Scene, node: &str, change: Option<(&str, &str)>) {
         for (file, text) in self.files {
             let (from, to) = change.unwrap_or_default();
@@ -206,14 +207,14 @@ fn play(kind: &Kind, from: &str, to: &str) {
         (fine(WEB, "pi") && fine(MAIL, "laptop")).then_some(())
     };
     scene.wait("each group at its preferred node", both);
-    // One node after the other; what a reload refuses changes nothing.
+    // One node at a time; a refused reload changes nothing.
     let since = Instant::now();
     for node in ["laptop", "pi"] {
         kind.write(&scene, node, Some((from, to)));
         let _ = scene.latido(node, &["reload"]);
         std::thread::sleep(Duration::from_millis(1700));
-        // A group of another name is another group; and where both files prefer another node, it
-        // goes there.
+        // A renamed group is a different group, and a group moves if both files prefer another
+        // node.
         if node == "laptop" && !to.contains("www") || !to.contains("www") && !to.contains("prefer")
         {
             undisturbed(&scene, since, &what);
@@ -231,7 +232,7 @@ fn play(kind: &Kind, from: &str, to: &str) {
     for node in ["pi", "laptop"] {
         scene.boot(node);
     }
-    // Who boots much later than the other one may still get its group back.
+    // A node that boots much later than its peer may still get its group back.
     let mut last = (None, Instant::now());
     scene.wait(format!("one owner each, and it stays so: {what}"), || {
         let owners = Some([owner(&scene, WEB)?, owner(&scene, MAIL)?]);
@@ -286,16 +287,16 @@ fn what_differs_is_named_with_both_values() {
         assert!(!all.contains("warn"), "it has no consequences: {all}");
     }
     scene.settled("web", "pi");
-    // The first by the alphabet, where the lists contradict each other.
+    // If the lists conflict, the first node in alphabetical order wins.
     scene.settled("mail", "laptop");
-    // The cure works.
+    // The suggested fix works.
     scene.write("laptop", "latido.toml", BASE);
     assert_eq!(scene.latido("laptop", &["reload"]).0, 0);
     scene.met();
     assert!(!scene.status("pi")["problems"].to_string().contains("differ"));
 }
 
-/// The network card has another name on each machine, and so has the file.
+/// The network interface has a different name on each machine, and therefore in each file.
 #[test]
 fn each_machine_calls_its_card_otherwise() {
     let scene = Scene::pair();
@@ -316,8 +317,8 @@ fn each_machine_calls_its_card_otherwise() {
     }
 }
 
-/// A second cluster is built from a copied file, and its name forgotten: nothing of the first one
-/// depends on it, and both say who it is.
+/// A second cluster uses a copied file with the cluster name unchanged. The first cluster is
+/// unaffected, and each reports the other.
 #[test]
 fn a_copied_file_makes_no_peers() {
     let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]);
@@ -352,8 +353,8 @@ fn a_copied_file_makes_no_peers() {
     });
 }
 
-/// Both boot before the switch forwards, and their files name different ports: each has to think
-/// that the other one is dead. When the switch forwards one of them gives way.
+/// Both nodes boot before the switch forwards, and their files name different ports, so each
+/// presumes the other dead. Once the switch forwards, one of them yields.
 #[test]
 fn two_that_never_understood_each_other_have_one_owner_once_they_share_a_network() {
     let scene = Scene::pair();
@@ -402,7 +403,7 @@ fn an_address_that_moves_to_another_group_has_one_owner() {
         (scene.holders(WEB), scene.holders(MAIL)),
         (vec!["pi".into()], vec!["laptop".into()])
     );
-    // The cure works.
+    // The suggested fix works.
     for node in ["laptop", "pi"] {
         let (code, text) = scene.latido(node, &["reload"]);
         assert_eq!(code, 0, "{text}");

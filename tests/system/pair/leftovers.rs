@@ -1,5 +1,5 @@
-//! Running resources that no file names any more, or not yet: whoever dies meanwhile, they are
-//! stopped.
+//! Running resources that are no longer, or not yet, in any configuration: they are stopped,
+//! whichever process dies meanwhile.
 use super::{MAIL, WEB, config, two_groups};
 use crate::world::{PROGRAM, Scene, group_of};
 use latido_lab::wait;
@@ -15,7 +15,7 @@ const SLOW: &str = "#!/bin/sh\n\
     stop) rm -f {dir}/worker;;\n\
     status) [ -e {dir}/worker ] || exit 3;;\n\
     esac\n";
-/// Its status takes until somebody lets it go.
+/// Its `status` blocks until the test releases it.
 const THOUGHTFUL: &str = "#!/bin/sh\n\
     case $1 in\n\
     start) touch {dir}/worker;;\n\
@@ -28,7 +28,7 @@ fn kill_engine(scene: &Scene, node: &str) {
     scene.lab.node(node).signal(engine.pid, Signal::KILL).expect("it runs");
 }
 
-/// Supervisor and engine at once, and a new start by another file.
+/// Kills supervisor and engine together, then restarts with a different configuration.
 fn start_by_another_file(scene: &Scene, node: &str, text: &str) {
     let daemon = scene.lab.node(node).daemon().expect("it runs");
     scene.lab.node(node).signal_family(daemon.pid, Signal::KILL);
@@ -52,7 +52,7 @@ fn what_a_reload_has_begun_does_not_outlive_the_engine_that_died_of_it() {
     kill_engine(&scene, "pi");
     scene.wait("its end", || (!there("worker")).then_some(()));
     scene.settled("web", "pi");
-    // Once more, and to the end.
+    // Again, this time to completion.
     scene.write("pi", "go", "");
     let (code, said) = scene.latido("pi", &["reload"]);
     assert_eq!(code, 0, "{said}");
@@ -82,7 +82,7 @@ fn a_reload_waits_until_a_new_engine_knows_what_it_has() {
     });
     let directory = node.runtime_dir().display().to_string();
     node.spawn("reload", [PROGRAM, "reload", "--runtime-dir", &directory]).expect("it starts");
-    // The new file is read before it is waited for; nothing is answered meanwhile.
+    // The reload reads the new file and then waits; there is no reply meanwhile.
     let path = node.log("reload");
     let answered = || std::fs::read_to_string(&path).ok().filter(|said| said.contains('\n'));
     wait::never(Duration::from_millis(500), "an answer", answered).expect("it waits");
@@ -107,7 +107,7 @@ fn what_the_next_file_lacks_is_stopped_when_the_whole_daemon_was_killed() {
     assert_eq!(scene.holders(WEB), ["pi"]);
 }
 
-/// Mounted with one option, and with another by the next file: `status` cannot tell them apart.
+/// The next configuration changes a mount option, which `status` cannot detect.
 #[test]
 fn what_the_next_file_starts_otherwise_is_stopped_before_it_is_looked_for() {
     const MOUNT: &str = "#!/bin/sh\n\
@@ -138,12 +138,13 @@ fn what_the_next_file_starts_otherwise_is_stopped_before_it_is_looked_for() {
     assert!(*last == "rw start" && before.contains(&"ro stop"), "{acts}");
 }
 
-/// laptop, which still has the group, starts it once nothing of it is left and its lease is over.
+/// laptop still has the group configured, and starts it once it has fully stopped and its lease has
+/// expired.
 #[test]
 fn a_group_that_the_next_file_lacks_goes_to_the_node_that_has_it() {
     let scene = two_groups("5s");
     let runs = || scene.lab.node("pi").runtime_dir().join("httpd.mark").exists();
-    // The time for a stop is a part of the lease.
+    // The lease includes the stop timeout.
     let brief = HTTPD.replace(" },", ", stop_timeout = \"2s\" },");
     let now = config("5s").replace(HTTPD, &brief);
     scene.write("pi", "latido.toml", &now);

@@ -7,8 +7,8 @@ use serde_json::Value;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};
 
-/// Neither group has left its node since `since`, and its service was not touched; nor will they
-/// within the next moments, in which an address that nobody keeps would end its lifetime of 1 s.
+/// Asserts that neither group has moved since `since` and that no service was touched. Keeps
+/// checking for long enough that an unrenewed address, with its lifetime of 1 s, would expire.
 fn undisturbed(scene: &Scene, since: Instant, calls: usize) {
     let gone = || [WEB, MAIL].into_iter().find(|address| scene.holders(*address).is_empty());
     wait::never(Duration::from_millis(2500), "an address is gone", gone).unwrap();
@@ -45,13 +45,13 @@ fn a_broken_file_changes_nothing_and_is_told() {
     scene.signal("pi", Signal::HUP);
     let line = scene.logged("pi", from, &["not changed"]);
     assert!(line.contains("latido.toml") && line.contains("latido check"), "{line}");
-    // A file that is gone is no better.
+    // A missing file is refused too.
     std::fs::remove_file(scene.lab.node("pi").dir().join("latido.toml")).expect("it was there");
     assert_eq!(scene.latido("pi", &["reload"]).0, 1);
     assert_eq!(digest(&scene, "pi"), before);
     assert_eq!(scene.status("pi")["pid"], pid, "the engine goes on");
     undisturbed(&scene, since, calls);
-    // Not even the engine's death makes the bad file count: its successor goes on by the good one.
+    // An engine crash does not apply the invalid file either: the new engine uses the valid one.
     let engine = scene.lab.node("pi").engine().expect("it runs");
     scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
     scene.logged("pi", from, &["using the last good configuration"]);
@@ -140,7 +140,7 @@ fn what_would_part_the_nodes_is_refused_with_what_comes_first() {
     undisturbed(&scene, since, calls);
 }
 
-/// Whatever the engine dies of: only a reload puts an edited file into force.
+/// However the engine dies, only a reload applies an edited file.
 #[test]
 fn an_engine_that_dies_takes_no_file_that_nobody_reloaded() {
     let scene = two_groups("10s");
@@ -156,7 +156,7 @@ fn an_engine_that_dies_takes_no_file_that_nobody_reloaded() {
     undisturbed(&scene, since, calls);
 }
 
-/// The calls of scripts since `calls`, without questions for their status.
+/// The script calls since `calls`, excluding status queries.
 fn touched(scene: &Scene, calls: usize) -> Vec<String> {
     let calls = scene.calls().into_iter().skip(calls).filter(|call| call.action() != "status");
     calls.map(|call| format!("{} {} {}", call.node, call.script, call.action())).collect()
@@ -177,14 +177,15 @@ fn a_running_group_changes_in_place() {
         let more = names.map(|name| httpd.replace("httpd", name));
         now.replace(httpd, &format!("{}\n{httpd}\n{}", more[0], more[1]))
     };
-    // What does not start costs nothing that runs.
+    // A resource that fails to start does not affect running ones.
     scene.write("pi", "latido.toml", &with(["worker", "broken"]));
     let (code, text) = scene.latido("pi", &["reload"]);
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("nothing was changed: web/broken could not be started"), "{text}");
     let tried = touched(&scene, calls);
     assert_eq!(tried, ["pi worker start", "pi worker stop"]);
-    // What is new is started, what is gone is stopped, in the opposite order; httpd goes on.
+    // New resources are started, removed ones are stopped in reverse order, and httpd keeps
+    // running.
     let reload = |node: &str, text: &str, expected: &[&str]| {
         let calls = scene.calls().len();
         scene.write(node, "latido.toml", text);
@@ -207,7 +208,7 @@ fn a_running_group_changes_in_place() {
     wait::never(Duration::from_millis(1500), "laptop takes it", taken).unwrap();
     reload("laptop", &moved, &[]);
 
-    // Another name, first on the node that does not run it.
+    // Rename the group, first on the node that does not run it.
     let since = Instant::now();
     let named = moved.replace("name = \"web\"", "name = \"www\"");
     reload("laptop", &named, &[]);
@@ -216,7 +217,7 @@ fn a_running_group_changes_in_place() {
     let held = scene.lab.ownership().held(NEW, since, Instant::now());
     assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
 
-    // mail is no longer needed: it is stopped where it runs, whoever reloads first.
+    // mail is removed: it is stopped where it runs, whichever node reloads first.
     let less = named.split("[[group]]\nname = \"mail\"").next().expect("text").to_owned();
     reload("pi", &less, &[]);
     assert_eq!(scene.holders(MAIL), ["laptop"], "what another node runs is its own affair");
@@ -232,8 +233,8 @@ fn a_running_group_changes_in_place() {
     assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
 }
 
-/// With hundreds of addresses a new engine takes longer than the old one's word was to last. The
-/// other node is off, so that nothing but this interrupts the service.
+/// With hundreds of addresses, a new engine takes longer to start than the old one's last renewal
+/// was due to last. The other node is off, so nothing else can interrupt the service.
 #[test]
 fn with_short_times_and_many_addresses_a_reload_interrupts_nothing() {
     let scene = Scene::pair();
@@ -261,7 +262,7 @@ fn with_short_times_and_many_addresses_a_reload_interrupts_nothing() {
     assert_eq!(touched, [], "the service goes on");
 }
 
-/// The new file is in force, but what it adds is not there: whoever asks must hear that.
+/// The new file is applied, but the group that it adds does not start. That must be reported.
 #[test]
 fn a_new_group_that_cannot_start_is_told() {
     let scene = two_groups("10s");
@@ -269,7 +270,7 @@ fn a_new_group_that_cannot_start_is_told() {
     let broken = "{ service = \"broken\", script_dirs = [\"{dir}/init.d\"] }";
     let more = format!("[[group]]\nname = \"more\"\nprefer = [\"pi\"]\nresources = [{broken}]\n");
     let now = config("10s");
-    // Each time the moment is another one.
+    // The timing differs in each round.
     for _ in 0..5 {
         scene.write("pi", "latido.toml", &format!("{now}{more}"));
         let (code, said) = scene.latido("pi", &["reload"]);
@@ -280,7 +281,7 @@ fn a_new_group_that_cannot_start_is_told() {
     }
 }
 
-/// A group leaves the file and comes back, while the other node has the old one all the time.
+/// A group is removed from the file and added again, while the other node keeps the old file.
 #[test]
 fn a_group_that_is_put_back_into_the_file_runs_again() {
     let scene = two_groups("10s");
@@ -295,14 +296,14 @@ fn a_group_that_is_put_back_into_the_file_runs_again() {
         });
     }
     scene.settled("mail", "laptop");
-    // What somebody stops now stays so.
+    // A group that is stopped manually now stays stopped.
     let (code, said) = scene.latido("pi", &["stop", "--group", "mail"]);
     assert_eq!(code, 0, "{said}");
     let back = || (!scene.holders(MAIL).is_empty()).then_some(());
     wait::never(Duration::from_secs(3), "mail runs again", back).unwrap();
 }
 
-/// Each node runs one of the groups that become one.
+/// Each node runs one of the groups that are merged.
 #[test]
 fn two_groups_become_one() {
     let scene = two_groups("10s");
@@ -322,7 +323,7 @@ fn two_groups_become_one() {
     assert_eq!([scene.holders(WEB), scene.holders(MAIL)], [["pi"], ["pi"]]);
 }
 
-/// The script has brought up a server, and not yet what belongs to it.
+/// The script has started a server, but has not finished the rest of its start.
 #[test]
 fn a_start_that_was_cut_short_is_done_again() {
     const SCRIPT: &str = "#!/bin/sh\n\

@@ -53,7 +53,7 @@ fn powered(config: &str) -> Scene {
     scene
 }
 
-/// Starts a node's daemon without what it takes to load the lease gate.
+/// Starts a node's daemon without the privileges needed to load the lease gate.
 fn start_without_gate(scene: &Scene, node: &str) {
     let machine = scene.lab.node(node);
     let mut command: Vec<String> =
@@ -92,7 +92,7 @@ fn three_nodes_are_safe_until_one_is_not_heard() {
     assert!(why.contains("2 of 3 voters are reachable: tower is unreachable"), "{why}");
     let (_, text) = scene.latido("pi", &["status"]);
     assert!(text.contains("quorum majority: NOT safe: 2 of 3 voters"), "{text}");
-    // Not safe is not gone: the majority goes on.
+    // Unsafe does not mean down: the majority keeps serving.
     assert_eq!(scene.holders(WEB), ["pi"]);
     scene.boot("tower");
     scene.wait_status("pi", "it is safe again", |status| quorum(status).0.then_some(()));
@@ -108,7 +108,7 @@ fn services_and_another_configuration_are_named() {
     let scene = three(&service);
     let (safe, why) = quorum(&scene.status("pi"));
     assert!(!safe && why.contains("nothing stops httpd"), "{why}");
-    // The address is the other node's now in another group: nobody could call that safe.
+    // The other node now has the address in a different group, which is not safe.
     scene.write("tower", "latido.toml", &service.replace("name = \"web\"", "name = \"www\""));
     let (code, text) = scene.latido("tower", &["reload"]);
     assert_eq!(code, 0, "{text}");
@@ -124,7 +124,7 @@ fn services_and_another_configuration_are_named() {
 #[test]
 fn without_the_gate_the_lease_waits_until_the_kernel_has_dropped_the_address() {
     let scene = powered(&MAJORITY.replace("\"2s\"", "\"700ms\""));
-    // One of three suffices to see that leases of both kinds live together.
+    // One node of three is enough to show that both kinds of lease can coexist.
     start_without_gate(&scene, "pi");
     scene.start("laptop");
     scene.start("tower");
@@ -142,7 +142,7 @@ fn without_the_gate_the_lease_waits_until_the_kernel_has_dropped_the_address() {
     assert!(held.both.is_zero(), "two kernels had the address: {held:?}");
 }
 
-/// Behind the gate it is silent before that; the kernel removes it all the same.
+/// With the gate the address stops responding earlier, but the kernel still removes it.
 #[test]
 fn the_address_of_a_killed_daemon_goes_with_the_gate_and_without() {
     for gated in [true, false] {
@@ -159,7 +159,7 @@ fn the_address_of_a_killed_daemon_goes_with_the_gate_and_without() {
         assert_eq!(scene.status("pi")["gate"]["active"], gated);
         let begin = Instant::now();
         let daemon = scene.lab.node("pi").daemon().expect("a daemon").pid;
-        // Stopped first: no supervisor starts another engine between two of the signals.
+        // Freeze them first, so that the supervisor cannot start a new engine between two signals.
         scene.lab.node("pi").signal_family(daemon, Signal::STOP);
         scene.lab.node("pi").signal_family(daemon, Signal::KILL);
         let gone = || (!scene.holders(WEB).contains(&"pi".to_owned())).then_some(());

@@ -1,10 +1,10 @@
-//! Configurations that are wrong, and services that are not there.
+//! Invalid configurations and missing services.
 use super::{MAIL, WEB, config};
 use crate::world::{PROGRAM, SOON, Scene, fixture, group_of, run};
 use latido_lab::Exit;
 use std::path::Path;
 
-/// What is wrong in a fixture: severity, file with line, what is said, and the cure.
+/// An expected diagnostic for a fixture: severity, file and line, message, and fix.
 type Complaint = (&'static str, &'static str, &'static str, &'static str);
 
 const MISTYPED: &[Complaint] = &[
@@ -59,7 +59,7 @@ fn each_mistake_is_named_once_with_its_cure() {
         let json: serde_json::Value = serde_json::from_str(&json).expect("JSON");
         assert_eq!((code, &json["ok"]), (i32::from(wrong), &(!wrong).into()));
         if wrong {
-            // The daemon says the same and does not start.
+            // The daemon reports the same errors and does not start.
             let (code, text) = scene.latido("pi", &["run", "--ha-dir", &dir]);
             assert_eq!(code, 1, "{folder}: {text}");
             assert_said(complaints, &text);
@@ -88,7 +88,7 @@ fn silently_strict_and_silently_lax_lines_are_understood_or_refused() {
     let (code, text) = edited("udpport 694", "udpport 99999");
     assert_eq!(code, 1, "{text}");
     assert_said(&[("error", "ha.cf:6:", "99999", "")], &text);
-    // One mistake is one error, not another one for what follows from it.
+    // One mistake gives one error, with no follow-on errors.
     let (code, text) = edited("deadtime 30", "deadtime thirty");
     assert_eq!(code, 1, "{text}");
     assert_said(&[("error", "ha.cf:3:", "invalid duration in `deadtime thirty`", "")], &text);
@@ -132,7 +132,7 @@ fn a_machines_own_address_is_no_groups_address() {
     );
 }
 
-/// Lays a node's own `init.d` over the machine's, for this node alone.
+/// Mounts a node's own `init.d` over the host's, for this node only.
 fn own_init_d(scene: &Scene, node: &str) {
     assert!(Path::new("/etc/init.d").is_dir(), "this test needs a directory /etc/init.d");
     let node = scene.lab.node(node);
@@ -175,7 +175,7 @@ fn without_systemd_a_service_is_an_init_script_and_a_missing_one_moves_the_group
     let flat = text_of_status.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(flat.contains("web has failed on this node") && flat.contains(cure), "{flat}");
 
-    // Mended as it was told, it returns.
+    // After the suggested fix, the group moves back.
     scene.write("pi", "init.d/httpd", &text);
     let (code, text) = scene.latido("pi", &["failback", "--group", "web"]);
     assert_eq!(code, 0, "{text}");

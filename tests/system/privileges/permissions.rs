@@ -1,4 +1,4 @@
-//! Programs that others than root can change: none runs, and `latido check` names each fix.
+//! Programs writable by non-root users: none is run, and `latido check` gives the fix for each.
 use super::{ALONE, shell};
 use crate::world::{PROGRAM, Scene};
 
@@ -55,7 +55,7 @@ stonith = "external/it"
 mon_cf = "{dir}/m4/it.m4"
 "#;
 
-/// Writes each program, which notes that it has run, and opens it to others in this way.
+/// Writes each program, which records that it ran, and makes it insecure in the given way.
 fn spoil(scene: &Scene, programs: &[(&str, &str, &str)]) {
     for (dir, how, _) in programs {
         scene.write("pi", &format!("{dir}/it"), "#!/bin/sh\necho $0 >>{dir}/ran\n");

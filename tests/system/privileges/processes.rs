@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 
-/// Every companion, and every kind of program that one runs. Nobody has 10.77.0.77, so `curl` stays
-/// for some seconds.
+/// Every companion, and every kind of program that one runs. No host has 10.77.0.77, so `curl`
+/// keeps running for a few seconds.
 const EVERYTHING: &str = r#"
 [[group]]
 name = "web"
@@ -41,7 +41,7 @@ dns = []
 group = "web"
 paths = ["/srv"]
 "#;
-/// Notes its user, if it can open its output by name and a program gets a file capability.
+/// Records its user ID, provided that it can open its output by name and file capabilities work.
 const PROBE: &str = "#!/bin/sh -e\necho fine >/dev/stdout\n\
     {dir}/ping -c 1 127.0.0.1 >/dev/null\nid -u >{dir}/notes/$1\n";
 const NET_RAW: u64 = 1 << 13;
@@ -65,7 +65,7 @@ fn field(pid: i32, name: &str) -> String {
     value.unwrap_or_default().trim().to_owned()
 }
 
-/// Its user, if the real, effective and saved one are the same.
+/// A process's user ID, if the real, effective and saved IDs are equal.
 fn uid(pid: i32) -> Option<u32> {
     let all: BTreeSet<u32> = field(pid, "Uid").split_whitespace().flat_map(str::parse).collect();
     all.first().copied().filter(|_| all.len() == 1)
@@ -76,14 +76,14 @@ fn named(scene: &Scene, name: &str) -> Vec<i32> {
     living.map(|one| one.pid).filter(|pid| field(*pid, "Name") == name).collect()
 }
 
-/// Waits for a process of this name that has given up its privileges.
+/// Waits for a process with this name that has dropped its privileges.
 fn confined(scene: &Scene, name: &str) -> i32 {
     scene.wait(format!("{name} without new privileges"), || {
         named(scene, name).into_iter().find(|pid| field(*pid, "NoNewPrivs") == "1")
     })
 }
 
-/// Waits until the probe has run in this role; as whom.
+/// Waits until the probe has run in this role, and returns its user ID.
 fn probed(scene: &Scene, role: &str) -> u32 {
     let note = scene.node("pi").dir().join("notes").join(role);
     scene
@@ -105,7 +105,7 @@ fn each_companion_has_a_user_of_its_own_and_other_peoples_programs_have_none_of_
         assert!(users.insert(uid(pid).expect("one user")), "{name} shares one of {users:?}");
         let sets = ["CapPrm", "CapInh", "CapAmb"].map(|set| field(pid, set));
         assert_eq!(sets, [capabilities, 0, 0].map(|set| format!("{set:016x}")), "{name}");
-        // proc(5): these files of a process that is not dumpable are root's.
+        // proc(5): root owns these files if the process is not dumpable.
         let memory = fs::metadata(format!("/proc/{pid}/mem")).expect("it runs");
         assert_eq!(memory.uid(), 0, "{name} is dumpable");
     }
@@ -117,7 +117,7 @@ fn each_companion_has_a_user_of_its_own_and_other_peoples_programs_have_none_of_
     assert_eq!(probed(&scene, "monitor"), User::local("mon").map_or(programs, |mon| mon.uid));
     assert_eq!(scene.wait("the user of curl", || uid(confined(&scene, "curl"))), programs);
 
-    // The page reaches the watcher, which is another user, and names the watch that fails.
+    // The page can reach the watcher, which runs as another user, and shows the failing watch.
     scene.wait("the page to show the watches", || {
         let page = shell(&scene, "curl -s --noproxy '*' http://127.0.0.1:7694/watches || true");
         page.contains("curl/curl").then_some(())

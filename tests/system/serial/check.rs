@@ -5,7 +5,7 @@ use latido_testing::TempDir;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-/// Checks a cluster of these nodes with this `[[link]]`: exit code and all that was said.
+/// Checks a cluster of these nodes with this `[[link]]`; returns the exit code and output.
 fn check(nodes: &[&str], dead: &str, link: &str) -> (i32, String) {
     let dir = TempDir::new();
     let rule = if nodes.len() > 2 { "majority" } else { "assume-dead" };
@@ -23,7 +23,7 @@ fn check(nodes: &[&str], dead: &str, link: &str) -> (i32, String) {
     fs::set_permissions(dir.join("keys"), fs::Permissions::from_mode(0o600)).unwrap();
     let file = dir.join("latido.toml").display().to_string();
     let (code, out, err) = world::run(&["check", "--config", &file]);
-    // Long sentences are broken at the edge of the screen.
+    // Long lines are wrapped to the terminal width.
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     (code, words(&format!("{out} {err}")))
 }

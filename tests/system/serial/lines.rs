@@ -1,4 +1,4 @@
-//! The peer's modem lines, which a pseudo-terminal has not: a file stands for them.
+//! The peer's modem lines, simulated by a file because a pseudo-terminal has none.
 use super::scene::{Pair, Path, Setup};
 use crate::world::ms;
 use latido_lab::cable::CableEnd;
@@ -7,7 +7,7 @@ use std::time::Instant;
 
 const ALL: &str = "DSR DCD CTS";
 
-/// Long enough that whatever is done at once is certainly done before.
+/// Long enough that any immediate reaction is certain to come first.
 const DEAD: u64 = 20_000;
 
 fn running(paths: &'static [Path]) -> Pair {
@@ -82,7 +82,7 @@ fn with_the_peers_power_its_lines_go_and_nobody_waits_for_dead() {
     let pair = running(&[Path::Crossover, Path::Serial]);
     let mark = pair.mark("laptop");
     let begin = Instant::now();
-    // Its last frame is cut off in the middle: that says nothing of why.
+    // Its last frame is truncated, which does not indicate the cause.
     pair.lab.cable(0).unwrap().inject(CableEnd::Second, b"half of a frame\0");
     pair.node("pi").power_cut().unwrap();
     set(&pair, "laptop", "");

@@ -12,7 +12,7 @@ fn whatever_befalls_a_server_it_is_restarted_and_then_moved() {
         all.restarted("pi", server, 1);
         all.wait_for(server);
     }
-    // Their ports are still open, and nobody answers there.
+    // Their ports are still open, but nothing responds.
     for server in &SERVERS {
         all.signal("pi", server, Signal::STOP);
     }
@@ -20,7 +20,7 @@ fn whatever_befalls_a_server_it_is_restarted_and_then_moved() {
         all.restarted("pi", server, 2);
         all.wait_for(server);
     }
-    // Somebody has broken their files, which shows only at the next start.
+    // Their configuration files are corrupted, which shows only at the next start.
     for server in &SERVERS {
         all.0.write("pi", &format!("etc/{}", server.file), "this is } no configuration {\n");
         all.signal("pi", server, Signal::KILL);
@@ -29,7 +29,7 @@ fn whatever_befalls_a_server_it_is_restarted_and_then_moved() {
         all.0.settled(server.name, "laptop");
         all.wait_for(server);
     }
-    // What was wrong can be read on the node where it is.
+    // The cause is logged on the affected node.
     let log = all.0.log("pi");
     for server in &SERVERS {
         let words = format!("{}/", server.name);

@@ -1,16 +1,16 @@
-//! Scripts as people write them: each mistake costs one clear line, and nothing else.
+//! Typical script mistakes: each produces one clear log line and has no other effect.
 use crate::world::{Scene, group_of};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-/// What the script does when it is started, and what the log must say of it.
+/// Each script's start action and the expected log text.
 const SCRIPTS: [(&str, &str, &[&str]); 6] = [
     ("endless", "sleep 300", &["timed out and was killed"]),
     ("chatty", "head -c 100000000 /dev/zero | tr '\\0' x; exit 1", &["exited with code 1"]),
     ("killed", "echo before; kill -9 $$", &["was killed by signal 9: before"]),
     ("missing", "", &["No such file"]),
     ("open", "exit 0", &["is world-writable", "chmod o-w"]),
-    // A daemon that keeps the script's output open is no mistake.
+    // It is not an error for a daemon to keep the script's output open.
     ("pipe", "sleep 300 & exit 0", &["started"]),
 ];
 
@@ -18,7 +18,7 @@ const SCRIPTS: [(&str, &str, &[&str]); 6] = [
 fn each_mistake_of_a_script_is_told_in_one_line() {
     let scene = Scene::pair();
     let group = |(name, ..): &(&str, &str, &[&str])| {
-        // Only one of them is to run out of time, however slow this machine is.
+        // Only one of them should time out, however slow this machine is.
         let limit = if *name == "endless" { "2s" } else { "60s" };
         format!(
             "[[group]]\nname = \"{name}\"\nprefer = [\"pi\"]\nresources = [{{ script = \
@@ -55,7 +55,7 @@ fn each_mistake_of_a_script_is_told_in_one_line() {
     for (name, _, words) in &SCRIPTS[..5] {
         assert!(!runs(name), "{name}");
         let told = |line: &&str| line.contains(&format!("{name}/")) && line.contains(words[0]);
-        // The only node tries again after a while, which is told again.
+        // The only node retries after a while, which is logged again.
         let first: String = log.split(&format!("group {name}: starting here")).take(2).collect();
         let failed = first.lines().filter(told).filter(|it| it.contains("start failed")).count();
         assert_eq!(failed, 1, "{name}: {log}");

@@ -1,4 +1,4 @@
-//! Disks that are written on one node and copied to the other, by the kernel's own DRBD.
+//! Disk replication between two nodes with the kernel's real DRBD.
 use super::pair::{LONG, NODES, Pair};
 use super::site::{Kit, Site};
 use latido_testing::wait_for;
@@ -12,7 +12,7 @@ name = "data"
 resources = [{ drbd = "r0" }]
 "#;
 
-/// As docs/drbd.md advises, but slow enough for a look at the copying.
+/// As docs/drbd.md recommends, but slow enough to observe a resync.
 pub(crate) const RESOURCE: &str = r#"
 global { usage-count no; }
 resource r0 {
@@ -27,7 +27,7 @@ resource r0 {
 }
 "#;
 
-/// Each block gets its number, and is on both disks when that is said.
+/// Each block contains its number, and is on both disks by the time it is reported.
 pub(crate) const SCRIPT: &str = r#"
 mkdir -p /var/lib/drbd /var/lock /var/run/drbd /run/lock
 drbdadm up r0
@@ -49,7 +49,7 @@ fn kernels() -> Site {
     })
 }
 
-/// A group that needs no data, as the emulated machines have one.
+/// A group that needs no data, like the one on the emulated machines.
 const WEB: &str = r#"
 [[link]]
 serial = "/dev/ttyS0"
@@ -60,7 +60,7 @@ failback = "manual"
 resources = [{ address = "192.168.0.100/24", interface = "eth0" }]
 "#;
 
-/// Gives both nodes a new disk, and joins the two without copying them.
+/// Gives both nodes a new disk, and connects the two without an initial sync.
 pub(super) fn join_new_disks(site: &impl Pair) {
     for node in [0, 1] {
         site.does(node, "drbdadm create-md --force r0 && drbdadm adjust r0");
@@ -71,7 +71,7 @@ pub(super) fn join_new_disks(site: &impl Pair) {
     site.does(0, "drbdadm new-current-uuid --clear-bitmap r0/0");
 }
 
-/// Both daemons at work, together on their three links, and both disks the same.
+/// Starts both daemons, and waits until their three links are up and the disks are in sync.
 fn begin(site: &impl Pair) {
     join_new_disks(site);
     for node in [0, 1] {
@@ -86,14 +86,14 @@ fn begin(site: &impl Pair) {
     site.until(0, "the owner of the data", &|status| owner(status) == NODES[0]);
 }
 
-/// Who works with the data, as a node has it.
+/// The node that runs the data group, according to this status.
 fn owner(status: &Value) -> &str {
     let group = &status["groups"][1];
     let runs = group["state"] == "running";
     group["owner"].as_str().filter(|_| runs).unwrap_or_default()
 }
 
-/// What a node tells of its data.
+/// The state that a node reports for its data.
 fn quality(status: &Value) -> &str {
     let conditions = status["conditions"].as_array().map_or(&[][..], Vec::as_slice);
     let data = conditions.iter().find(|condition| condition["name"] == "drbd:r0");
@@ -119,10 +119,10 @@ pub(crate) fn power_cut(mut site: impl Pair) {
     for number in 1..=acknowledged {
         assert!(words.contains(&&*format!("written {number}")), "{number} of {acknowledged}");
     }
-    // More than can be copied within the delay of a failback.
+    // More than can be resynced within the failback delay.
     site.does(1, "dd if=/dev/urandom of=/dev/drbd0 bs=1M seek=1 count=16 conv=notrunc,fsync");
     let sum = site.does(1, "md5sum </dev/drbd0");
-    // However slowly the other node starts, it sees the copying.
+    // Pause the resync, so that the other node sees it however slowly it starts.
     site.does(1, "drbdadm pause-sync r0");
     site.power_on(0);
     site.does(0, "up");
@@ -175,7 +175,7 @@ pub(crate) fn outdated_peer(mut site: impl Pair) {
     assert!(site.does(0, "drbdadm role r0").starts_with("Secondary"));
 }
 
-/// Both write without each other, and meet again: the one that runs the group then.
+/// Causes a split brain with writes on both nodes, then reconnects them. Returns the group's owner.
 fn split(site: &impl Pair) -> usize {
     site.isolate(true);
     for node in [0, 1] {
@@ -186,7 +186,7 @@ fn split(site: &impl Pair) -> usize {
     for node in [0, 1] {
         site.until(node, "told of both decisions", &shown);
     }
-    // Until the other one has let go and says that its data is worse, the group may still move.
+    // The group may still move until the other node has released it and reports its data as worse.
     let status = site.until(0, "of one mind with the other node", &|status| {
         let Some(other) = site.status(1) else { return false };
         let idle = if owner(status) == NODES[0] { &other } else { status };
@@ -200,7 +200,7 @@ fn decision(node: usize) -> String {
     format!("latido drbd resolve r0 --keep {}", NODES[node])
 }
 
-/// Whether a node names both ways out of a split.
+/// Whether a node shows both options for resolving a split brain.
 fn shown(status: &Value) -> bool {
     let problems = status["problems"].to_string();
     [0, 1].iter().all(|node| problems.contains(&decision(*node)))
@@ -213,7 +213,7 @@ fn data_that_both_have_written_is_shown_and_one_side_chosen() {
 
 pub(crate) fn split_brain(site: impl Pair) {
     begin(&site);
-    // The data is kept of the node that goes on with the group, and then of the other one.
+    // First keep the data of the node that still runs the group, then that of the other node.
     for goes_on in [true, false] {
         let runs = split(&site);
         let kept = if goes_on { runs } else { 1 - runs };

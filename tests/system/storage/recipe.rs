@@ -1,4 +1,4 @@
-//! A file server that is set up as its page says, and clients that write while it moves.
+//! A file server set up according to the manual, and clients that write while it moves.
 use super::drbd::join_new_disks;
 use super::pair::{LONG, Pair};
 use super::site::{Kit, Site, THIRD};
@@ -6,14 +6,14 @@ use latido_testing::{repository, wait_for};
 use std::time::{Duration, Instant};
 
 const WRITER: &str = include_str!("writer.pl");
-/// A look at all resources every ten seconds would keep a user-mode Linux busy.
+/// Polling all resources every ten seconds would keep a user-mode Linux busy.
 pub(super) const SETTINGS: &str =
     "[quorum]\nrule = \"assume-dead\"\n[resources]\nmonitor = \"1m\"\n";
-/// In the log, when all of a group has started.
+/// Logged when all resources of a group have started.
 pub(super) const RUNS: &str = ": running here";
 
-/// So soon after the group's start its clients write again: sooner than any of the defaults would
-/// allow that the pages change.
+/// Clients must resume writing within this time of the group's start. None of the defaults that the
+/// manual overrides would allow that.
 const RESUMED: Duration = Duration::from_secs(55);
 
 /// A page of the manual.
@@ -32,7 +32,7 @@ impl Page {
         block.unwrap_or_else(|| panic!("no block after {after}")).1
     }
 
-    /// The commands of such a block: the first that fails ends them.
+    /// Such a block as a script that stops at the first failure.
     pub(super) fn commands(&self, after: &str) -> String {
         format!("set -e\n{}", self.block(after))
     }
@@ -83,7 +83,7 @@ impl Recipe {
         Recipe { site, writers: Vec::new() }
     }
 
-    /// Has the client write the file `name` in the directory `/mnt/NAME`.
+    /// Makes the client write the file `name` in the directory `/mnt/NAME`.
     pub(super) fn write(&mut self, name: &'static str, options: &str) {
         let line =
             format!("perl /writer.pl /mnt/{name}/{name} {options} >/run/shared/{name} 2>&1 &");
@@ -101,7 +101,7 @@ impl Recipe {
             .collect()
     }
 
-    /// Waits until every writer has got three more lines acknowledged; how many each has then.
+    /// Waits until three more lines of every writer are acknowledged; returns each writer's total.
     fn progress(&self) -> Vec<usize> {
         let counts = || self.writers.iter().map(|name| self.acknowledged(name).len());
         let before: Vec<usize> = counts().collect();
@@ -112,8 +112,8 @@ impl Recipe {
         })
     }
 
-    /// Makes the group move to a node. No client gets an error, each goes on soon, and the new
-    /// owner's disk has every line that was ever acknowledged.
+    /// Moves the group to a node. Asserts that no client gets an error, that each resumes promptly,
+    /// and that the new owner's disk has every acknowledged line.
     fn moves(&mut self, what: &str, to: usize, act: impl FnOnce(&mut Site)) {
         let before = self.progress();
         let from = self.site.log(to).len();

@@ -1,4 +1,4 @@
-//! A group that mounts an NFS and a CIFS share as docs/disks.md shows, and whose server goes away.
+//! A group that mounts an NFS and a CIFS share as in docs/disks.md, and whose server goes down.
 use super::pair::{LONG, Pair};
 use super::recipe::{Page, RUNS};
 use super::site::{Kit, Site, THIRD};
@@ -26,8 +26,8 @@ printf 'secret\nsecret\n' | smbpasswd -s -a root
 smbd
 ";
 
-/// What the daemon runs to look at the first share, with little time. Which of the two it finds
-/// silent first is chance.
+/// The daemon's status command for the first share, with a short timeout. The daemon itself may
+/// find either share unresponsive first.
 const STATUS: &str = r#"LATIDO_TIMEOUT=1 LATIDO_RESOURCE='{"Mount": [
     {"directory": "/srv/photos", "device": "nas:/export/photos", "options": "", "fsck": false},
     {"before": [], "ran": true}]}' latido resource-action status"#;
@@ -70,13 +70,13 @@ fn shares_are_unmounted_without_their_server_and_mounted_again_when_it_is_back()
     let left = site.does(0, "cat /proc/mounts; ps -eo stat,args");
     assert!(!left.contains("/srv/"), "{left}");
     assert!(!site.log(0).contains("failed"), "no stop has failed");
-    // The kernel keeps a volume for as long as it has something to write to it.
+    // The kernel keeps a volume for as long as it has pending writes.
     site.does(0, "while grep -q '^v4' /proc/fs/nfsfs/volumes; do sleep 0.5; done");
     site.set_lan(THIRD, true);
     site.logged(1, 0, RUNS);
     write(&site, 1, "second");
 
-    // With one node left, and nobody who does anything.
+    // With one node left and no manual intervention.
     site.cut_power(0);
     let from = site.log(1).len();
     site.set_lan(THIRD, false);

@@ -1,4 +1,4 @@
-//! A node that gets nothing for a while, and all of it afterwards.
+//! A node that receives no files for a while and then catches up.
 use super::scene::{Files, sync_of};
 use rustix::process::Signal;
 use std::collections::BTreeMap;
@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
-/// Goes on writing into the owner's files for so long: new ones, changed ones, renamed directories,
-/// removed files.
+/// Modifies the owner's files for this long: creates, changes and removes files, and renames
+/// directories.
 fn write(dir: &Path, span: Duration) {
     let begin = Instant::now();
     let (shelf, count) = (|number: u32| dir.join(format!("shelf-{}", number % 40)), 0_u32..);
@@ -18,7 +18,7 @@ fn write(dir: &Path, span: Duration) {
         let file = shelf(number).join(format!("{}.txt", number % 1999));
         fs::write(file, format!("written as number {number}\n")).expect("a file");
         if number % 7 == 0 {
-            // Not all of them are there any more.
+            // Some of them no longer exist.
             let _ = fs::remove_file(shelf(number / 3).join(format!("{}.txt", number / 3 % 1999)));
         }
         if number % 100 == 99 {
@@ -28,7 +28,7 @@ fn write(dir: &Path, span: Duration) {
     }
 }
 
-/// All files below a directory, with what is in them.
+/// All files below a directory, with their contents.
 fn all(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     let mut found = BTreeMap::new();
     for entry in fs::read_dir(dir).expect("a directory").flatten() {
@@ -45,8 +45,8 @@ fn all(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     found
 }
 
-/// Waits for as long as files arrive. An hour's work is 60,000 of them, which takes longer than
-/// one waits for a single thing; a copy that stands still fails all the same.
+/// Waits for as long as files keep arriving. An hour's work is 60,000 files, which exceeds the
+/// usual timeout; a stalled copy still fails.
 fn catches_up(files: &Files) {
     let mut missing = None;
     while missing != Some(0) {
@@ -60,7 +60,7 @@ fn catches_up(files: &Files) {
     files.settled("pi");
 }
 
-/// What the laptop lacks is told for as long as it gets nothing, and it has all of it afterwards.
+/// Asserts that the laptop's backlog is reported while it receives nothing, and that it catches up.
 fn misses_nothing(files: &Files, away: impl Fn(bool), span: Duration) {
     away(true);
     let begin = Instant::now();

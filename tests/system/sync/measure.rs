@@ -1,7 +1,7 @@
-//! The cost of keeping the same files on two nodes. docs/performance.md says how to run it.
+//! A benchmark of file sync between two nodes. docs/performance.md explains how to run it.
 //!
-//! Beside it lsyncd, in the same laboratory and with the same files, over an sshd. Of both only
-//! what copies the files counts: the program itself on each node, with all that it starts.
+//! It is compared with lsyncd over sshd, in the same lab and with the same files. For both, only
+//! the sync program on each node and its child processes are measured.
 use super::scene::{Files, sync_of};
 use crate::world::{NODES, Scene};
 use latido_lab::process::{descendants, usage};
@@ -16,26 +16,26 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 const DIRECTORIES: usize = 2_000;
-/// In each of them.
+/// Files per directory.
 const FILES: usize = 50;
-/// One each millisecond.
+/// One change per millisecond.
 const CHANGES: usize = 20_000;
 /// Files of the directory that is renamed.
 const RENAMED: usize = 10_000;
 const IDLE: Duration = Duration::from_secs(60);
 const LONG: Duration = Duration::from_secs(1800);
 
-/// What a program has used.
+/// A program's resource use.
 #[derive(Clone, Copy, Default)]
 struct Cost {
-    /// In ms, with those of its children that have ended.
+    /// In ms, including children that have exited.
     cpu: u64,
-    /// Bytes that it had the kernel write to the disk.
+    /// Bytes written to disk on its behalf.
     written: u64,
     pss_kib: u64,
 }
 
-/// The cost of a process and all that it has started.
+/// The cost of a process and all its descendants.
 fn cost(root: i32) -> Cost {
     let children = descendants(root).into_iter().map(|one| one.pid);
     std::iter::once(root).chain(children).fold(Cost::default(), |sum, pid| {
@@ -54,19 +54,19 @@ fn cost(root: i32) -> Cost {
     })
 }
 
-/// Two nodes whose files are kept the same by one of the programs.
+/// Two nodes that one of the programs keeps in sync.
 struct Kept {
     name: String,
     files: Files,
     /// The program's process on each node.
     roots: [i32; 2],
-    /// It may wait for so long before it does something.
+    /// How long the program may wait before it acts.
     delay: Duration,
-    /// What the interfaces carry while no file changes: bytes a second.
+    /// Network traffic while no file changes, in bytes per second.
     beat: f64,
 }
 
-/// How long rsync works on the laptop from now on: until `done`, and nothing more comes.
+/// Measures how long rsync runs on the laptop, until `done` holds and nothing more arrives.
 fn worked(files: &Files, done: impl Fn() -> bool) -> Duration {
     let (mut first, mut last) = (None, Instant::now());
     let ended = until(LONG, "the end of rsync", || {
@@ -96,7 +96,7 @@ fn fill(site: &Path) {
     }
 }
 
-/// Makes a new file, changes one or removes one, each millisecond. Returns what was changed, when.
+/// Creates, changes or removes one file every millisecond. Returns each change's path and time.
 fn change(site: &Path, round: usize) -> Vec<(PathBuf, Instant)> {
     let begin = Instant::now();
     let one = |number: usize| {
@@ -122,7 +122,7 @@ fn change(site: &Path, round: usize) -> Vec<(PathBuf, Instant)> {
     all
 }
 
-/// Sees what arrives below a directory.
+/// Watches for changes that arrive below a directory.
 struct Watch {
     fd: OwnedFd,
     places: BTreeMap<i32, PathBuf>,
@@ -135,7 +135,7 @@ impl Watch {
         let fd = init(CreateFlags::NONBLOCK).expect("inotify");
         let watch = |number: usize| {
             let name = PathBuf::from(format!("{number:04}"));
-            // Both programs write a file under another name first.
+            // Both programs write to a temporary name first.
             let what = WatchFlags::MOVED_TO | WatchFlags::DELETE;
             (add_watch(&fd, site.join(&name), what).expect("a watch"), name)
         };
@@ -159,7 +159,7 @@ impl Kept {
         self.roots.map(cost)
     }
 
-    /// What the owner's interfaces have carried, both ways.
+    /// Bytes sent and received on the owner's interfaces.
     fn bytes(&self) -> u64 {
         let table = self.files.run("pi", &["cat", "/proc/net/dev"]);
         let links =
@@ -171,7 +171,7 @@ impl Kept {
         links.map(|(_, line)| carried(line)).sum()
     }
 
-    /// Waits until it has done everything.
+    /// Waits until the program is idle.
     fn calm(&self) {
         let mut last = Instant::now();
         let calm = until(LONG, "nothing to be copied", || {
@@ -201,7 +201,7 @@ impl Kept {
         }
     }
 
-    /// Prints what was used since then.
+    /// Prints the resource use since `begin`.
     fn used(&self, before: [Cost; 2], bytes: u64, begin: Instant) {
         let beat = (self.beat * begin.elapsed().as_secs_f64()) as u64;
         let carried = (self.bytes() - bytes).saturating_sub(beat);
@@ -216,7 +216,7 @@ impl Kept {
         );
     }
 
-    /// `round`: other files than in the last one.
+    /// Each `round` uses different files.
     fn busy(&self, round: usize) {
         self.calm();
         let [site, other] = NODES.map(|node| self.files.disk(node, "site"));
@@ -338,7 +338,7 @@ fn figures_of_the_first_copy() {
     by_rsync("10.77.0.2:/srv/after");
 }
 
-/// An sshd on the laptop that lets pi in with a key: its process.
+/// Starts an sshd on the laptop that accepts pi's key, and returns its PID.
 fn sshd(files: &Files) -> i32 {
     files.run("laptop", &["mount", "-t", "tmpfs", "none", "/run"]);
     files.run("laptop", &["mkdir", "-p", "-m", "755", "/run/sshd"]);
@@ -363,7 +363,7 @@ fn figures_of_lsyncd() {
     NODES.iter().for_each(|node| files.mount(node));
     fill(&files.disk("pi", "site"));
     let sshd = sshd(&files);
-    // The first mode copies what was renamed anew; the second one renames it by ssh.
+    // The first mode copies renamed files again; the second renames them over ssh.
     for (round, mode) in ["rsync", "rsyncssh"].into_iter().enumerate() {
         let dir = files.scene.lab.dir().display().to_string();
         let log = format!("{dir}/lsyncd-{mode}.log");

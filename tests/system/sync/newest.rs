@@ -111,7 +111,7 @@ fn an_old_backup_in_the_owners_place_reverts_nothing() {
     old_backup("mv /srv/ftp /srv/ftp.old; cp -a /srv/backup /srv/ftp");
 }
 
-/// Most files are back long before the last one is.
+/// Most files are restored long before the last one.
 #[test]
 fn an_old_backup_that_is_restored_slowly_reverts_nothing() {
     old_backup(
@@ -277,7 +277,7 @@ fn a_directory_that_becomes_a_link_is_one_on_the_standby() {
 fn a_file_that_never_rests_is_copied_all_the_same() {
     let files = Files::pair("manual");
     let lines = |node| fs::read_to_string(files.disk(node, "mbox")).map_or(0, |it| it.len());
-    // It grows at each look. Ten copies of it would take 100 s if each waited for a pause.
+    // The file grows at each poll. Ten copies would take 100 s if each waited for a pause.
     let mut seen = std::collections::BTreeSet::new();
     files.scene.wait("ten versions to arrive", || {
         files.run("pi", &["sh", "-c", "echo line >>/srv/ftp/mbox; sleep 0.1"]);

@@ -9,7 +9,7 @@ fn an_upload_survives_a_power_cut_and_the_old_owner_takes_nothing_away() {
     files.upload("letter.txt", "dear all\n");
     files.has("laptop", "incoming/letter.txt", Some("dear all\n"));
     files.settled("pi");
-    // The last thing that pi writes arrives nowhere: its disk has it, and nobody else.
+    // pi's last write is never replicated: it exists only on pi's disk.
     files.scene.lab.node("pi").power_cut().expect("power cut");
     fs::write(files.disk("pi", "incoming/late.txt"), "written last\n").expect("a file");
     fs::write(files.disk("pi", "incoming/letter.txt"), "dear all, changed\n").expect("a file");
@@ -45,7 +45,7 @@ fn what_is_written_last_is_there_when_the_group_starts_elsewhere() {
         for number in 0..200 {
             fs::write(files.disk(from, &format!("incoming/{round}-{number}")), &text).expect("it");
         }
-        // Whole directories come, move and go, too.
+        // Whole directories are created, moved and removed too.
         let dir = |name: &str| files.disk(from, &format!("{round}-{name}"));
         fs::create_dir_all(dir("new/deep/down")).expect("made");
         fs::write(dir("new/deep/down/file"), &text).expect("it");
@@ -98,7 +98,7 @@ fn what_a_power_cut_has_taken_from_the_owner_comes_back_from_the_other_node() {
 /// A pair whose owner knows that the other node has these two files.
 fn with_order_and_mailbox() -> Files {
     let files = Files::pair("manual");
-    // The third is sent only after the arrival of the second was noted.
+    // The third is sent only after the arrival of the second has been recorded.
     for name in ["order", "mailbox", "third"] {
         files.upload(name, "two loaves\n");
         files.has("laptop", &format!("incoming/{name}"), Some("two loaves\n"));
@@ -113,7 +113,7 @@ fn what_was_removed_by_hand_on_the_node_that_takes_over_is_kept_on_the_other() {
     files.run("laptop", &["rm", "/srv/ftp/incoming/order", "/srv/ftp/incoming/mailbox"]);
     files.scene.lab.node("pi").power_cut().expect("power cut");
     files.scene.settled("ftp", "laptop");
-    // The service makes one of them anew.
+    // The service recreates one of them.
     files.upload("mailbox", "one more\n");
     files.boot("pi");
     files.settled("laptop");
@@ -143,7 +143,7 @@ fn a_group_returns_only_to_files_that_are_up_to_date() {
     files.scene.settled("ftp", "laptop");
     files.upload("while-away.txt", "news\n");
     files.boot("pi");
-    // It comes home with what was written meanwhile, whenever that is.
+    // Whenever the group fails back, it has the files that were written meanwhile.
     files.scene.settled("ftp", "pi");
     assert_eq!(
         fs::read_to_string(files.disk("pi", "incoming/while-away.txt")).ok().as_deref(),
@@ -179,7 +179,7 @@ fn a_group_does_not_return_to_a_node_that_cannot_begin_to_receive() {
 #[test]
 fn an_owner_whose_disks_are_full_sends_what_it_has() {
     let files = Files::pair("manual");
-    // What it notes for itself, and a part of the files, lie on a disk of 1 MiB.
+    // Its sync state and some of the files are on a 1 MiB disk.
     let had = files.scene.lab.node("pi").dir().join("state/sync-files-pi/had");
     let script = format!(
         "cd /srv/ftp; mkdir -p small {had}; mount -t tmpfs -o size=1m none small; \
@@ -242,7 +242,7 @@ fn both_sides_of_a_partition_keep_what_they_wrote() {
 #[test]
 fn a_full_disk_is_named_and_ends_with_the_room() {
     let files = Files::strangers("manual");
-    // The other node's files lie on a disk of 2 MiB.
+    // The other node's files are on a 2 MiB disk.
     files.run("laptop", &["mkdir", "-p", "/srv/ftp"]);
     files.run("laptop", &["mount", "-t", "tmpfs", "-o", "size=2m", "none", "/srv/ftp"]);
     files.set_up();
@@ -276,7 +276,7 @@ fn a_power_cut_in_the_middle_leaves_whole_files_and_loses_none() {
             fs::write(files.disk("pi", &name(number)), text(number)).expect("a file");
         }
     };
-    // What is there on the laptop is whole.
+    // Every file that exists on the laptop is complete.
     let arrived = || {
         let there = |number: &usize| match fs::read_to_string(files.disk("laptop", &name(*number)))
         {
@@ -290,7 +290,7 @@ fn a_power_cut_in_the_middle_leaves_whole_files_and_loses_none() {
     };
     write(0, 1500);
     files.scene.wait("some to arrive", || (arrived() > 0).then_some(()));
-    // First of who receives, then of who sends.
+    // Cut the receiver's power first, then the sender's.
     files.scene.lab.node("laptop").power_cut().expect("power cut");
     arrived();
     write(1500, 3000);

@@ -10,7 +10,7 @@ fn place(scene: &Scene, node: &str) -> String {
     scene.lab.node(node).dir().join(format!("state/sync-home-{node}")).display().to_string()
 }
 
-/// Runs `latido sync setup` on both nodes at once: what they said.
+/// Runs `latido sync setup` on both nodes at once, and returns their output.
 fn set_up(scene: &Scene) -> [String; 2] {
     std::thread::scope(|scope| {
         let command = ["sync", "setup", "--wait", "25s"];
@@ -23,7 +23,7 @@ fn set_up(scene: &Scene) -> [String; 2] {
     })
 }
 
-/// The ssh of a node that reaches the other one, with these words behind it.
+/// The ssh command from a node to its peer, with these arguments appended.
 fn ssh(scene: &Scene, node: &str, words: &[&str]) -> Vec<String> {
     let address = if node == "pi" { "10.77.0.2" } else { "10.77.0.1" };
     let mut command: Vec<String> = ["ssh", "-F"].map(str::to_owned).to_vec();
@@ -38,9 +38,9 @@ fn try_ssh(scene: &Scene, node: &str, words: &[&str]) -> (bool, String) {
     run(scene, node, &command.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
-/// rsync on a node, by that ssh.
+/// Runs rsync on a node over that ssh command.
 fn rsync(scene: &Scene, node: &str, words: &[&str]) -> (bool, String) {
-    // A connection of its own, whatever the daemon does at the same time.
+    // Use a separate connection, independent of the daemon's.
     let by = ssh(scene, node, &["-o", "ControlPath=none"]).join(" ");
     run(scene, node, &[&["rsync", "-a", "-e", &by], words].concat())
 }
@@ -85,7 +85,7 @@ fn a_node_reads_the_owners_files_and_can_do_nothing_else_there() {
         rsync(&scene, "laptop", &["pi:/srv/www/../", "/srv/www/"]),
         "no [[sync]] on this node lists",
     );
-    // A link of the owner's leads out of the directory: the link is copied, not what it leads to.
+    // A symlink on the owner points outside the directory: the link is copied, not its target.
     fs::write(files(&scene, "pi").join("private/secret"), "secret").expect("written");
     std::os::unix::fs::symlink("/srv/private", ours.join("out")).expect("a link");
     fs::write(scene.lab.dir().join("list"), "out/secret\n").expect("written");
@@ -99,7 +99,7 @@ fn a_node_reads_the_owners_files_and_can_do_nothing_else_there() {
     refused(try_ssh(&scene, "laptop", through), "forwarding failed");
     refused(try_ssh(&scene, "laptop", &["-tt", "pi"]), "PTY allocation request failed");
 
-    // A stranger's key, and a stranger's machine.
+    // An unknown key, and an unknown host.
     let (place, key) = (place(&scene, "laptop"), scene.lab.dir().join("stranger"));
     let key = key.display().to_string();
     done(&scene, "laptop", &["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", &key]);
@@ -144,7 +144,7 @@ fn each_node_is_set_up_when_it_suits_and_what_is_in_the_way_is_said() {
     let fetch = || rsync(&scene, "laptop", &["pi:/srv/www/", "/srv/www/"]);
     assert!(fetch().0, "{}", fetch().1);
 
-    // Installed anew, it has another key, and nobody takes that by itself.
+    // A reinstalled node has a new key, which is not accepted automatically.
     fs::remove_dir_all(place(&scene, "laptop")).expect("removed");
     fs::remove_file(format!("{}/open", place(&scene, "pi"))).expect("removed");
     let (code, said) = set_up_one("laptop", "1s");
@@ -175,7 +175,7 @@ fn a_connection_is_shared_and_ends_soon_after_its_cable_was_pulled() {
     let socket = scene.lab.node("laptop").runtime_dir().join("ssh-pi");
     scene.wait("the connection", || socket.exists().then_some(()));
     fs::write(files(&scene, "pi").join("www/page"), "hello").expect("written");
-    // Nobody is at this address: it is not asked.
+    // No host has this address; the existing connection is used instead.
     let by = ssh(&scene, "laptop", &[]).join(" ").replace("10.77.0.1", "10.77.0.99");
     let begun = Instant::now();
     done(&scene, "laptop", &["rsync", "-a", "-e", &by, "pi:/srv/www/", "/srv/www/"]);

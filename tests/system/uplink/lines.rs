@@ -1,9 +1,9 @@
-//! Routers and lines that die, and come back.
+//! Routers and uplinks that fail and recover.
 use super::scene::{ASKED, Office, said};
 use rustix::process::Signal;
 use std::time::{Duration, Instant};
 
-/// The best way has the router of the default route that is there; the other one is written.
+/// The preferred uplink takes its gateway from the existing default route; the other's is explicit.
 fn ways(hold: &str) -> String {
     format!(
         "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\nhold = \"{hold}\"\n{ASKED}\
@@ -11,7 +11,7 @@ fn ways(hold: &str) -> String {
     )
 }
 
-/// An office whose `pi` runs, with both ways up.
+/// An office with `pi` running and both uplinks up.
 fn running(hold: &str) -> Office {
     let office = Office::new(&ways(hold));
     office.scene.start("pi");
@@ -28,7 +28,7 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
     office.both_work("pi");
     office.leaves_by("pi", "fibre");
 
-    // The router answers as before.
+    // The router itself still responds.
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.leaves_by("pi", "lte");
     let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
@@ -38,7 +38,7 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
     let own = "default via 192.168.1.1 dev eth0 \n";
     assert!(office.routing("pi").contains(own), "the machine's own route stays");
 
-    // Whoever has begun by a way that lives goes on by it.
+    // An open connection stays on its uplink for as long as that works.
     let mut open = office.connect("pi").expect("it is reached");
     assert_eq!(said(&mut open).expect("an answer"), "100.64.2.2");
     office.mend("router-a");
@@ -66,7 +66,7 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
 #[test]
 fn a_way_without_names_is_left_and_one_that_flaps_is_not_used_again_and_again() {
     let office = running("1s");
-    // All else goes through.
+    // All other traffic passes.
     office.drop_at("router-a", "udp dport 53");
     office.leaves_by("pi", "lte");
     office.told("pi", "no name server responds", |it| {
@@ -95,7 +95,7 @@ fn names_alone_show_a_line_only_if_it_never_let_echoes_through() {
     office.scene.start("pi");
     office.both_work("pi");
     office.leaves_by("pi", "fibre");
-    // So it looks when the line is dead, and the router answers in the place of all name servers.
+    // Simulate a dead uplink whose router answers on behalf of all name servers.
     office.drop_at("router-a", "ip protocol != udp");
     office.leaves_by("pi", "lte");
 }
@@ -117,7 +117,8 @@ fn a_line_that_both_nodes_share_moves_no_group() {
     nodes.iter().for_each(|node| office.scene.start(node));
     nodes.iter().for_each(|node| is(node, "good"));
     office.scene.settled("web", "pi");
-    // Whichever node asks first is the first to see both: one of them would move the group.
+    // The node that probes first sees both failure and recovery first; one of the two would move
+    // the group.
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     nodes.iter().for_each(|node| is(node, "bad"));
     office.mend("router-a");
@@ -158,7 +159,7 @@ fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
     assert_eq!(latido(&["uplink", "auto"]), (0, "uplink auto: using fibre\n".to_owned()));
     assert_eq!(office.way("pi"), Some("fibre"));
 
-    // Without ways out in the file nothing of them is left.
+    // Removing the uplinks from the configuration leaves nothing behind.
     office.scene.toml(super::scene::PAIR);
     let (code, text) = latido(&["reload"]);
     assert_eq!(code, 0, "{text}");
@@ -170,7 +171,7 @@ fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
 #[test]
 fn a_group_that_needs_a_way_out_goes_to_a_node_that_has_one() {
     let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\nresources = []\n";
-    // It has an address at which the second router finds it, and so it needs a way out.
+    // The group has an address on the second router's network, so it needs an uplink.
     let office = Office::new(&format!("{group}{}address = \"192.168.8.100/24\"\n", ways("1s")));
     office.scene.serve([192, 168, 8, 100].into());
     office.scene.start("pi");
@@ -182,7 +183,7 @@ fn a_group_that_needs_a_way_out_goes_to_a_node_that_has_one() {
         let name = || (office.visited("100.64.2.2:8080")? == by).then_some(());
         office.scene.wait(format!("a visitor to be answered by {by}"), name);
     };
-    // What came in by a way is answered by it, whichever is used.
+    // Replies leave by the uplink that the request came in on, whichever uplink is active.
     assert_eq!(office.way("pi"), Some("fibre"));
     visited("pi");
 
@@ -223,7 +224,7 @@ fn a_group_runs_without_the_address_of_a_way_that_is_missing() {
             (scene.holders(address) == nodes).then_some(())
         });
     };
-    // Its stick is not plugged in.
+    // Its USB modem is not plugged in.
     office.sh("pi", "ip link set eth1 down; ip link set eth1 name stick0");
     scene.start("pi");
     scene.settled("web", "pi");
@@ -232,7 +233,7 @@ fn a_group_runs_without_the_address_of_a_way_that_is_missing() {
     office.sh("pi", "ip link set stick0 name eth1; ip link set eth1 up");
     has(8, &["pi"]);
 
-    // What needs another way only is no reason to go to the other node.
+    // A failure that affects only another uplink does not move the group.
     scene.start("laptop");
     scene.settled("web", "pi");
     office.both_work("laptop");

@@ -1,9 +1,9 @@
-//! Interference from the rest of a machine: VPNs, people who change routes, cables, DHCP, strict
+//! Interference from the rest of the system: VPNs, manual route changes, cables, DHCP and strict
 //! filters.
 use super::scene::{ASKED, Office};
 use std::time::Instant;
 
-/// Both routers stand in the office's network.
+/// Both routers are on the office network.
 pub(super) fn two_routers() -> String {
     let way = |name: &str, number: u8| {
         let gateway = format!("gateway = \"192.168.1.{number}\"");
@@ -14,7 +14,7 @@ pub(super) fn two_routers() -> String {
     way("fibre", 1) + &way("lte", 2)
 }
 
-/// Each has an interface of its own, and what it answers is nobody else's business.
+/// Each uplink has its own interface, and no policy routing for replies.
 fn without_policy() -> String {
     let way = |name: &str, interface: &str| {
         let first = format!("[[uplink]]\nname = \"{name}\"\ninterface = \"{interface}\"\n");
@@ -52,7 +52,7 @@ fn a_way_that_only_the_machine_knows_is_used_when_all_others_are_dead() {
 #[test]
 fn a_spare_way_is_asked_for_its_page_and_takes_the_routes_of_a_hosting_company() {
     let spare = "gateway = \"192.168.8.1\"\nhttp = \"http://www.example.com/\"\n";
-    // The page is not among those that are known by their address.
+    // The page's address is not among the configured targets.
     let ways = without_policy().replace(", \"198.51.100.80\"]", ", \"198.51.100.54\"]");
     let office = Office::new(&(ways + spare));
     let alone = "ip address flush dev eth1; ip address add 192.168.8.10/32 dev eth1; \
@@ -69,7 +69,7 @@ fn a_spare_way_is_asked_for_its_page_and_takes_the_routes_of_a_hosting_company()
 #[test]
 fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
     let office = Office::new(&without_policy());
-    // As a lease has it.
+    // The route that a DHCP lease would add.
     office.sh("pi", "ip route add default via 192.168.8.1 dev eth1 metric 200");
     // As wg-quick does it; the tunnel is another network of this machine.
     let tunnel = "ip route add default dev eth2 table 51820; \
@@ -80,7 +80,7 @@ fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
     let leads = |to: &str| office.sh("pi", &format!("ip route get {to}"));
     office.sh("pi", tunnel);
     office.scene.start("pi");
-    // The kernel would drop the answers.
+    // The kernel would drop the replies.
     let cure = "`sysctl -w net/ipv4/conf/eth0/rp_filter=2`";
     office.told("pi", cure, |it| it["troubles"][0].as_str()?.contains(cure).then_some(()));
     office.sh("pi", "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 2 > $it; done");
@@ -94,12 +94,12 @@ fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
     assert!(leads("192.0.2.1").contains("dev eth2"), "one that comes later, too");
     office.sh("pi", "ip rule del not fwmark 51820 table 51820; ip rule del priority 32763");
     assert!(leads("192.0.2.1").contains("via 192.168.1.1"), "{}", office.routing("pi"));
-    // OpenVPN's halves.
+    // OpenVPN's routes, each for half of the address space.
     office.sh("pi", "ip route add 128.0.0.0/1 dev eth2");
     assert!(leads("192.0.2.1").contains("dev eth2"));
     office.sh("pi", "ip route del 128.0.0.0/1 dev eth2");
 
-    // All else goes through.
+    // All other traffic passes.
     office.drop_at("router-a", "tcp dport 80");
     office.leaves_by("pi", "lte");
     office.told("pi", "the page does not answer", |it| {
@@ -109,14 +109,14 @@ fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
     office.mend("router-a");
     office.leaves_by("pi", "fibre");
 
-    // A network manager that removes what it does not know.
+    // A network manager that removes unknown rules and routes.
     let set = office.routing("pi");
     office.sh("pi", "ip rule del table 7600; ip route flush table 7600; ip route flush table 7602");
     office.scene.wait("what is missing to come back", || {
         (office.routing("pi").lines().count() == set.lines().count()).then_some(())
     });
 
-    // A cable that is pulled needs no second look.
+    // An unplugged cable needs no second probe.
     let pulled = Instant::now();
     office.scene.lab.node("pi").set_cable("office", false).expect("it is pulled");
     office.scene.wait("another route", || leads("192.0.2.1").contains("dev eth1").then_some(()));
@@ -128,7 +128,7 @@ fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
     office.scene.lab.node("pi").set_cable("office", true).expect("it is plugged in");
     office.leaves_by("pi", "fibre");
 
-    // Another lease names another router, which is not there.
+    // A new DHCP lease names a router that does not exist.
     office.sh("pi", "ip route del default via 192.168.1.1; ip route add default via 192.168.1.9");
     office.leaves_by("pi", "lte");
     let dead = "fibre: its router 192.168.1.9 does not respond";

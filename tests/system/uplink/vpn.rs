@@ -3,15 +3,15 @@ use super::scene::{Office, TWO_WAYS};
 use super::source::{ADDRESS, SOURCE, group};
 
 impl Office {
-    /// Runs a command with a `/run` of the machine's own: wireguard-go, which wg-quick starts where
-    /// the kernel has no WireGuard, has its socket there.
+    /// Runs a command with a private `/run`, for the socket of wireguard-go. wg-quick starts that
+    /// program if the kernel has no WireGuard.
     fn with_own_run(&self, machine: &str, command: &str) -> String {
         let dir = self.scene.node(machine).dir().display().to_string();
         let own = format!("mkdir -p {dir}/wg && cd {dir}/wg && mount --bind . /run");
         self.sh(machine, &format!("unshare --mount sh -c '{own} && {command}'"))
     }
 
-    /// A tunnel that takes all of `pi`'s packets, to a server in the world. `pi`'s end is not up.
+    /// Configures a tunnel for all of `pi`'s traffic to an outside server. `pi`'s end stays down.
     fn describe_tunnel(&self) {
         let [pi, world] = ["pi", "world"].map(|machine| {
             let private = self.sh(machine, "wg genkey | cat");
@@ -57,7 +57,7 @@ fn wg_quick_keeps_its_packets_through_a_change_of_the_uplink_and_its_end_breaks_
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.is_in_the_tunnel("100.64.2.2");
 
-    // Nobody could put back a rule that wg-quick takes for its own.
+    // Kill the daemon, so that it cannot restore a rule that wg-quick mistakes for its own.
     office.kill_all();
     office.with_own_run("pi", "wg-quick down ./wg0.conf");
     assert_eq!(office.way("pi"), Some("lte"));

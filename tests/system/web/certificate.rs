@@ -1,4 +1,4 @@
-//! The page's certificate: renewed, spoilt and expired; and a port that is in use.
+//! The status page's certificate (renewed, corrupt or expired), and a port that is in use.
 use super::scene::{Reply, curl, until};
 use crate::world::{PAIR, PROGRAM, SOON, Scene};
 use std::time::{Duration, SystemTime};
@@ -7,7 +7,7 @@ const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\ncertificate = \"{dir}/pag
                     key = \"{dir}/tls/keys\"\n[metrics]\n";
 const SECURE: &str = "https://10.77.0.1:7694";
 
-/// Gives a node a certificate that expires in so many days. Returns a copy, for curl to trust.
+/// Gives a node a certificate that expires in `days` days. Returns a copy for curl to trust.
 fn install(scene: &Scene, node: &str, days: i64) -> String {
     let key = rcgen::KeyPair::generate().expect("a key");
     let mut wanted = rcgen::CertificateParams::new(["10.77.0.1".to_owned()]).expect("a name");
@@ -21,7 +21,7 @@ fn install(scene: &Scene, node: &str, days: i64) -> String {
     scene.lab.node(node).dir().join(format!("{days}.pem")).display().to_string()
 }
 
-/// The pair, not yet started; the certificate of `pi` expires in so many days.
+/// The pair, not yet started; the certificate of `pi` expires in `days` days.
 fn prepared(days: i64) -> (Scene, String) {
     let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{PAGE}"));
@@ -95,7 +95,7 @@ fn a_bad_certificate_stops_nothing_but_the_page() {
         assert_eq!((get("/metrics").status, get("/login").status), (200, 503));
         assert!(get("/health").body.contains("the status page is unavailable"));
     }
-    // The exchange goes on: the other node's page shows what only this one knows.
+    // The nodes still exchange data: the peer's page shows a problem that only this node detects.
     let other = ["--insecure", "https://10.77.0.2:7694"];
     until(&scene, &other, "the problem", |reply| {
         reply.body.contains("the status page is unavailable")

@@ -3,7 +3,7 @@ use super::scene::{ADDRESS, curl, pair, until};
 use crate::world::{PROGRAM, SOON};
 use serde_json::Value;
 
-/// Lines of JSON.
+/// Parses JSON Lines.
 fn events(text: &str) -> Vec<Value> {
     text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()
 }
@@ -46,7 +46,7 @@ fn both_nodes_know_what_a_power_cut_has_cost_and_a_node_that_was_off_catches_up(
     let (_, text) = scene.latido("pi", &["report", "--days", "1", "--csv"]);
     assert!(text.lines().nth(1).is_some_and(|line| line.starts_with("\"web\",")), "{text}");
 
-    // Served by whoever has the address, with what that node has counted.
+    // The node that holds the address serves its own metrics.
     let metrics = format!("{ADDRESS}/metrics");
     let reply = until(&scene, &[&metrics], "the figures", |reply| {
         reply.body.contains("latido_desk_up{node=\"pi\"} 1")

@@ -3,7 +3,7 @@ use super::scene::{ADDRESS, Reply, add_user, curl, pair, until};
 
 const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\n";
 
-/// What a form brings back.
+/// The token that a form submits.
 pub(super) fn token(page: &str) -> Option<String> {
     let (_, rest) = page.split_once("name=\"token\"")?;
     let (_, rest) = rest.split_once("value=\"")?;
@@ -46,7 +46,7 @@ fn who_has_logged_in_moves_a_group_and_is_still_in_on_the_other_node() {
     until(&scene, &["--cookie", &jar, ADDRESS], "ana is in there, too", |reply| {
         token(&reply.body).is_some()
     });
-    // An order for the node that does not serve the page.
+    // A command for the node that does not serve the page.
     let proof = format!("token={}", token(&page().body).expect("a form"));
     let back = format!("{ADDRESS}/do");
     let form = ["--data", "do=takeover", "--data", "group=web", "--data", "node=pi"];

@@ -42,7 +42,7 @@ fn a_logout_ends_that_session_on_all_nodes_and_for_good() {
         assert!(!opens(page, &ended) && opens(page, &other), "{page}");
     }
 
-    // A node that was off learns it from its peer, and keeps it through a blackout.
+    // A node that was off learns of the logout from its peer, and remembers it after a power cut.
     let missed = log_in(&scene, NODES[0]);
     scene.cut_power("laptop");
     log_out(&missed);
@@ -63,14 +63,14 @@ fn a_logout_ends_that_session_on_all_nodes_and_for_good() {
     assert!(!opens(NODES[1], &ended) && !opens(NODES[1], &missed));
 }
 
-/// The block of the manual in this language.
+/// The manual's code block in this language.
 fn from_manual(language: &str) -> String {
     let manual = std::fs::read_to_string(latido_testing::repository("docs/page.md")).expect("read");
     let (_, rest) = manual.split_once(&format!("```{language}\n")).expect("such a block");
     rest.split("```").next().unwrap_or_default().to_owned()
 }
 
-/// On `pi`: nginx by the manual (8080), bare (8081), with Debian's `proxy_params` (8082); Caddy.
+/// On `pi`: nginx as documented (8080), bare (8081), with Debian's `proxy_params` (8082); Caddy.
 fn start_proxies(scene: &Scene) {
     let bare = "location / { proxy_pass http://127.0.0.1:7694;";
     let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];

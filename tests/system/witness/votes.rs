@@ -11,7 +11,7 @@ fn the_plug_of_the_owner_pulled() {
         trio.within_bound(&format!("{way:?}: taken over"), cut, taken);
         trio.never_two();
         println!("{way:?}: taken over after {:?}", taken - cut);
-        // Back again, the two have a majority without the witness, and nothing moves.
+        // Once pi is back, the two nodes have a majority without the witness, and nothing moves.
         trio.boot("pi");
         trio.wait_status("pi", "it knows the owner", |status| {
             (status["groups"][0]["owner"] == "laptop").then_some(())
@@ -31,7 +31,7 @@ fn a_restarted_witness_moves_nothing() {
         trio.stays(Some("pi"), trio.bound);
         trio.votes(from);
     }
-    // After its blackout it is worth as much as before.
+    // After its blackout, the witness's vote counts as before.
     let cut = trio.cut_power("pi");
     trio.within_bound("taken over", cut, trio.taken_by("laptop"));
     trio.never_two();
