@@ -1,4 +1,4 @@
-//! Fencing on the control socket: `fence` and `confirm-dead`, and what `status` says of devices.
+//! Fencing on the control socket: `fence`, `confirm-dead` and the fence devices in `status`.
 use super::report::{NodeReport, Report};
 use super::states::{Mismatch, PowerState, SelfTest, StateWord};
 use latido_core::Rule;
@@ -6,7 +6,7 @@ use latido_core::io::{self, Proof};
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
-/// What is known of the fencing of one node.
+/// The fencing state of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FenceReport {
@@ -14,41 +14,41 @@ pub struct FenceReport {
     pub devices: Vec<DeviceReport>,
     /// It is being fenced.
     pub under_way: bool,
-    /// It certainly runs nothing: `fence`, `goodbye` or `word` (an operator's).
+    /// Proof that the node runs nothing: `fence`, `goodbye` or `word` (from an administrator).
     pub proof: Option<StateWord<Proof>>,
-    /// It was seen since this machine's start: it may be fenced without being asked.
+    /// The node has been seen since this machine booted, so it may be fenced automatically.
     pub seen: bool,
-    /// Fences that have come to an end since the engine's start.
+    /// Number of fence operations finished since the engine started.
     pub count: u32,
-    /// The latest of them.
+    /// The latest fence operation.
     pub last: Option<LastReport>,
 }
 
-/// What is known of one device.
+/// The state of one fence device.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DeviceReport {
-    /// How people call it.
+    /// Display name.
     pub name: String,
     /// Its latest self-test: pending, passed or failed.
     pub test: StateWord<SelfTest>,
     /// Why it failed.
     pub error: Option<String>,
-    /// How long ago that was.
+    /// Time since the latest self-test.
     pub tested_ago_ms: Option<u64>,
-    /// Whether the node has power, as far as the device tells: on or off.
+    /// The node's power state, if the device reports it: on or off.
     pub power: Option<StateWord<PowerState>>,
 }
 
-/// What a fence came to.
+/// The result of a fence operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LastReport {
     /// How long ago it ended.
     pub ago_ms: u64,
-    /// The node was certainly off.
+    /// The node was confirmed to be off.
     pub confirmed: bool,
-    /// The device that confirmed it, or what the last one said.
+    /// The device that confirmed it, or the error of the last device tried.
     pub text: String,
     /// Why it could not be switched on again.
     pub stays_off: Option<String>,
@@ -61,7 +61,7 @@ impl FenceReport {
     }
 }
 
-/// What needs somebody about a node's fencing.
+/// Fencing problems of a node that need attention.
 pub(super) fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     let (name, fence) = (&node.name, &node.fence);
     let rule = report.quorum.rule == Rule::Fencing;

@@ -1,4 +1,4 @@
-//! The part of `status` on the watchdog, and its test.
+//! The watchdog section of `status`, and the watchdog test.
 use super::report::Report;
 use super::states::{StateWord, WatchdogKind};
 use crate::span_message;
@@ -7,42 +7,41 @@ use latido_messages::{Message, MessageTable, msg};
 use latido_platform::watchdog::{Applies, WatchdogStatus};
 use serde::{Deserialize, Serialize};
 
-/// What resets this machine when the engine no longer vouches for it.
+/// The watchdog, which resets this machine when the engine stops feeding it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WatchdogReport {
-    /// none, device, software, manager or reboot: what applies, in the order of trust.
+    /// The kind in use: none, device, software, manager or reboot (ordered by trust).
     pub kind: StateWord<WatchdogKind>,
     /// The device.
     pub device: Option<String>,
-    /// How it calls itself.
+    /// The identity that the device reports.
     pub identity: Option<String>,
-    /// This machine runs nothing any more so long after the engine last vouched for it: what the
-    /// leases count with.
+    /// Longest time this machine can keep running after the last feed. Leases rely on this bound.
     pub bound_ms: Option<u64>,
-    /// The timeout that the device itself says.
+    /// The timeout that the device reports.
     pub timeout_ms: Option<u64>,
-    /// Its last test (`latido watchdog test`) took so long.
+    /// The time measured by the last `latido watchdog test`.
     pub measured_ms: Option<u64>,
-    /// The kernel is warned so long before.
+    /// How long before the reset the kernel is warned.
     pub pretimeout_ms: Option<u64>,
     /// It can be stopped again.
     pub stoppable: bool,
-    /// It says that the machine's last start was its doing.
+    /// The device reports that it caused the last reboot.
     pub bitten: bool,
-    /// It is not petted now: somebody tests it.
+    /// Feeding is suspended for a test.
     pub held_back: bool,
-    /// Why it could not be petted the last time.
+    /// Why the last feed failed.
     pub error: Option<String>,
-    /// Why what would be better does not apply, and what is not as it was asked for.
+    /// Why a better kind is not in use, and any deviations from the configuration.
     pub remarks: Vec<String>,
-    /// The service manager kills an engine that was silent for so long, and starts the service
-    /// again (`WatchdogSec=`). That resets no machine: nothing counts with it.
+    /// The service manager kills and restarts an engine that is unresponsive for this long
+    /// (`WatchdogSec=`). This does not reset the machine, so nothing relies on it.
     pub restarts_after_ms: Option<u64>,
 }
 
 impl WatchdogReport {
-    /// The present state.
+    /// The current state.
     pub fn of(board: &WatchdogStatus) -> WatchdogReport {
         let fact = board.fact();
         let errno = board.errno();
@@ -76,12 +75,12 @@ impl WatchdogReport {
         report
     }
 
-    /// In one line; nothing where nothing is configured.
+    /// A one-line summary; `None` if no watchdog is configured.
     pub fn line(&self) -> Option<String> {
         self.summary(&MessageTable::default()).map(String::from)
     }
 
-    /// The same as a message; `messages` is the report's table.
+    /// The summary as a message; `messages` is the report's table.
     pub fn summary(&self, messages: &MessageTable) -> Option<Message> {
         let time = |ms| span_message(Duration::from_millis(ms));
         let (bound, measured) =
@@ -103,7 +102,7 @@ impl WatchdogReport {
         })
     }
 
-    /// What there is, each in one line after its name.
+    /// A label and a summary each for the watchdog and the service manager, if present.
     pub fn lines(&self) -> impl Iterator<Item = (&'static str, String)> {
         let watchdog = self.line().map(|line| ("watchdog: ", line));
         watchdog
@@ -111,7 +110,7 @@ impl WatchdogReport {
             .chain(self.service_line().map(|line| ("service manager: ", line.into())))
     }
 
-    /// The same as whole lines; `messages` is the report's table.
+    /// The labelled summaries as messages; `messages` is the report's table.
     pub fn summaries(&self, messages: &MessageTable) -> impl Iterator<Item = Message> {
         let watchdog = self.summary(messages).map(|line| msg!(watchdog_line, line));
         watchdog
@@ -119,14 +118,14 @@ impl WatchdogReport {
             .chain(self.service_line().map(|line| msg!(watchdog_service_line, line)))
     }
 
-    /// What the service manager does besides.
+    /// A summary of the service manager's restart timeout.
     fn service_line(&self) -> Option<Message> {
         let after = span_message(Duration::from_millis(self.restarts_after_ms?));
         Some(msg!(watchdog_service_restarts, after))
     }
 }
 
-/// What needs somebody.
+/// Watchdog problems that need attention.
 pub(super) fn problems(report: &Report) -> Vec<Message> {
     let watchdog = &report.watchdog;
     let mut problems = Vec::new();

@@ -1,5 +1,5 @@
-//! Watched services: the settings of the companion `monitor`, its reports to the engine, and the
-//! queries of commands and the page.
+//! Watched services: the settings of the `monitor` companion, its reports to the engine, and
+//! queries from commands and the status page.
 use super::states::StateWord;
 use latido_messages::Message;
 use latido_messages::MessageTable;
@@ -13,17 +13,16 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// How long the companion may take for an answer.
+/// Timeout for a reply from the companion.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// So long the companion waits at its end for alerts that are under way.
+/// How long the companion waits for running alerts before it exits.
 pub const LAST_ALERTS: Duration = Duration::from_secs(20);
-/// In the runtime directory: the companion that runs has a lock on it.
+/// Lock file in the runtime directory, held by the running companion.
 const RUNS: &str = "monitor.lock";
-/// Longest answer, in bytes.
+/// Maximum reply size, in bytes.
 const ANSWER_MAX: u64 = 16 << 20;
 
-/// Everything that the companion works by. It has secrets in it: it goes over the control socket
-/// alone.
+/// The companion's settings. They contain secrets, so they are only sent over the control socket.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MonitorSettings {
@@ -35,11 +34,11 @@ pub struct MonitorSettings {
     pub nodes: Vec<String>,
     /// All groups.
     pub groups: Vec<String>,
-    /// `[monitor]` and each `[[watch]]`, as `latido.toml` has them.
+    /// `[monitor]` and each `[[watch]]`, in `latido.toml` syntax.
     pub plan: String,
-    /// Where that file is.
+    /// Path of the configuration file.
     pub source: PathBuf,
-    /// Keys by which the nodes know each other, each with its number; the first one seals.
+    /// Numbered keys with which the nodes authenticate each other; the first is the active key.
     pub keys: Vec<(u8, [u8; 32])>,
     /// Its directory: [`place`].
     pub place: PathBuf,
@@ -48,27 +47,27 @@ pub struct MonitorSettings {
 }
 
 impl std::fmt::Debug for MonitorSettings {
-    /// Without the secrets.
+    /// Omits the secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "MonitorSettings({})", self.node)
     }
 }
 
-/// How the watched services are, in short.
+/// A summary of the watched services.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WatchesReport {
-    /// How many there are.
+    /// Number of services.
     pub services: usize,
-    /// How many of them fail.
+    /// Number of failing services.
     pub failing: usize,
-    /// How many of these are neither acknowledged nor disabled.
+    /// Number of failing services that are neither acknowledged nor disabled.
     pub unattended: usize,
-    /// The first ones of those, each as `WATCH/SERVICE`.
+    /// The first few unattended services, each as `WATCH/SERVICE`.
     pub first: Vec<String>,
-    /// What is wrong with the watching itself, and certificates that expire; each with what to do.
+    /// Problems of the monitoring itself and expiring certificates, each with its remedy.
     pub troubles: Vec<String>,
-    /// The messages of its texts.
+    /// The translatable messages for the text fields.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub messages: MessageTable,
 }
@@ -77,19 +76,19 @@ pub struct WatchesReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Overview {
-    /// When it was so, in seconds since 1970.
+    /// Time of this snapshot, in seconds since 1970.
     pub now: u64,
-    /// Nothing is asked: somebody has said so.
+    /// An administrator has stopped all checks.
     pub stopped: bool,
     /// In the order of the configuration.
     pub watches: Vec<WatchReport>,
-    /// What people use, by what it is made of: mon's `alias`.
+    /// User-facing services and their components: mon's `alias`.
     pub cross_views: Vec<CrossView>,
     /// The last alerts, newest first.
     pub history: Vec<PastAlert>,
-    /// What is wrong with the watching itself, and certificates that expire; each with what to do.
+    /// Problems of the monitoring itself and expiring certificates, each with its remedy.
     pub troubles: Vec<String>,
-    /// The messages of its texts.
+    /// The translatable messages for the text fields.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub messages: MessageTable,
 }
@@ -102,7 +101,7 @@ pub struct WatchReport {
     pub name: String,
     /// All its hosts.
     pub hosts: Vec<String>,
-    /// Those that are not asked.
+    /// Hosts that are excluded from checks.
     pub disabled_hosts: Vec<String>,
     /// Who has disabled it, and why.
     pub disabled: Option<String>,
@@ -110,16 +109,16 @@ pub struct WatchReport {
     pub services: Vec<WatchedService>,
 }
 
-/// How a watched service is.
+/// The health of a watched service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServiceHealth {
-    /// It answers.
+    /// The check passes.
     Well,
-    /// It does not, on at least one host.
+    /// The check fails on at least one host.
     Failing,
-    /// It was not asked yet.
+    /// Not checked yet.
     Untested,
-    /// It cannot be asked.
+    /// The check cannot be run.
     Unknown,
 }
 
@@ -129,30 +128,30 @@ pub enum ServiceHealth {
 pub struct WatchedService {
     /// Its name.
     pub name: String,
-    /// What the configuration says of it.
+    /// The description from the configuration.
     pub description: String,
     /// well, failing, untested or unknown.
     pub state: StateWord<ServiceHealth>,
-    /// Unless it is well: the first line of what its monitor has said.
+    /// The first line of the monitor's output, unless the service is healthy.
     pub summary: String,
-    /// The beginning of the rest.
+    /// The beginning of the remaining output.
     pub detail: String,
-    /// When it was asked last, or a trap came, in seconds since 1970.
+    /// Time of the last check or trap, in seconds since 1970.
     pub last: Option<u64>,
-    /// In how many seconds it is asked next.
+    /// Seconds until the next check.
     pub next_in_s: Option<u64>,
-    /// Since when it fails.
+    /// When it started failing.
     pub failing_since: Option<u64>,
     /// Who has disabled it, and why.
     pub disabled: Option<String>,
-    /// Who takes care of it, and what they have said.
+    /// Who acknowledged the failure, and their comment.
     pub acknowledged: Option<String>,
-    /// Nobody is alerted, because what it depends on fails.
+    /// Alerts are suppressed because a dependency is failing.
     pub dependency_fails: bool,
-    /// The node that decides about its alerts.
+    /// The node responsible for its alerts.
     pub node: Option<String>,
-    /// The last 30 response times in microseconds, oldest first; none for a bad answer. Of several
-    /// hosts the slowest counts.
+    /// The last 30 response times in microseconds, oldest first; `None` for a failed check. With
+    /// several hosts, the slowest counts.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub times_us: Vec<Option<u32>>,
     /// When the first of its hosts' certificates expires, in seconds since 1970.
@@ -160,29 +159,29 @@ pub struct WatchedService {
     pub certificate_expires: Option<i64>,
 }
 
-/// Something that people use.
+/// A user-facing service.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CrossView {
     /// Its name.
     pub name: String,
-    /// What it is.
+    /// Its description.
     pub description: String,
-    /// Its parts.
+    /// Its components.
     pub services: Vec<CrossRow>,
 }
 
-/// A part of it.
+/// One component of a user-facing service.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CrossRow {
     /// Its name.
     pub name: String,
-    /// Where people find it.
+    /// Its URL.
     pub url: Option<String>,
-    /// What of it fails.
+    /// The items that are failing.
     pub failed: Vec<String>,
-    /// What it names and nobody watches.
+    /// The items that are listed but not watched.
     pub unknown: Vec<String>,
 }
 
@@ -190,7 +189,7 @@ pub struct CrossRow {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PastAlert {
-    /// As mon calls it: alert, upalert, startupalert, trapalert …
+    /// The alert type in mon's terms: alert, upalert, startupalert, trapalert …
     pub kind: String,
     /// The watch.
     pub watch: String,
@@ -198,12 +197,12 @@ pub struct PastAlert {
     pub service: String,
     /// When, in seconds since 1970.
     pub time: u64,
-    /// The first line of what it was told.
+    /// The first line of the alert's input.
     pub summary: String,
 }
 
 impl WatchesReport {
-    /// What needs somebody.
+    /// Problems that need attention.
     pub(super) fn problems(&self) -> Vec<Message> {
         let more = self.unattended.saturating_sub(self.first.len());
         let names =
@@ -215,12 +214,12 @@ impl WatchesReport {
 }
 
 impl WatchReport {
-    /// Whether a service fails.
+    /// Whether any service is failing.
     pub fn is_failing(&self) -> bool {
         self.services.iter().any(|service| service.state == ServiceHealth::Failing)
     }
 
-    /// Its services in Minotaur's order: what fails, what is disabled, and then by their names.
+    /// Its services in Minotaur's order: failing, disabled, then by name.
     pub fn in_order(&self) -> Vec<&WatchedService> {
         let rank = |it: &WatchedService| {
             let (calm, on) = (it.state != ServiceHealth::Failing, it.disabled.is_none());
@@ -230,7 +229,7 @@ impl WatchReport {
         ranked.collect_tree::<std::collections::BTreeMap<_, _>>().into_values().collect()
     }
 
-    /// Minotaur's order: what fails, what is disabled as a whole, in part, and the rest.
+    /// Minotaur's order: failing, fully disabled, partly disabled, then the rest.
     fn rank(&self) -> usize {
         let in_part = self.services.iter().any(|service| service.disabled.is_some());
         [self.is_failing(), self.disabled.is_some(), in_part].iter().take_while(|it| !**it).count()
@@ -238,38 +237,38 @@ impl WatchReport {
 }
 
 impl Overview {
-    /// What the companion with this directory knows.
+    /// Queries the companion that uses this directory.
     ///
     /// # Errors
-    /// It does not answer.
+    /// The companion does not respond.
     pub fn of(place: &Path) -> Result<Overview, String> {
         Overview::read(&ask(place, &["overview".to_owned()])?)
     }
 
-    /// Its answer to the command `overview`.
+    /// Parses the reply to the `overview` command.
     ///
     /// # Errors
-    /// It is none.
+    /// The reply is invalid.
     pub fn read(text: &str) -> Result<Overview, String> {
         serde_json::from_slice(text.as_bytes()).map_err(|error| error.to_string())
     }
 
-    /// The watches, the most urgent first, and then by their names.
+    /// The watches, sorted by urgency and then by name.
     pub fn in_order(&self) -> Vec<&WatchReport> {
         let ranked = self.watches.iter().map(|it| (format!("{}{}", it.rank(), it.name), it));
         ranked.collect_tree::<std::collections::BTreeMap<_, _>>().into_values().collect()
     }
 }
 
-/// The companion's directory, beside this other one of the same node (`history-…`, `desk-…`).
+/// The companion's directory, given a sibling directory of the same node (`history-…`, `desk-…`).
 pub fn place(beside: &Path) -> PathBuf {
     let name = beside.file_name().unwrap_or_default().to_string_lossy();
     beside.with_file_name(format!("monitor-{}", name.split_once('-').unwrap_or_default().1))
 }
 
-/// Waits until the companion of this runtime directory has ended, if one runs: it outlives its
-/// engine by [`LAST_ALERTS`] at most. `meanwhile` is called again and again. Whoever keeps the file
-/// is the one that runs.
+/// Waits for any running companion of this runtime directory to exit; it outlives its engine by at
+/// most [`LAST_ALERTS`]. Calls `meanwhile` repeatedly. The process that holds the returned lock
+/// file is the running companion.
 pub fn take_turn(runtime: &Path, meanwhile: &dyn Fn()) -> Option<std::fs::File> {
     let mut options = std::fs::File::options();
     let file = options.append(true).create(true).mode(0o600).open(runtime.join(RUNS)).ok()?;
@@ -281,28 +280,27 @@ pub fn take_turn(runtime: &Path, meanwhile: &dyn Fn()) -> Option<std::fs::File> 
     Some(file)
 }
 
-/// The same for who ends: a service manager kills whatever is left then.
+/// Waits for the companion at shutdown, because a service manager kills any remaining process.
 pub fn wait_for_last_alerts(runtime: &Path) {
     if runtime.join(RUNS).exists() {
         take_turn(runtime, &|| ());
     }
 }
 
-/// Does something with the path of its socket. A socket's path has at most 107 bytes, and the
-/// directory's may be longer: so it is named by a descriptor.
+/// Calls `work` with the path of the companion's socket. Socket paths are limited to 107 bytes and
+/// the directory's path may be longer, so it is accessed through a file descriptor.
 ///
 /// # Errors
-/// The directory cannot be opened; or those of the work.
+/// The directory cannot be opened, or `work` fails.
 pub fn at_socket<T>(place: &Path, work: &dyn Fn(&Path) -> io::Result<T>) -> io::Result<T> {
     let directory = std::fs::File::open(place)?;
     work(Path::new(&format!("/proc/self/fd/{}/socket", directory.as_raw_fd())))
 }
 
-/// Gives the companion commands of mon's protocol, one after the other. Returns the data of the
-/// last answer.
+/// Sends mon protocol commands to the companion in order. Returns the data of the last reply.
 ///
 /// # Errors
-/// It does not answer; or why it refuses one, behind which no other is given.
+/// The companion does not respond or rejects a command; the remaining commands are not sent.
 pub fn ask_watcher(place: &Path, commands: &[String]) -> Result<String, Message> {
     let lost = |error: io::Error| msg!(watch_no_answer, error);
     let stream = at_socket(place, &|path| UnixStream::connect(path)).map_err(lost)?;
@@ -326,16 +324,16 @@ pub fn ask_watcher(place: &Path, commands: &[String]) -> Result<String, Message>
     Ok(data)
 }
 
-/// [`ask_watcher`] for commands, which speak English.
+/// [`ask_watcher`] with English errors, for the command line.
 ///
 /// # Errors
-/// As there.
+/// See [`ask_watcher`].
 pub fn ask(place: &Path, commands: &[String]) -> Result<String, String> {
     Ok(ask_watcher(place, commands)?)
 }
 
-/// One word of mon's protocol, whatever the text was: what is not printable is a backslash and two
-/// digits.
+/// Escapes any text as one word of mon's protocol: an unprintable byte becomes a backslash and two
+/// hex digits.
 pub fn escape(text: &str) -> String {
     let mut word = String::with_capacity(text.len());
     for byte in text.bytes() {

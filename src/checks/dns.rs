@@ -1,4 +1,4 @@
-//! Name servers: RFC 1035.
+//! DNS checks (RFC 1035).
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, not_asked};
 use super::connect;
 use latido_messages::msg;
@@ -9,39 +9,39 @@ use smoltcp::wire::{
 };
 use std::net::IpAddr;
 
-/// What a name server says of a name.
+/// A parsed DNS response.
 #[derive(Debug, PartialEq, Eq)]
 struct DnsReply {
     code: DnsRcode,
     addresses: Vec<IpAddr>,
-    /// There are more than fit into the datagram.
+    /// The response was truncated to fit the datagram.
     cut: bool,
     authoritative: bool,
-    /// The other records, each as the number of its type and its data.
+    /// The other records, as type number and data.
     others: Vec<(u16, Vec<u8>)>,
 }
 
-/// The records that a name server has of a name.
+/// The records that a name server returns for a name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Records {
-    /// Why it tells none.
+    /// Why the server returned no records.
     pub refusal: Option<CheckError>,
-    /// The name is in a zone of its own.
+    /// The server is authoritative for the name.
     pub authoritative: bool,
-    /// It has told none, and would not by TCP.
+    /// There are no records, and a retry over TCP would return none either.
     pub is_empty: bool,
-    /// There are more than fit into a datagram.
+    /// The response was truncated to fit a datagram.
     pub is_cut: bool,
-    /// Those that are addresses.
+    /// The address records.
     pub addresses: Vec<IpAddr>,
-    /// The others, each as the number of its type and its data.
+    /// The other records, as type number and data.
     pub others: Vec<(u16, Vec<u8>)>,
 }
 
-/// Asks a name server for the records of a type; `recursive`: it may ask others for them.
+/// Queries a name server for records of one type; `recursive` requests recursion.
 ///
 /// # Errors
-/// It does not answer.
+/// The server does not respond.
 pub fn records(
     server: &str,
     name: &str,
@@ -55,7 +55,7 @@ pub fn records(
     Ok(Records { refusal, authoritative, is_empty, is_cut: cut, addresses, others })
 }
 
-/// Asks for the addresses of a name; `wanted` must be among them.
+/// Resolves a name; the addresses must include `wanted`.
 pub(super) fn ask(
     (host, port): (&str, u16),
     name: &str,
@@ -84,7 +84,7 @@ pub(super) fn ask(
     }
 }
 
-/// Whether it answers for a name, even if with the word that there is none of that name.
+/// Checks that the server answers a query for a name; NXDOMAIN counts as an answer.
 pub(super) fn knows(server: (&str, u16), name: &str, limit: CheckLimit) -> CheckResult {
     match exchange(server, name, DnsQueryType::A, limit)?.code {
         DnsRcode::NoError | DnsRcode::NXDomain => Ok(msg!(answer_came)),
@@ -92,7 +92,7 @@ pub(super) fn knows(server: (&str, u16), name: &str, limit: CheckLimit) -> Check
     }
 }
 
-/// The IPv4 addresses of a name, as this server knows them.
+/// Resolves a name to IPv4 addresses using this server.
 pub(super) fn find(
     server: (&str, u16),
     name: &str,
@@ -143,7 +143,7 @@ fn refusal(code: DnsRcode, name: &str) -> CheckError {
     })
 }
 
-/// A name as a question has it: each part behind its length. `None`: it is none.
+/// Encodes a name as length-prefixed labels; `None` if it is invalid.
 fn labels(name: &str) -> Option<Vec<u8>> {
     let mut labels = Vec::new();
     for label in name.trim_end_matches('.').split('.').filter(|_| name != ".") {
@@ -167,7 +167,7 @@ fn request(id: u16, labels: &[u8], type_: DnsQueryType) -> Vec<u8> {
     bytes
 }
 
-/// `None`: it is no answer to this question.
+/// Parses a response; `None` if it does not answer this query.
 fn parse(reply: &[u8], id: u16) -> Option<DnsReply> {
     let packet = DnsPacket::new_checked(reply).ok()?;
     let flags = packet.flags();
@@ -200,7 +200,7 @@ mod tests {
     use std::net::UdpSocket;
     use std::time::Duration;
 
-    /// The same question with an answer: `name A 192.0.2.7`, named by a pointer.
+    /// The query plus the answer `name A 192.0.2.7`, whose name is a compression pointer.
     fn answered(question: &[u8], code: u8) -> Vec<u8> {
         let mut reply = question.to_vec();
         (reply[2], reply[3], reply[7]) = (0x81, 0x80 | code, u8::from(code == 0));
@@ -210,7 +210,7 @@ mod tests {
         reply
     }
 
-    /// A name server that answers each question with what `answer` makes of it.
+    /// Runs the check against a mock name server whose responses come from `answer`.
     fn asked(
         wanted: Option<&str>,
         answer: impl Fn(&[u8]) -> Vec<Vec<u8>> + Send + 'static,
@@ -222,7 +222,7 @@ mod tests {
             let mut question = [0; 512];
             let (length, from) = server.recv_from(&mut question).expect("a question");
             for reply in answer(&question[..length]) {
-                // Who has heard enough listens no more.
+                // The client may already have closed its socket.
                 let _ = server.send_to(&reply, from);
             }
             server
@@ -255,13 +255,13 @@ mod tests {
         let garbage = |question: &[u8]| {
             let fine = answered(question, 0);
             let mut all: Vec<Vec<u8>> = (0..fine.len()).map(|end| fine[..end].to_vec()).collect();
-            // An answer to somebody else, and the question itself.
+            // A response with the wrong ID, and the query itself.
             all.push([&[!fine[0]], &fine[1..]].concat());
             all.push(question.to_vec());
             all
         };
         assert_eq!(asked(None, garbage), bad("no response within 300ms"));
-        // What comes after it is waited for.
+        // The check keeps waiting for a valid response.
         let late = move |question: &[u8]| [garbage(question), vec![answered(question, 0)]].concat();
         assert!(asked(None, late).is_ok());
     }

@@ -8,14 +8,14 @@ use std::io::{BufReader, Write};
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// More lines than these are no greeting.
+/// Maximum number of lines in a greeting.
 const LINES_MAX: usize = 100;
-/// So long the answer to a farewell is waited for, at most: the check is over by then.
+/// Timeout for the reply to the quit command. The result of the check is already known by then.
 const FAREWELL: Duration = Duration::from_millis(500);
 
 type LineReader = BufReader<TimedStream>;
 
-/// Asks a service. `ntp` is asked by [`super::ntp`].
+/// Checks a service. `ntp` is handled by [`super::ntp`].
 pub(super) fn ask(protocol: Protocol, host: &str, port: u16, limit: CheckLimit) -> CheckResult {
     let connection = TimedStream::open(host, port, limit)?;
     let local = connection.local();
@@ -32,15 +32,15 @@ pub(super) fn ask(protocol: Protocol, host: &str, port: u16, limit: CheckLimit) 
         Protocol::Ftp => (reply(&mut talk, "220", limit)?, "QUIT\r\n"),
         Protocol::Pop3 => (greeting(&mut talk, &["+OK"], limit)?, "QUIT\r\n"),
         Protocol::Imap => (greeting(&mut talk, &["* OK", "* PREAUTH"], limit)?, "a LOGOUT\r\n"),
-        // Other lines may come first (RFC 4253, section 4.2). It hangs up by itself when it is told
-        // who asks, and nothing more.
+        // Other lines may come first (RFC 4253, section 4.2). The server disconnects by itself if
+        // the client sends only its identification.
         Protocol::Ssh => return ssh(&mut talk, limit),
     };
     leave(&mut talk, farewell);
     Ok(said)
 }
 
-/// How a client names itself that has no name (RFC 5321, section 4.1.3).
+/// The address literal that identifies a client without a host name (RFC 5321, section 4.1.3).
 fn literal(address: IpAddr) -> String {
     match address {
         IpAddr::V4(address) => format!("[{address}]"),
@@ -60,7 +60,7 @@ fn line(talk: &mut LineReader, limit: CheckLimit) -> Result<String, CheckError> 
     }
 }
 
-/// One line that begins with one of these words.
+/// Reads one line, which must begin with one of these words.
 fn greeting(talk: &mut LineReader, words: &[&str], limit: CheckLimit) -> CheckResult {
     let said = line(talk, limit)?;
     match words.iter().any(|word| said.starts_with(word)) {
@@ -69,13 +69,13 @@ fn greeting(talk: &mut LineReader, words: &[&str], limit: CheckLimit) -> CheckRe
     }
 }
 
-/// A reply with this number: `220 ready`, or `220-…` and more lines up to `220 …`.
+/// Reads a reply with this code: `220 ready`, or `220-…` and more lines up to `220 …`.
 fn reply(talk: &mut LineReader, number: &str, limit: CheckLimit) -> CheckResult {
     let first = greeting(talk, &[number], limit)?;
     rest(talk, first, number, limit)
 }
 
-/// What follows the first line of a reply.
+/// Reads the continuation lines of a reply.
 fn rest(talk: &mut LineReader, first: Message, number: &str, limit: CheckLimit) -> CheckResult {
     if first.as_bytes().get(3) != Some(&b'-') {
         return Ok(first);
@@ -89,8 +89,8 @@ fn rest(talk: &mut LineReader, first: Message, number: &str, limit: CheckLimit) 
     bad(msg!(answer_endless, said = first))
 }
 
-/// Postfix's postscreen(8) sends the first line of the greeting, and lets strangers wait for the
-/// rest.
+/// Postfix's postscreen(8) sends the first line of the greeting and makes unknown clients wait for
+/// the rest.
 fn name_postscreen(error: CheckError) -> CheckError {
     match error {
         CheckError::Bad(why) if why.is(ids::answer_timeout) => {
@@ -114,7 +114,7 @@ fn ssh(talk: &mut LineReader, limit: CheckLimit) -> CheckResult {
     bad(msg!(answer_no_ssh_version))
 }
 
-/// What comes of it changes nothing.
+/// Ends the session. Errors do not affect the result.
 fn leave(talk: &mut LineReader, farewell: &str) {
     if talk.get_mut().write_all(farewell.as_bytes()).is_ok() {
         talk.get_mut().hurry(FAREWELL);

@@ -1,5 +1,5 @@
-//! HTTP checks. Plain pages are fetched here; for the others this machine's `curl` is called,
-//! because the build without the web companion has these checks too, and no TLS library.
+//! HTTP checks. Plain HTTP is fetched directly; other URLs use the system's `curl`, because the
+//! build without the web companion supports these checks but has no TLS library.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect::{self, TimedStream};
 use super::curl;
@@ -8,26 +8,26 @@ use latido_messages::msg;
 use latido_platform::user::User;
 use std::io::{self, BufRead, Write};
 
-/// More lines than these are no head of an answer.
+/// Maximum number of header lines in a response.
 const HEAD_MAX: usize = 256;
-/// So much of a page is searched, in bytes.
+/// Maximum number of body bytes searched.
 const PAGE_MAX: u64 = 8 << 20;
-/// Exit codes of `curl` (curl(1)) that say nothing about the server: it does not start, does not
-/// know the name, finds no certificates of authorities.
+/// Exit codes of curl(1) that indicate a local problem, not a server failure: it cannot start,
+/// cannot resolve the name or finds no CA certificates.
 const OWN_TROUBLES: [&str; 5] = ["(2)", "(3)", "(5)", "(6)", "(77)"];
 
-/// What is asked for, and what must come.
+/// The request and the expected response.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct HttpCheck<'a> {
     pub(super) url: &'a str,
     pub(super) status: Option<u16>,
     pub(super) contains: Option<&'a str>,
     pub(super) verify: bool,
-    /// A redirect is a good answer.
+    /// A redirect counts as success.
     pub(super) may_redirect: bool,
 }
 
-/// Asks for a page; `user`: whom `curl` runs as.
+/// Requests a page. `curl` runs as `user`.
 pub(super) fn ask(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -> CheckResult {
     match HttpTarget::parse(page.url) {
         Some(address) => {
@@ -39,25 +39,25 @@ pub(super) fn ask(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -
     }
 }
 
-/// Where a page is.
+/// A parsed URL.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct HttpTarget<'a> {
     pub(super) host: &'a str,
     pub(super) port: u16,
-    /// Host and port as they are written.
+    /// Host and port as written in the URL.
     pub(super) site: &'a str,
     path: &'a str,
 }
 
 impl HttpTarget<'_> {
-    /// `None`: it is not a plain one. With a user's name it takes more than a few lines, too.
+    /// `None` unless the URL is plain HTTP without credentials, which would need much more code.
     fn parse(url: &str) -> Option<HttpTarget<'_>> {
         let target = HttpTarget::of_any(url).filter(|_| url.is_ascii())?;
         let has_login = url.strip_prefix("http://")?.split(['/', '?', '#']).next()?.contains('@');
         (!has_login).then_some(target)
     }
 
-    /// Of any `http` or `https` address; a login is left out.
+    /// Parses any `http` or `https` URL, dropping credentials.
     pub(super) fn of_any(url: &str) -> Option<HttpTarget<'_>> {
         let (scheme, rest) = url.split_once("://")?;
         let rest = rest.split('#').next()?;
@@ -84,17 +84,17 @@ impl HttpTarget<'_> {
     }
 }
 
-/// How long a page is.
+/// The length of a response body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum BodyLength {
     /// Until the end of the connection.
     Open,
     Bytes(u64),
-    /// Each piece says it (RFC 9112, section 7.1).
+    /// Chunked transfer coding (RFC 9112, section 7.1).
     Chunked,
 }
 
-/// Reads an answer, and says whether it is the wanted one.
+/// Reads a response and checks that it is the expected one.
 fn judge(page: HttpCheck<'_>, answer: &mut impl BufRead, limit: CheckLimit) -> CheckResult {
     let (status, said, length) = head(answer, limit)?;
     match (page.status, status) {
@@ -111,7 +111,7 @@ fn judge(page: HttpCheck<'_>, answer: &mut impl BufRead, limit: CheckLimit) -> C
     }
 }
 
-/// The status, also in words, and how long the page is.
+/// Reads the header: status code, status text and body length.
 fn head(
     answer: &mut impl BufRead,
     limit: CheckLimit,
@@ -121,7 +121,7 @@ fn head(
         Ok(None) => bad(msg!(answer_hung_up)),
         Err(error) => Err(limit.judge(&error)),
     };
-    // What only announces the answer (103, say) has a head of its own.
+    // An interim response (such as 103) has its own header.
     loop {
         let first = line()?;
         let text = String::from_utf8_lossy(&first);
@@ -151,7 +151,7 @@ fn head(
     }
 }
 
-/// What came is no answer of a web server; `curl` may have said why there is none.
+/// The error for output that is not an HTTP response; it may be an error message from `curl`.
 fn no_answer(text: &str) -> CheckError {
     let Some(why) = text.strip_prefix("curl: ") else {
         return CheckError::Bad(msg!(answer_not_http, said = clean(text.as_bytes())));
@@ -163,7 +163,7 @@ fn no_answer(text: &str) -> CheckError {
     CheckError::Bad(said.into())
 }
 
-/// Whether `part` stands in the page. Only as much of it is kept as `part` is long.
+/// Whether the body contains `part`. Keeps only the length of `part` in memory between reads.
 fn find(page: &mut impl BufRead, length: BodyLength, part: &[u8]) -> io::Result<bool> {
     let (mut kept, mut read) = (Vec::new(), 0);
     loop {
@@ -196,7 +196,7 @@ fn find(page: &mut impl BufRead, length: BodyLength, part: &[u8]) -> io::Result<
     }
 }
 
-/// The size of the next piece.
+/// Reads the size of the next chunk.
 fn chunk(page: &mut impl BufRead) -> io::Result<u64> {
     let line = connect::line(page)?.unwrap_or_default();
     let text = String::from_utf8_lossy(&line);
@@ -204,7 +204,7 @@ fn chunk(page: &mut impl BufRead) -> io::Result<u64> {
     u64::from_str_radix(size, 16).map_err(|_| io::ErrorKind::UnexpectedEof.into())
 }
 
-/// `curl` hands on what the server says, byte by byte.
+/// Fetches with `curl`, which passes the raw response through.
 fn by_curl(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -> CheckResult {
     let mut command = curl::command(page.url, limit)?;
     command.args(["--show-error", "--include", "--raw"]);
@@ -254,7 +254,7 @@ mod tests {
         let (answer, heard) = asked(&[Hear, Say(CHUNKED)], None, Some("lcome a"));
         assert_eq!(answer.as_deref(), Ok("200 OK, contains `lcome a`"));
         assert!(heard.starts_with("GET /?a=b HTTP/1.1\r\nHost: 127.0.0.1:"), "{heard}");
-        // The size of a piece is no part of the page.
+        // Chunk sizes are not part of the body.
         let (answer, _) = asked(&[Hear, Say(CHUNKED)], None, Some("welco\r\n6"));
         assert!(matches!(answer, Err(CheckError::Bad(why)) if why.contains("does not contain")));
 

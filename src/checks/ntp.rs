@@ -1,22 +1,22 @@
-//! Time servers: RFC 5905.
+//! NTP checks (RFC 5905).
 use super::answer::{CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect;
 use latido_messages::msg;
 use rustix::rand::{GetRandomFlags, getrandom};
 
 const LENGTH: usize = 48;
-/// Version 4, from a client.
+/// Version 4, client mode.
 const REQUEST: u8 = 4 << 3 | 3;
 const FROM_SERVER: u8 = 4;
 /// The server's clock is not synchronised.
 const NO_TIME: u8 = 3;
-/// With these codes, stratum 0 only says that it has no source yet (RFC 5905, section 7.4).
+/// With these codes, stratum 0 only means that there is no time source yet (RFC 5905, section 7.4).
 const NO_REFUSALS: [&str; 3] = ["", "INIT", "STEP"];
 
-/// Asks for the time, and looks whether the server knows it.
+/// Queries the time and checks that the server is synchronised.
 pub(super) fn ask(host: &str, port: u16, limit: CheckLimit) -> CheckResult {
     let mut request = [0; LENGTH];
-    // The server repeats the time of our sending, which need not be one.
+    // The server echoes our transmit timestamp, which need not be a real time.
     if let Err(error) = getrandom(&mut request[40..], GetRandomFlags::empty()) {
         return not_asked(msg!(answer_no_random, error = error.to_string()));
     }
@@ -40,7 +40,7 @@ mod tests {
     use std::net::UdpSocket;
     use std::time::Duration;
 
-    /// A server that changes these bytes of a good answer.
+    /// Runs the check against a mock server that changes these bytes of a valid response.
     fn asked(changes: &'static [(usize, u8)]) -> CheckResult {
         let server = UdpSocket::bind("127.0.0.1:0").expect("a port of loopback");
         let port = server.local_addr().expect("its address").port();
@@ -51,7 +51,7 @@ mod tests {
             bytes.copy_within(40.., 24);
             (bytes[0], bytes[1]) = (4 << 3 | 4, 2);
             changes.iter().for_each(|(at, byte)| bytes[*at] = *byte);
-            // Cut: no answer at all.
+            // A truncated response is ignored.
             server.send_to(&bytes[..LENGTH - 1], from).expect("sent");
             server.send_to(&bytes, from).expect("sent");
             server
@@ -71,7 +71,7 @@ mod tests {
         assert_eq!(begins, bad("server not synchronised"));
         let kiss = asked(&[(1, 0), (12, b'R'), (13, b'A'), (14, b'T'), (15, b'E')]);
         assert_eq!(kiss, bad("request refused: RATE"));
-        // Another one's answer, or a question.
+        // A response to another client, or a request.
         assert_eq!(asked(&[(0, REQUEST)]), bad("no response within 300ms"));
     }
 }

@@ -1,4 +1,4 @@
-//! Checks by external programs: plug-ins as Nagios has them, and `curl`.
+//! Checks that run external programs: Nagios-style plug-ins and `curl`.
 use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
 use super::connect;
 use latido_messages::Message;
@@ -13,8 +13,8 @@ use std::io::{self, BufRead, Read};
 use std::process::Command;
 use std::time::Duration;
 
-/// A program and what it prints. When it is dropped, the program and all that it has started in its
-/// session ends.
+/// A running program and its output. Dropping it kills the program and all processes that it
+/// started in its session.
 pub(super) struct CheckProcess {
     child: Child,
     pipe: OwnedFd,
@@ -22,7 +22,7 @@ pub(super) struct CheckProcess {
 }
 
 impl CheckProcess {
-    /// `user`: whom it runs as, if not as this process.
+    /// Starts the program, as `user` if given.
     pub(super) fn start(
         mut command: Command,
         user: Option<&User>,
@@ -36,7 +36,7 @@ impl CheckProcess {
         Ok(CheckProcess { child, pipe, limit })
     }
 
-    /// How it ends; it is killed when its time is over.
+    /// Waits for the program to exit; kills it on timeout.
     fn end(&mut self) -> Result<ChildExit, CheckError> {
         let end = self.child.run_until(self.limit.deadline(), Duration::ZERO, &mut ());
         end.map_or_else(|| self.limit.over(), Ok)
@@ -67,8 +67,7 @@ impl Drop for CheckProcess {
     }
 }
 
-/// Runs a plug-in: 0 and 1 (a warning) are well, everything else is not. `user`: whom it runs as,
-/// if not as this process.
+/// Runs a plug-in, as `user` if given. Exit codes 0 and 1 (warning) pass; all others fail.
 pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) -> CheckResult {
     let Some((program, arguments)) = command.split_first() else {
         return not_asked(msg!(answer_no_program));
@@ -91,7 +90,7 @@ pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) ->
     let mut output = connect::reader(running);
     let first = connect::line(&mut output).map_err(|error| limit.judge(&error))?;
     let said = clean(&first.unwrap_or_default());
-    // The rest is read, so that the program can end, and not kept.
+    // Read and discard the rest so that the program can exit.
     loop {
         match output.fill_buf().map(<[u8]>::len) {
             Ok(0) => break,

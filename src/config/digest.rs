@@ -1,14 +1,14 @@
 //! The settings that must be the same on all nodes, and the digest by which the nodes compare them.
 //!
-//! Releases that run side by side compare their digests. So the words that are hashed here never
-//! change, not even a blank (`tests/config/released.rs` holds the values). What people read about
-//! the same settings is worded in `compare`, and may change at any time.
+//! Nodes that run different releases compare their digests, so the strings hashed here must never
+//! change, not even by a space (`tests/config/released.rs` holds the values). The user-facing
+//! descriptions of the same settings are in `compare` and may change at any time.
 use super::compare::{failback_name, rule_name, stop_failure_name};
 use super::{AddressConfig, NodeConfig, References, Resource, ResourceSpec, Rule};
 use sha2::{Digest, Sha256};
 use std::time::Duration;
 
-/// A cluster-wide setting. Those of a group bear its name.
+/// A cluster-wide setting. Group settings carry the group's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Setting<'a> {
     Cluster,
@@ -33,27 +33,26 @@ pub(super) enum Setting<'a> {
     Resources(&'a str),
 }
 
-/// What a setting is set to. Two values are the same if they are [hashed](SettingValue::hashed)
-/// alike.
+/// The value of a setting. Two values are equal if their [hashed](SettingValue::hashed) forms are.
 #[derive(Clone, Debug)]
 pub(super) enum SettingValue<'a> {
-    /// A name, or a word of the configuration file.
+    /// A name, or a keyword of the configuration file.
     Word(&'a str),
     /// In the order of the file.
     Names(Vec<&'a str>),
-    /// The best node first.
+    /// Most preferred node first.
     Prefer(Vec<&'a str>),
     Is(bool),
     Time(Duration),
-    /// `None`: groups do not go to a node that reaches more references.
+    /// `None`: groups do not move to a node that reaches more reference hosts.
     Settle(Option<Duration>),
-    /// Of each, one host has to answer.
+    /// One host of each reference must respond.
     References(&'a References),
     Resources(&'a [Resource]),
 }
 
 impl NodeConfig {
-    /// Of everything cluster-wide. Equal on two nodes whose files are equal.
+    /// The digest of all cluster-wide settings. Equal on nodes with equal configuration files.
     pub fn digest(&self) -> u32 {
         if let Some(shared) = self.shared_digest {
             return shared;
@@ -63,12 +62,12 @@ impl NodeConfig {
         digest(words.iter().map(String::as_str))
     }
 
-    /// Of the list of voters.
+    /// The digest of the list of voters.
     pub fn voters_digest(&self) -> u32 {
         digest(["voters"].into_iter().chain(self.voters()))
     }
 
-    /// Everything cluster-wide, in a fixed order.
+    /// All cluster-wide settings, in a fixed order.
     pub(super) fn agreed(&self) -> Vec<(Setting<'_>, SettingValue<'_>)> {
         let (timing, references) = (&self.timing, &self.references);
         fn names(names: &[String]) -> Vec<&str> {
@@ -132,18 +131,18 @@ pub(super) fn digest<'a>(parts: impl Iterator<Item = &'a str>) -> u32 {
     u32::from_le_bytes([sum[0], sum[1], sum[2], sum[3]])
 }
 
-/// What a group or a witness is called in frames and in the memory: CRC-32C of its name.
+/// The ID of a group or witness in frames and in the saved state: the CRC-32C of its name.
 pub fn name_hash(name: &str) -> u32 {
     crc::Crc::<u32>::new(&crc::CRC_32_ISCSI).checksum(name.as_bytes())
 }
 
-/// The tag of the cluster of this name.
+/// The tag for a cluster name.
 pub fn tag_of(cluster: &str) -> u32 {
     digest(["cluster", cluster].into_iter())
 }
 
 impl Setting<'_> {
-    /// What is hashed for its name.
+    /// The string hashed for the setting's name.
     fn hashed(self) -> String {
         let name = match self {
             Setting::Cluster => "cluster",
@@ -172,7 +171,7 @@ impl Setting<'_> {
 }
 
 impl SettingValue<'_> {
-    /// What is hashed for it.
+    /// The string hashed for the value.
     pub(super) fn hashed(&self) -> String {
         match self {
             SettingValue::Word(word) => (*word).to_owned(),
@@ -198,7 +197,7 @@ impl SettingValue<'_> {
     }
 }
 
-/// A time in the largest unit that is exact.
+/// Formats a duration in the largest unit that is exact.
 fn time(span: Duration) -> String {
     let micros = span.as_micros();
     let whole = |factor: u128| micros >= factor && micros.is_multiple_of(factor);
@@ -216,14 +215,14 @@ fn time(span: Duration) -> String {
     }
 }
 
-/// Which resource it is, whatever its time limits are and how it is watched. The same for ever:
-/// what runs is found again by it.
+/// The identity of a resource, regardless of its timeouts and monitoring. It must never change,
+/// because running resources are recognised by it.
 pub fn subject(resource: &Resource) -> String {
     what(resource).0
 }
 
-/// The same, and its usual time limits in seconds. Directories of scripts are left out: they are
-/// each node's own.
+/// The identity of a resource and its default timeout in seconds. Script directories are omitted
+/// because they are specific to each node.
 fn what(resource: &Resource) -> (String, u64) {
     const ADDRESS_LIMIT: u64 = 5;
     const SERVICE_LIMIT: u64 = 60;

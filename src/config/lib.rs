@@ -1,6 +1,6 @@
-//! Files → `Raw` (with lines) → one checked [`NodeConfig`].
+//! Configuration loading: files → `Raw` (with line numbers) → one validated [`NodeConfig`].
 //!
-//! Everything above reads only [`NodeConfig`]; it is the same whether it came from `latido.toml` or
+//! Higher layers read only [`NodeConfig`], which is the same whether it came from `latido.toml` or
 //! from Heartbeat's `ha.cf`, `haresources` and `authkeys`.
 mod announcing;
 mod characters;
@@ -111,66 +111,66 @@ pub use web::{
 pub use witness::{CLUSTERS_MAX, ServedCluster, WitnessConfig};
 pub use write::toml_string;
 
-/// The quorum rule, and what becomes of a group that cannot be stopped: as the core has them.
+/// The core's quorum rule and its policy for a group that cannot be stopped.
 pub use latido_core::{Rule, StopFailure};
 
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// A checked configuration.
+/// A validated configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeConfig {
     /// Where it was read from.
     pub source: ConfigSource,
-    /// The cluster's name; frames of another cluster are not ours.
+    /// The cluster's name, which distinguishes its frames from those of other clusters.
     pub cluster: String,
-    /// Names of the nodes, lower-case, sorted: a node's place is its `NodeId`.
+    /// Node names, lower-case and sorted; a node's index is its `NodeId`.
     pub nodes: Vec<String>,
-    /// Names of the witnesses, voters that own nothing, in the order of the file: their `NodeId`s
-    /// go from the last one downwards.
+    /// Names of the witnesses (voters that own no groups), in file order. Their `NodeId`s count
+    /// down from the highest.
     pub witnesses: Vec<String>,
-    /// The times of the failure detector.
+    /// Timing of the failure detector.
     pub timing: Timing,
-    /// Who may own a group.
+    /// The quorum rule, which decides who may own a group.
     pub rule: Rule,
     /// What happens when a resource cannot be stopped.
     pub stop_failure: StopFailure,
     /// Addresses are probed (RFC 5227) before they are taken from a silent node.
     pub probe: bool,
-    /// What tells whether this node is connected.
+    /// Reference hosts, used to test this node's connectivity.
     pub references: References,
-    /// Devices that switch nodes off, and what this machine does to itself.
+    /// Fence devices and self-fencing.
     pub fencing: Fencing,
-    /// What resets this machine when the engine no longer vouches for it.
+    /// The watchdog, which resets this machine when the engine stops feeding it.
     pub watchdog: Option<WatchdogConfig>,
     /// Heartbeat wires, between the two nodes of a pair.
     pub wires: Vec<Wire>,
-    /// Lamps and a button.
+    /// LEDs and a button.
     pub panel: Panel,
-    /// When this machine is no longer fit.
+    /// Limits beyond which this machine is unhealthy.
     pub health: Option<HealthLimits>,
-    /// What is called when something happens.
+    /// Hooks that run on events.
     pub hooks: Option<Hooks>,
-    /// Programs that run beside the daemon, whoever owns what.
+    /// Programs that run alongside the daemon, regardless of group ownership.
     pub programs: Vec<Program>,
-    /// What scripts are told besides: names and values.
+    /// Additional environment variables for scripts.
     pub environment: Vec<(String, String)>,
-    /// The page, figures and notifications.
+    /// The status page, metrics and notifications.
     pub desk: WebConfig,
-    /// Files that are the same on all nodes of a group.
+    /// Files that are synchronised between the nodes of a group.
     pub syncs: Vec<FileSync>,
-    /// Ways out to the Internet, best first.
+    /// Uplinks to the Internet, in order of preference.
     pub uplinks: Vec<Uplink>,
-    /// Whose services are watched, without what its `mon_cf` adds.
+    /// Watched services, excluding those added by `mon_cf`.
     pub monitor: monitor::MonPlan,
-    /// Keys that seal the frames.
+    /// Keys that authenticate the frames.
     pub keys: ClusterKeys,
     /// Heartbeat links, in the order of the file.
     pub links: Vec<Link>,
     /// Resource groups, in the order of the file.
     pub groups: Vec<GroupConfig>,
-    /// Where the log goes besides stderr.
+    /// Log destinations in addition to stderr.
     pub log: Log,
     /// Real-time priority (SCHED_RR, 1 to 99) of the engine; `None`: ordinary scheduling.
     pub realtime: Option<u8>,
@@ -192,14 +192,14 @@ pub enum ConfigSource {
     Latido(PathBuf),
     /// A directory with `ha.cf`, `haresources` and `authkeys`.
     Heartbeat(PathBuf),
-    /// The same; its scripts are run also where Latido has something of its own for them.
+    /// Like `Heartbeat`, but its scripts are run even where Latido has a built-in replacement.
     HeartbeatScripts(PathBuf),
 }
 
-/// Times of the failure detector and of placement.
+/// Timing of the failure detector and of placement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// Between two heartbeats (Heartbeat's `keepalive`).
+    /// Heartbeat interval (Heartbeat's `keepalive`).
     pub interval: Duration,
     /// Silence after which a node is late (`warntime`).
     pub warn: Duration,
@@ -211,12 +211,12 @@ pub struct Timing {
     pub failback_delay: Duration,
 }
 
-/// Keys that seal the frames.
+/// Keys that authenticate the frames.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ClusterKeys {
-    /// False for Heartbeat's `crc`: anybody can make frames; every status output says so.
+    /// False for Heartbeat's `crc`, which lets anyone forge frames; all status output shows this.
     pub authenticated: bool,
-    /// The key that sends; one of `keys`.
+    /// The active key, used for sending; one of `keys`.
     pub active: u8,
     /// Number and derived 256-bit key of every accepted key; 1 to 16 of them.
     pub keys: Vec<(u8, [u8; 32])>,
@@ -242,17 +242,16 @@ impl std::fmt::Debug for ClusterKeys {
 /// One heartbeat link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
-    /// How people call it: `eth0 broadcast`, `/dev/ttyUSB0`; unique within the configuration.
+    /// Display name, unique within the configuration: `eth0 broadcast`, `/dev/ttyUSB0`.
     pub name: String,
-    /// What it is.
+    /// Its type and type-specific settings.
     pub medium: Medium,
-    /// It is a cable from machine to machine, without a switch: when its carrier drops, the other
-    /// end is gone, or the cable is.
+    /// A direct cable without a switch: loss of carrier means that the peer or the cable failed.
     pub direct: bool,
 }
 
 impl Link {
-    /// A link of which nothing else is said.
+    /// A link with default settings.
     pub fn new(name: impl Into<String>, medium: Medium) -> Self {
         Link { name: name.into(), medium, direct: false }
     }
@@ -292,9 +291,9 @@ pub enum Medium {
     Ethernet {
         /// Interface name; it needs no address.
         interface: String,
-        /// The VLAN whose tag the frames bear; `None`: none.
+        /// The VLAN tag of the frames; `None`: untagged.
         vlan: Option<u16>,
-        /// Whom the frames go to, this machine's own address among them; empty: everybody.
+        /// Destination MAC addresses, which may include this machine's own; empty: broadcast.
         peers: Vec<Mac>,
         /// The frames' EtherType.
         ethertype: u16,
@@ -311,7 +310,7 @@ pub enum Medium {
 }
 
 impl Medium {
-    /// The network interface that it is on; `None`: a serial line is on none.
+    /// The network interface; `None` for a serial line.
     pub fn interface(&self) -> Option<&str> {
         match self {
             Medium::Broadcast { interface, .. }
@@ -323,7 +322,7 @@ impl Medium {
     }
 }
 
-/// The network interface of a link; `None`: it is on none.
+/// The network interface of a link, if it has one.
 #[deprecated(note = "use `Medium::interface`")]
 pub fn interface_of(medium: &Medium) -> Option<&str> {
     medium.interface()
@@ -334,55 +333,55 @@ pub fn interface_of(medium: &Medium) -> Option<&str> {
 pub struct GroupConfig {
     /// Its name, unique.
     pub name: String,
-    /// Nodes that may own it, best first: indices into [`NodeConfig::nodes`].
+    /// Nodes that may own it, in order of preference: indices into [`NodeConfig::nodes`].
     pub prefer: Vec<usize>,
-    /// Whether it returns to the best node on its own.
+    /// Whether it returns to the preferred node automatically.
     pub failback: Failback,
     /// Started first to last, stopped last to first.
     pub resources: Vec<Resource>,
-    /// Conditions that must be good where it runs, if there is such a node.
+    /// Conditions that its owner must meet, provided that some node meets them.
     pub needs: Vec<String>,
-    /// The part of the time in which it is to be served: 0.999.
+    /// The availability objective as a fraction, such as 0.999.
     pub objective: Option<f64>,
 }
 
-/// Whether a group returns to its preferred node on its own.
+/// Whether a group returns to its preferred node automatically.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failback {
     /// It returns once that node has been stable for `failback_delay`.
     Auto,
-    /// It stays where it is until somebody says so.
+    /// It stays where it is until an administrator moves it.
     Manual,
 }
 
 /// Something that is started and stopped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Resource {
-    /// How people call it: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`.
+    /// Display name: `192.168.0.20/24`, `vsftpd`, `Filesystem::/dev/drbd0::/data`.
     pub name: String,
-    /// What it is.
+    /// Its type and type-specific settings.
     pub kind: ResourceSpec,
-    /// Longest time a start may take.
+    /// Timeout for starting.
     pub start_timeout: Duration,
-    /// Longest time a stop may take, all its attempts together.
+    /// Timeout for stopping, across all attempts.
     pub stop_timeout: Duration,
-    /// How it is watched.
+    /// How it is monitored.
     pub monitoring: Monitoring,
-    /// What is asked of it while it runs.
+    /// Health checks that apply while it is running.
     pub checks: Vec<Check>,
-    /// The Heartbeat script whose place it takes, with its arguments: to a node that runs that
-    /// script it is the same resource.
+    /// The Heartbeat script that it replaces, with arguments. A node that runs that script treats
+    /// it as the same resource.
     pub replaces: Option<String>,
 }
 
 impl GroupConfig {
-    /// Whether an address moves with it.
+    /// Whether the group has a floating address.
     pub fn has_address(&self) -> bool {
         self.resources.iter().any(Resource::is_address)
     }
 
-    /// How long it may take to end what runs when its lease is over: first all processes together,
-    /// then one after the other what a kill does not end.
+    /// Time allowed for stopping the group when its lease expires: first for killing all processes
+    /// at once, then for stopping, one by one, the resources that a kill does not stop.
     pub fn kill_times(&self) -> (Duration, Duration) {
         let (mut killed, mut undone) = (Duration::ZERO, Duration::ZERO);
         for resource in &self.resources {
@@ -398,7 +397,7 @@ impl GroupConfig {
 }
 
 impl Resource {
-    /// A resource of which nothing else is said.
+    /// A resource with default settings.
     pub fn new(kind: ResourceSpec) -> Resource {
         let timeout = check::default_timeout(&kind, None);
         Resource {
@@ -412,7 +411,7 @@ impl Resource {
         }
     }
 
-    /// The address that it is; `None`: something else.
+    /// Its address settings; `None` for other kinds of resources.
     pub fn address(&self) -> Option<&AddressConfig> {
         match &self.kind {
             ResourceSpec::Address(address) => Some(address),
@@ -425,8 +424,8 @@ impl Resource {
         self.address().is_some()
     }
 
-    /// Whether nothing is left of it when its processes are killed. A disk stays mounted, and so
-    /// may what a script does besides that is known for it.
+    /// Whether killing its processes stops it completely. A disk stays mounted, and some known
+    /// scripts also have effects that outlast their processes.
     pub fn ends_by_kill(&self) -> bool {
         match &self.kind {
             ResourceSpec::Service { .. } | ResourceSpec::Run(_) => true,
@@ -442,17 +441,17 @@ impl Resource {
         }
     }
 
-    /// How long it may take to end it when the group's lease is over, whatever an orderly stop
-    /// would take. `None`: it ends by itself, or may stay.
+    /// Time allowed for stopping it when the group's lease expires, however long an orderly stop
+    /// would take. `None`: it expires by itself, or may remain.
     pub fn kill_timeout(&self) -> Option<Duration> {
         let usual = match &self.kind {
             ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => {
                 return None;
             }
             _ if self.ends_by_kill() => Duration::from_secs(1),
-            // What was written to a disk goes there first.
+            // Pending writes must be flushed first.
             ResourceSpec::Mount(_) | ResourceSpec::Drbd(_) => Duration::from_secs(5),
-            // Only its script knows how to end it.
+            // Only its script can stop it.
             _ => self.stop_timeout,
         };
         Some(self.monitoring.kill_timeout.unwrap_or(usual))
@@ -486,15 +485,15 @@ pub enum ResourceSpec {
     Ocf(Ocf),
     /// A file system.
     Mount(Mount),
-    /// A DRBD resource, by its name: it is primary where the group is.
+    /// A DRBD resource, by name; it is primary on the group's owner.
     Drbd(String),
     /// A route.
     Route(Route),
-    /// The address that this machine's own packets come from (Heartbeat's IPsrcaddr).
+    /// The source address of this machine's outgoing packets (Heartbeat's IPsrcaddr).
     Source(IpAddr),
 }
 
-/// An IP address that moves.
+/// A floating IP address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AddressConfig {
     /// The address.
@@ -505,18 +504,18 @@ pub struct AddressConfig {
     pub interface: Option<String>,
     /// Label of an IPv4 address, such as `eth0:0`.
     pub label: Option<String>,
-    /// Broadcast address, when it is not the usual one.
+    /// Broadcast address, if not the default.
     pub broadcast: Option<IpAddr>,
-    /// How its neighbours are told where it lives.
+    /// How it is announced to neighbours.
     pub announcing: Announcing,
-    /// The Ethernet address that moves with it; `None`: it answers with its interface's.
+    /// The MAC address that moves with it; `None`: the interface's own is used.
     pub virtual_mac: Option<[u8; 6]>,
-    /// It belongs to a way out: its group runs without it where that way is missing.
+    /// It belongs to an uplink; on a node without that uplink, the group runs without it.
     pub spare: bool,
 }
 
 impl AddressConfig {
-    /// An address of which nothing else is said.
+    /// An address with default settings.
     pub fn new(address: IpAddr) -> Self {
         AddressConfig {
             address,
@@ -531,10 +530,10 @@ impl AddressConfig {
     }
 }
 
-/// Where the log goes besides stderr.
+/// Log destinations in addition to stderr.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Log {
-    /// Heartbeat's `logfile`: information and worse.
+    /// Heartbeat's `logfile`: level info and above.
     pub file: Option<PathBuf>,
     /// Heartbeat's `debugfile`: everything, and the output of scripts.
     pub debug_file: Option<PathBuf>,
@@ -542,6 +541,6 @@ pub struct Log {
     pub syslog: Option<String>,
     /// Most detailed level written: 0 normal, 1 debug, 2 and more trace.
     pub debug: u8,
-    /// The files get the lines that Heartbeat wrote, too, for programs that look for them.
+    /// Also write Heartbeat's log lines to the files, for programs that parse them.
     pub heartbeat: bool,
 }

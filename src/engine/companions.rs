@@ -1,10 +1,10 @@
-//! Startup of the companions: processes that do for the engine what it must not do itself, because
-//! it takes long or reads untrusted input.
+//! Startup of the companions: processes for work that the engine must not do itself because it is
+//! slow or reads untrusted input.
 //!
-//! `latido watch` asks the checks of resources: one process for most of them, and one more for each
-//! user whose programs are asked. `latido desk` serves the page and the metrics, and tells people
-//! what happens. `latido monitor run` watches everybody's services. What the configuration does
-//! not ask for is not started. A thread of its own looks after them, and nothing waits for it.
+//! `latido watch` runs resource checks: one process for most of them, plus one for each user that
+//! check programs run as. `latido desk` serves the status page and metrics and sends notifications.
+//! `latido monitor run` monitors services on any host. Only the companions that the configuration
+//! needs are started. A separate thread supervises them, and nothing blocks on it.
 use super::uplinks::{UplinkRouting, ways_of};
 use crate::control::{CompanionReports, Defects};
 use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
@@ -25,43 +25,43 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
-/// A companion says each second that it lives; one that is silent for so long hangs.
+/// A companion sends a keepalive every second; after this much silence it counts as hung.
 const SILENT: Duration = Duration::from_secs(10);
-/// Before a companion that has died is started again; the pause doubles each time.
+/// Delay before restarting a companion that died; it doubles each time.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
-/// Whatever strangers send it, the desk has no more memory than this, in bytes.
+/// Memory limit of the web companion in bytes, whatever untrusted clients send.
 const DESK_BYTES: u64 = 96 << 20;
-/// Limits by their numbers, whose type differs between C libraries.
+/// Resource limit numbers, whose type differs between C libraries.
 #[allow(clippy::unnecessary_cast)]
 const DATA: u32 = libc::RLIMIT_DATA as u32;
 #[allow(clippy::unnecessary_cast)]
 const CORE: u32 = libc::RLIMIT_CORE as u32;
-/// Who has lived for so long has not died of its start.
+/// A companion that has run this long has started successfully.
 const SETTLED: Duration = Duration::from_secs(60);
-/// So many short runs in a row may end with exit code 0 before that counts as a failure: the
-/// monitor exits like that when it is reset, and every companion when its connection ends.
+/// Number of consecutive short runs with exit code 0 that do not yet count as a failure. The
+/// monitor exits this way on a reset, and every companion does when its connection closes.
 const CLEAN_EXITS: u32 = 3;
-/// Between two tries to reach the control socket, which is opened after this thread is started.
+/// Retry interval for connecting to the control socket, which opens after this thread starts.
 const KNOCK: Duration = Duration::from_millis(50);
-/// The socket may be out of reach for so long before it is worth a word.
+/// How long the socket may be unreachable before that is reported.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How one kind of companion is started, and what it may ask for. It changes its user by itself
+/// How one kind of companion is started, and which requests it may send. It switches user by itself
 /// ([`latido_api::companion::Privileges`]).
 struct CompanionSpec {
     /// Its name in the log, in the list of defects and on the control socket.
     name: &'static str,
     /// The subcommand of this program.
     command: &'static str,
-    /// What is missing without it.
+    /// Describes what does not work while it is down.
     missing: fn() -> Message,
-    /// The log level of what it prints.
+    /// The log level of its output.
     level: Level,
-    /// This and the next: as in [`Launch`].
+    /// For `limits` and `outlives`, see [`Launch`].
     limits: &'static [(u32, u64)],
     outlives: bool,
-    /// What its connection to the control socket may ask for.
+    /// The requests allowed on its control socket connection.
     requests: &'static [Order],
 }
 
@@ -82,7 +82,7 @@ const DESK: CompanionSpec = CompanionSpec {
     // No core file: its memory holds secrets.
     limits: &[(DATA, DESK_BYTES), (CORE, 0)],
     outlives: false,
-    // What its page offers to those who have logged in.
+    // The actions that the status page offers to logged-in users.
     requests: {
         use Order::*;
         &[
@@ -103,7 +103,7 @@ const SYNC: CompanionSpec = CompanionSpec {
     name: "sync",
     command: "sync run",
     missing: || msg!(companion_no_sync),
-    // It prints its everyday work; what needs attention is in the status.
+    // Its output is routine; problems appear in the status.
     level: Level::Info,
     limits: &[(CORE, 0)],
     outlives: false,
@@ -124,21 +124,21 @@ const MONITOR: CompanionSpec = CompanionSpec {
     missing: || msg!(companion_no_monitor),
     level: Level::Warn,
     limits: &[(CORE, 0)],
-    // It ends by itself when its connection does, after the alerts that are under way.
+    // It exits by itself when its connection closes, once running alerts have finished.
     outlives: true,
     requests: &[Order::Status, Order::Note, Order::Monitor, Order::Told, Order::Condition],
 };
 const SPECS: [&CompanionSpec; 5] = [&CHECKS, &DESK, &SYNC, &UPLINK, &MONITOR];
 
-/// What the companion of this name may ask for. Any other name gets the requests of the checks.
+/// The requests allowed for the named companion. Unknown names get those of the checks companion.
 pub(super) fn allowed_requests(name: Option<&str>) -> &'static [Order] {
     SPECS.into_iter().find(|spec| Some(spec.name) == name).unwrap_or(&CHECKS).requests
 }
 
-/// Starts those that the configuration asks for.
+/// Starts the companions that the configuration needs.
 ///
 /// # Errors
-/// No thread is to be had.
+/// The thread cannot be started.
 pub(super) fn start(
     config: &NodeConfig,
     (runtime, desk): (&Path, PathBuf),
@@ -183,7 +183,7 @@ pub(super) fn start(
                     false => _ = defects.add(spec.name, Message::join(wrong, "; ")),
                 }
             }
-            // It says so again if it is still so.
+            // After a restart, the web companion reports any defects that persist.
             if !companions.iter().any(|one| one.is(&DESK) && one.process.is_some()) {
                 [UNTOLD, UNSERVED, UNNAMED, EXPIRING]
                     .iter()
@@ -197,7 +197,7 @@ pub(super) fn start(
     Ok(())
 }
 
-/// For each companion: the user whose programs it asks; `None` for all other checks.
+/// One entry per checks companion: the user its programs run as, or `None` for all other checks.
 fn users(config: &NodeConfig) -> BTreeSet<Option<String>> {
     let resources = config.groups.iter().flat_map(|group| &group.resources);
     let user = |question: &Question| match question {
@@ -212,19 +212,19 @@ fn users(config: &NodeConfig) -> BTreeSet<Option<String>> {
 
 struct Companion {
     spec: &'static CompanionSpec,
-    /// For checks: the user whose programs it runs.
+    /// For checks: the user that its programs run as.
     user: Option<String>,
     /// The directory that it may write to.
     place: Option<PathBuf>,
     process: Option<CompanionProcess>,
-    /// When it is started next.
+    /// Time of the next start.
     next: Instant,
     pause: Duration,
     /// Exits with code 0 since it last ran for [`SETTLED`].
     clean_exits: u32,
-    /// Since when the control socket has been out of reach.
+    /// When the control socket became unreachable.
     knocking: Option<Instant>,
-    /// Why it does nothing, and what follows.
+    /// Why it is not running, and the consequences.
     wrong: Option<Message>,
 }
 
@@ -232,7 +232,7 @@ struct CompanionProcess {
     child: Child,
     output: ScriptOutput,
     started: Instant,
-    /// When it said last that it lives.
+    /// Time of its last keepalive.
     heard: Instant,
 }
 
@@ -296,7 +296,7 @@ impl Companion {
         self.fail(&failure.unwrap_or_else(|| msg!(companion_keeps_ending, command)));
     }
 
-    /// It does nothing until the next start.
+    /// Marks it as failed until the next start.
     fn fail(&mut self, why: &Message) {
         let missing = match &self.user {
             Some(user) => msg!(companion_no_user_checks, user),
@@ -341,11 +341,11 @@ impl Companion {
         runtime: &Path,
     ) -> Result<CompanionProcess, Message> {
         let CompanionSpec { command: name, level, limits, outlives, .. } = *self.spec;
-        // It would say the same, but only in English.
+        // The companion would report the same error, but only in English.
         self.user.as_ref().map(|name| User::lookup(name, None)).transpose()?;
         if let Some(place) = &self.place {
             let role = if self.is(&DESK) { CompanionRole::Web } else { CompanionRole::Monitor };
-            // Without it it forgets what people were told when it is started anew.
+            // Without the directory, a restart loses the record of sent notifications.
             if let Err(error) = super::companion_dirs::prepare(place, role) {
                 warn!("{}: {error}: make it writable, or use --state-dir", place.display());
             }
@@ -365,7 +365,7 @@ impl Companion {
         Ok(CompanionProcess { child, output, started: now, heard: now })
     }
 
-    /// How long nothing is to be done without news.
+    /// Time until the next start or keepalive deadline.
     fn due(&self) -> Duration {
         let at = self.process.as_ref().map_or(self.next, |process| process.heard + SILENT);
         at.saturating_duration_since(Instant::now())
@@ -377,7 +377,7 @@ impl Companion {
 }
 
 impl CompanionProcess {
-    /// Passes on what it has printed; whether it has said that it lives.
+    /// Logs its output; returns whether it showed that it is alive.
     fn listen(&mut self) -> bool {
         let waiting = self.output.fd().and_then(|pipe| rustix::io::ioctl_fionread(pipe).ok());
         self.output.read();

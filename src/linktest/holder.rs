@@ -1,4 +1,4 @@
-//! Other holders of a serial port, and the state of its modem lines.
+//! Other processes that use a serial port, and the state of its modem lines.
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -9,7 +9,7 @@ pub(crate) struct DeviceHolder {
     pub(crate) name: String,
 }
 
-/// Modem lines at our end: what the other end switches.
+/// The modem input lines, which the remote end drives.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct LineLevels {
     pub(super) cts: bool,
@@ -17,11 +17,11 @@ pub(super) struct LineLevels {
     pub(super) dcd: bool,
 }
 
-/// Another process that has the device open, whatever its file is called there.
+/// Another process that has the device open, under any path.
 pub(crate) fn of(device: &Path) -> Option<DeviceHolder> {
     let wanted = std::fs::metadata(device).ok()?;
     let same = |path: PathBuf| {
-        // The master's side of a pseudo-terminal is another device.
+        // The master side of a pseudo-terminal is a different device.
         std::fs::metadata(path).is_ok_and(|it| it.rdev() == wanted.rdev() && wanted.rdev() != 0)
     };
     let processes = std::fs::read_dir("/proc").ok()?.flatten();
@@ -40,7 +40,7 @@ pub(crate) fn of(device: &Path) -> Option<DeviceHolder> {
     None
 }
 
-/// Whether the kernel writes its messages there.
+/// Whether the device is a kernel console.
 pub(crate) fn is_console(device: &Path) -> bool {
     let real = std::fs::canonicalize(device).unwrap_or_else(|_| device.to_owned());
     let Some(name) = real.file_name().and_then(|name| name.to_str()) else { return false };

@@ -1,15 +1,15 @@
 //! The test of one link, with a plain diagnosis of its faults.
 //!
-//! It sends frames of its own and looks at what comes. They are sealed with the cluster's key and
-//! name this node, a new incarnation, and the flag `testing`: the peer's daemon answers them as it
-//! answers any newcomer, by naming them among what it heard, and takes nothing from them. Two
-//! tests, one at each end, answer each other in the same way.
+//! The test sends its own frames and examines what it receives. Its frames are authenticated with
+//! the cluster key and carry this node's ID, a new incarnation and the `testing` flag. The peer's
+//! daemon acknowledges them as it would for any new node, but otherwise ignores them. Two tests,
+//! one at each end, acknowledge each other in the same way.
 //!
 //! ```text
-//!  daemon  ─ asks the running daemon, if the link is in use by it
-//!  holder  ─ who else has the port open
-//!  probe   ─ frames out, frames in: Findings
-//!  judge   ─ Findings → Verdict, in words
+//!  daemon    ─ queries the running daemon if it is using the link
+//!  holder    ─ finds other processes that have the port open
+//!  probe     ─ sends and receives frames: Findings
+//!  diagnosis ─ Findings → LinkVerdict, with an explanation
 //! ```
 mod daemon;
 mod diagnosis;
@@ -30,28 +30,28 @@ use probe::{Findings, LinkProbe};
 use std::path::Path;
 use std::time::Duration;
 
-/// Speeds that are tried when what comes is noise.
+/// Baud rates to try when only noise is received.
 const SPEEDS: [u32; 14] = [
     115_200, 9600, 19_200, 38_400, 57_600, 230_400, 460_800, 921_600, 1_000_000, 1_500_000,
     2_000_000, 3_000_000, 4800, 2400,
 ];
 
-/// What is tested, and by what means.
+/// The parameters of a link test.
 #[derive(Clone, Debug)]
 pub struct LinkTestPlan {
     /// The link.
     pub link: Link,
-    /// The configuration with the keys, and this node's place in it.
+    /// The configuration with the keys, and this node's index in it.
     pub config: Option<(NodeConfig, usize)>,
-    /// Longest time for the answer.
+    /// Timeout for the reply.
     pub patience: Duration,
 }
 
-/// Carries it out: takes as long as the answer takes, at most its patience, longer only while other
-/// speeds are tried.
+/// Runs the test until a reply arrives or it times out. It only takes longer if other baud rates
+/// are tried.
 ///
 /// # Errors
-/// What this machine cannot do, in words.
+/// A local problem prevents the test.
 pub fn test(plan: &LinkTestPlan) -> Result<LinkVerdict, String> {
     let mut scene = TestContext::new(plan);
     if let Medium::Serial { device, .. } = &plan.link.medium {
@@ -80,7 +80,7 @@ pub fn test(plan: &LinkTestPlan) -> Result<LinkVerdict, String> {
     Ok(diagnosis::judge(&scene, &found))
 }
 
-/// The speed at which frames come, if there is one. Only listens: what it sent would be noise.
+/// The baud rate at which frames arrive, if any. Only listens, because sending would cause noise.
 fn other_speed(
     scene: &TestContext,
     plan: &LinkTestPlan,
@@ -89,7 +89,7 @@ fn other_speed(
 ) -> Result<Option<u32>, String> {
     let Medium::Serial { device, .. } = &plan.link.medium else { return Ok(None) };
     for &speed in &scene.tried {
-        // A driver that cannot do a speed is no reason not to try the next one.
+        // Skip baud rates that the driver does not support.
         let Ok(mut port) = at(device, speed)
             .and_then(|link| Port::open(&link, filter).map_err(|error| error.to_string()))
         else {
@@ -107,18 +107,18 @@ fn at(device: &Path, baud: u32) -> Result<Link, String> {
     link_of(&serial(&device.display().to_string(), baud))
 }
 
-/// A string as the configuration writes it: JSON's are TOML's too.
+/// Quotes a string for the configuration file; JSON strings are also valid TOML.
 pub fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
-/// A serial line as the configuration writes it.
+/// The configuration section for a serial link.
 pub fn serial(device: &str, baud: u32) -> String {
     format!("[[link]]\nserial = {}\nbaud = {baud}\n", quoted(device))
 }
 
 impl LinkTestPlan {
-    /// Within this time a peer has certainly sent something.
+    /// The time within which a peer is certain to send a frame.
     fn hearing(&self) -> Duration {
         let interval = |(config, _): &(NodeConfig, usize)| {
             config.timing.interval * u32::from(self.link.medium.every(config.timing.interval))
@@ -128,12 +128,12 @@ impl LinkTestPlan {
     }
 }
 
-/// Whether it has a carrier; `None`: nobody knows.
+/// Whether the interface has a carrier; `None` if unknown.
 fn carrier(interface: &str) -> Option<bool> {
     let path = Path::new("/sys/class/net").join(interface).join("carrier");
     match std::fs::read_to_string(path) {
         Ok(text) => Some(text.trim() == "1"),
-        // An interface that is switched off refuses to tell.
+        // The read fails if the interface is down.
         Err(error) if error.raw_os_error() == Some(libc::EINVAL) => Some(false),
         Err(_) => None,
     }

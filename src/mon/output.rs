@@ -5,7 +5,7 @@ use super::service_state::{LINE_MAX, one_line};
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
-/// So many lines of one output are kept as messages, and so many make the reason of a failure.
+/// Maximum number of output lines kept as messages, and used in a failure reason.
 const LINES_MAX: usize = 5;
 
 /// The first lines of an output that are messages.
@@ -22,12 +22,12 @@ impl OutputMessages {
         self.0.is_empty()
     }
 
-    /// About how much memory they take: the text, and its parts at each depth.
+    /// Approximate memory use: the text plus its parts at each nesting level.
     pub(super) fn bytes(&self) -> usize {
         self.0.iter().map(|line| 256 + 3 * line.len()).sum()
     }
 
-    /// A line of the output, short and fit to be shown.
+    /// A line of the output, shortened and sanitised for display.
     pub(super) fn line(&self, line: &str) -> Message {
         let ours = self.0.iter().find(|known| **known == line && one_line(line) == line);
         ours.map_or_else(|| one_line(line).into(), |known| known.clone().one_line(LINE_MAX))
@@ -38,7 +38,7 @@ impl OutputMessages {
         detail(output).lines().map(|line| self.line(line)).filter(|line| !line.trim().is_empty())
     }
 
-    /// Why a service fails, in one line. By mon's rule the summary only names the hosts.
+    /// Why a service fails, in one line. By mon's convention the summary only lists the hosts.
     pub(super) fn reason(&self, output: &str) -> Message {
         let summary = self.line(summary(output));
         let lines: Vec<Message> = self.detail(output).take(LINES_MAX).collect();

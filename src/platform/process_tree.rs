@@ -1,10 +1,9 @@
-//! All processes that a resource has started, however often they have forked since: found, watched
-//! and killed together.
+//! The process tree of a resource: all its descendants are found, watched and killed together.
 //!
-//! Each resource has a control group (cgroup v2) of its own, which no process leaves by itself. It
-//! lies below that of this program, so that the service manager still knows whose it is. Where
-//! cgroup v2 is missing or read-only, two marks that children inherit tell them apart: a variable
-//! in the environment, and the value of an unused resource limit.
+//! Each resource has its own control group (cgroup v2), which no process leaves by itself. It is
+//! nested in this program's cgroup, so the service manager still attributes it to this service. If
+//! cgroup v2 is missing or read-only, two inherited markers identify the processes: an environment
+//! variable and the value of an unused resource limit.
 use super::mount_table::MountTable;
 use crate::sort::CollectTree;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
@@ -23,25 +22,24 @@ pub const MARK: &str = "LATIDO_FAMILY";
 /// `/proc/PID/limits`. That file is public; another user's environment needs capabilities.
 #[allow(clippy::unnecessary_cast, reason = "musl has another type")]
 const UNUSED_LIMIT: (u32, &str) = (libc::RLIMIT_LOCKS as u32, "Max file locks");
-/// Most processes whose end is watched: those that nobody of the family has started.
+/// Maximum number of top-level processes (whose parent is outside the family) watched for exit.
 const HEADS_MAX: usize = 16;
-/// Rounds of signals where the kernel cannot kill a whole group: each finds what was forked
-/// meanwhile.
+/// Rounds of signals if the kernel cannot kill a whole cgroup; each catches newly forked processes.
 const ROUNDS: usize = 50;
 
 /// A resource's processes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Family {
-    /// Its control group; `None`: there is none to be had.
+    /// Its control group; `None` if unavailable.
     place: Option<PathBuf>,
-    /// What stands in [`MARK`]; `None`: others have started them.
+    /// The value of [`MARK`]; `None` if another program started the processes.
     mark: Option<String>,
-    /// The first of them, where it is known; else 0. Some overwrite their environment.
+    /// The PID of the first process, or 0 if unknown. Some programs overwrite their environment.
     first: i32,
 }
 
 impl Family {
-    /// Those of the resource `name` of the daemon with this `tag`.
+    /// The processes of resource `name` of the daemon with this `tag`.
     pub fn new(tag: &str, name: &str) -> Family {
         let usual = |c: char| if c.is_ascii_alphanumeric() || "-_.@".contains(c) { c } else { '_' };
         let name: String = name.chars().map(usual).take(120).collect();
@@ -51,37 +49,37 @@ impl Family {
         Family { place, mark: Some(mark), first: 0 }
     }
 
-    /// Those of a control group that somebody else has made, such as a unit's. `path`: as the
-    /// service manager calls it, `/system.slice/nginx.service`.
+    /// The processes of an externally created control group, such as a unit's. `path` is as the
+    /// service manager reports it: `/system.slice/nginx.service`.
     pub fn at(path: &str) -> Option<Family> {
         let path = path.trim().trim_start_matches('/');
         let place = mount().filter(|_| !path.is_empty())?.join(path);
         place.is_dir().then_some(Family { place: Some(place), mark: None, first: 0 })
     }
 
-    /// What a new process writes `0` to, so that it belongs to the family; `None`: it need not.
+    /// The file to which a new process writes `0` to join the family; `None` if not needed.
     pub(super) fn door(&self) -> Option<CString> {
         let place = self.place.as_ref().filter(|_| self.mark.is_some())?;
         CString::new(place.join("cgroup.procs").into_os_string().into_vec()).ok()
     }
 
-    /// The resource limit that a new process sets, so that it belongs to the family.
+    /// The resource limit that a new process sets to join the family.
     pub(super) fn limit(&self) -> Option<(u32, u64)> {
         let mark = self.mark.as_ref().filter(|_| self.place.is_none())?;
         Some((UNUSED_LIMIT.0, limit_of(mark)))
     }
 
-    /// This process is the first of them, until it has been reaped (0).
+    /// Sets the PID of the first process; pass 0 once it has been reaped.
     pub fn begins_with(&mut self, pid: i32) {
         self.first = pid;
     }
 
-    /// What a new process finds in [`MARK`].
+    /// The value of [`MARK`] for a new process.
     pub fn mark(&self) -> Option<&str> {
         self.mark.as_deref()
     }
 
-    /// Its living processes, as this process sees them.
+    /// The PIDs of its live processes, as seen from this process.
     pub fn processes(&self) -> Vec<i32> {
         let mut found = Vec::new();
         if let Some(place) = &self.place {
@@ -89,7 +87,7 @@ impl Family {
         } else if let Some(mark) = &self.mark {
             found = marked(mark, self.first);
         }
-        // Of another PID namespace: 0.
+        // Processes in another PID namespace appear as 0.
         found.retain(|pid| *pid > 0 && state_of(*pid).is_some_and(|(state, _)| state != 'Z'));
         found
     }
@@ -99,15 +97,15 @@ impl Family {
         self.processes().is_empty()
     }
 
-    /// Whether all of them are stopped (SIGSTOP): no request to end reaches them.
+    /// Whether all processes are stopped (SIGSTOP) and so cannot handle a request to exit.
     pub fn is_frozen(&self) -> bool {
         let all = self.processes();
         let stopped = |pid: &i32| state_of(*pid).is_some_and(|(state, _)| state == 'T');
         !all.is_empty() && all.iter().all(stopped)
     }
 
-    /// Those that nobody of the family has started: when one of them ends, the resource has
-    /// changed. Descriptors that become readable then.
+    /// The top-level processes, as descriptors that become readable on exit. When one of them
+    /// exits, the resource's state has changed.
     pub fn heads(&self) -> Vec<WatchedProcess> {
         let all = self.processes();
         let orphans = all
@@ -116,18 +114,18 @@ impl Family {
         orphans.take(HEADS_MAX).copied().filter_map(WatchedProcess::open).collect()
     }
 
-    /// Asks all of them to end (SIGTERM).
+    /// Sends SIGTERM to all processes.
     pub fn terminate(&self) {
         let all = self.processes();
         for signal in [Signal::TERM, Signal::CONT] {
-            // What is stopped hears nothing before it goes on.
+            // A stopped process handles no signal until it is continued.
             all.iter().filter_map(|pid| Pid::from_raw(*pid)).for_each(|pid| {
                 let _ = kill_process(pid, signal);
             });
         }
     }
 
-    /// Kills all of them at once. Whether none is left may take a moment: [`Family::is_empty`].
+    /// Kills all processes at once. They may take a moment to exit; see [`Family::is_empty`].
     pub fn kill(&self) {
         let write = |file: &str, text: &[u8]| {
             let place = self.place.as_ref()?;
@@ -137,7 +135,7 @@ impl Family {
         if write("cgroup.kill", b"1").is_some() {
             return;
         }
-        // Before Linux 5.14: what stands still forks nothing, and dies all the same.
+        // Before Linux 5.14: frozen processes cannot fork, but can still be killed.
         let _ = write("cgroup.freeze", b"1");
         for _ in 0..ROUNDS {
             let all = self.processes();
@@ -152,14 +150,14 @@ impl Family {
         let _ = write("cgroup.freeze", b"0");
     }
 
-    /// Takes its control group away, if nobody is left in it.
+    /// Removes its control group if it is empty.
     pub fn leave(&self) {
         if let Some(place) = self.place.as_ref().filter(|_| self.mark.is_some()) {
             let _ = std::fs::remove_dir(place);
         }
     }
 
-    /// Makes its control group again, where somebody has removed it.
+    /// Recreates its control group if it was removed.
     pub fn enter(&self) {
         if let Some(place) = self.place.as_ref().filter(|_| self.mark.is_some()) {
             let _ = std::fs::create_dir_all(place);
@@ -167,7 +165,7 @@ impl Family {
     }
 }
 
-/// A process whose end is watched.
+/// A process that is watched for exit.
 #[derive(Debug)]
 pub struct WatchedProcess {
     pid: i32,
@@ -175,7 +173,7 @@ pub struct WatchedProcess {
 }
 
 impl AsFd for WatchedProcess {
-    /// Readable when it has ended.
+    /// Readable once the process has exited.
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.fd.as_fd()
     }
@@ -187,12 +185,12 @@ impl WatchedProcess {
         Some(WatchedProcess { pid, fd })
     }
 
-    /// Its number.
+    /// The process ID.
     pub fn pid(&self) -> i32 {
         self.pid
     }
 
-    /// Whether it has ended.
+    /// Whether the process has exited.
     pub fn has_ended(&self) -> bool {
         use rustix::event::{PollFd, PollFlags, Timespec, poll};
         let mut fds = [PollFd::new(&self.fd, PollFlags::IN)];
@@ -202,7 +200,7 @@ impl WatchedProcess {
 
 /// Between fork and exec: joins the family whose [`door`](Family::door) this is. System calls only.
 pub(super) fn join(door: &CStr) {
-    // Refused: it is found by its environment.
+    // If this fails, the process is found by its environment.
     if let Ok(file) = rustix::fs::open(door, OFlags::WRONLY | OFlags::CLOEXEC, Mode::empty()) {
         let _ = rustix::io::write(&file, b"0");
     }
@@ -214,21 +212,21 @@ fn mount() -> Option<&'static Path> {
     let find = || {
         let table = MountTable::read().ok()?;
         let place = table.iter().find(|one| one.fs == "cgroup2").map(|one| one.directory.clone());
-        // Another mount may lie over it.
+        // Another mount may hide it.
         place.filter(|place| place.join("cgroup.procs").exists()).or_else(mount_unseen)
     };
     MOUNT.get_or_init(find).as_deref()
 }
 
-/// Mounts it where nobody sees it and nothing is left of it: `ip netns exec` and some containers
-/// hide it, and the kernel has it all the same.
+/// Creates a detached cgroup v2 mount, which is invisible and needs no cleanup. `ip netns exec` and
+/// some containers hide the usual mount although the kernel supports it.
 fn mount_unseen() -> Option<PathBuf> {
     let context = fsopen("cgroup2", FsOpenFlags::FSOPEN_CLOEXEC).ok()?;
     fsconfig_create(context.as_fd()).ok()?;
     let flags = FsMountFlags::FSMOUNT_CLOEXEC;
     let mounted = fsmount(context.as_fd(), flags, MountAttrFlags::empty()).ok()?;
     let path = format!("/proc/self/fd/{}", mounted.as_raw_fd());
-    // For as long as the program runs.
+    // Keep it open for the lifetime of the program.
     std::mem::forget(mounted);
     Some(path.into())
 }
@@ -257,13 +255,13 @@ fn collect(place: &Path, found: &mut Vec<i32>) {
     }
 }
 
-/// A mark as a large limit that fits into 32 bits.
+/// Encodes a marker as a large limit that fits into 32 bits.
 fn limit_of(mark: &str) -> u64 {
     const CRC: crc::Crc<u32> = crc::Crc::<u32>::new(&crc::CRC_32_ISCSI);
     u64::from(CRC.checksum(mark.as_bytes()) >> 2 | 1 << 30)
 }
 
-/// The first process and those that have this mark, and all that descend from them.
+/// The first process, those with this marker, and all their descendants.
 fn marked(mark: &str, first: i32) -> Vec<i32> {
     let wanted = format!("{MARK}={mark}").into_bytes();
     let Ok(entries) = std::fs::read_dir("/proc") else { return Vec::new() };
@@ -284,7 +282,7 @@ fn marked(mark: &str, first: i32) -> Vec<i32> {
         .copied()
         .filter(|pid| *pid == first || has_limit(pid) || has(pid))
         .collect_tree();
-    // Some daemons empty their environment.
+    // Some daemons clear their environment.
     loop {
         let child = |pid: &&i32| {
             !family.contains(pid) && state_of(**pid).is_some_and(|(_, up)| family.contains(&up))
@@ -312,7 +310,7 @@ mod tests {
     use latido_testing::wait_until;
     use std::process::Command;
 
-    /// A shell that starts daemons which hide from it and empty their environment, and ends.
+    /// Runs a shell that starts detached daemons with an empty environment, then exits.
     fn scatter(family: &Family) {
         let mut command = Command::new("/bin/sh");
         let daemons = "env -i setsid sh -c 'trap \"\" TERM; sleep 60 & sleep 61' & sleep 0.05";

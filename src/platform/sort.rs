@@ -1,15 +1,15 @@
 //! Stable sorting with one copy of the algorithm in the program.
 //!
-//! The standard library compiles its sort anew for each type and closure, at 4 kB each. These
-//! methods sort indices with it, so they allocate: they are not for the engine's thread.
+//! The standard library's sort is instantiated for each type and closure, at 4 kB each. These
+//! methods use it to sort indices, so they allocate: do not call them on the engine's thread.
 use std::cmp::Ordering;
 
-/// As `sort`, `sort_by` and `sort_by_key` of a slice.
+/// Equivalents of a slice's `sort`, `sort_by` and `sort_by_key`.
 pub trait SharedSort<T> {
-    /// By a comparison.
+    /// Sorts with a comparison function.
     fn shared_sort_by(&mut self, compare: impl FnMut(&T, &T) -> Ordering);
 
-    /// By the items' own order.
+    /// Sorts in natural order.
     fn shared_sort(&mut self)
     where
         T: Ord,
@@ -17,7 +17,7 @@ pub trait SharedSort<T> {
         self.shared_sort_by(T::cmp);
     }
 
-    /// By a key of each item.
+    /// Sorts by key.
     fn shared_sort_by_key<K: Ord>(&mut self, mut key: impl FnMut(&T) -> K) {
         self.shared_sort_by(|one, other| key(one).cmp(&key(other)));
     }
@@ -31,10 +31,10 @@ impl<T> SharedSort<T> for [T] {
     }
 }
 
-/// Collects into a `BTreeMap` or `BTreeSet` by inserting. `collect` would sort the items first, with
-/// one more copy of the algorithm.
+/// Collects into a `BTreeMap` or `BTreeSet` by inserting. `collect` would sort the items first,
+/// with one more copy of the algorithm.
 pub trait CollectTree: Iterator + Sized {
-    /// As `collect`.
+    /// Like `collect`.
     fn collect_tree<C: Default + Extend<Self::Item>>(self) -> C {
         let mut tree = C::default();
         tree.extend(self);
@@ -44,14 +44,14 @@ pub trait CollectTree: Iterator + Sized {
 
 impl<I: Iterator> CollectTree for I {}
 
-/// The swaps that sort so many items.
+/// The swaps that sort `len` items.
 #[inline(never)]
 fn swaps(len: usize, compare: &mut dyn FnMut(usize, usize) -> Ordering) -> Vec<(usize, usize)> {
     let mut sources: Vec<usize> = (0..len).collect();
     sources.sort_by(|one, other| compare(*one, *other));
     let mut swaps = Vec::new();
     for first in 0..len {
-        // Along one cycle of the permutation; a place that is done names itself.
+        // Follow one cycle of the permutation; a finished position points to itself.
         let mut place = first;
         loop {
             let source = std::mem::replace(&mut sources[place], place);

@@ -1,17 +1,17 @@
-//! Prompts for the person at the terminal.
+//! Interactive terminal prompts.
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use std::io::{self, BufRead, IsTerminal, Write};
 
-/// Whether somebody sits there.
+/// Whether standard input is a terminal.
 pub fn is_there() -> bool {
     io::stdin().is_terminal()
 }
 
-/// A line that nobody else is to read: the terminal does not show it. Without a terminal it is read
-/// from the standard input, without a question.
+/// Reads a secret with echo disabled. Without a terminal, reads a line from standard input without
+/// a prompt.
 ///
 /// # Errors
-/// There is none.
+/// The line cannot be read.
 pub fn ask_secret(question: &str) -> io::Result<String> {
     let mut line = String::new();
     if !is_there() {
@@ -22,7 +22,7 @@ pub fn ask_secret(question: &str) -> io::Result<String> {
     let mut hidden = before.clone();
     hidden.local_modes.remove(LocalModes::ECHO);
     tcsetattr(io::stdin(), OptionalActions::Flush, &hidden)?;
-    // Only now: what was typed before the change has been discarded.
+    // Prompt only now, because changing the mode discards earlier input.
     let read =
         write!(io::stderr(), "{question}").and_then(|()| io::stdin().lock().read_line(&mut line));
     tcsetattr(io::stdin(), OptionalActions::Flush, &before)?;

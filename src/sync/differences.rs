@@ -1,8 +1,9 @@
-//! The list of what a copy has lost when the owner's files replaced it: with the conflict copies,
-//! all that `latido sync resolve` needs to undo that.
+//! The list of what a copy lost when the owner's files replaced it. Together with the conflict
+//! copies, it is all that `latido sync resolve` needs to undo the replacement.
 //!
-//! It is `PLACE/undo/GROUP.json`, a line for each file. The versions that only the owner had
-//! changed lie beside it, in batches like conflict copies. Both go when a person has decided.
+//! It is stored in `PLACE/undo/GROUP.json`, one line per file. Versions of files that only the
+//! owner changed are stored next to it, in batches like conflict copies. Both are deleted once an
+//! administrator has resolved the conflict.
 use super::conflict_store::ConflictStore;
 use super::protocol::WirePath;
 use latido_config::FileSync;
@@ -14,31 +15,31 @@ use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-/// The directory of all of it.
+/// The directory for all undo data.
 pub(super) const UNDO: &str = "undo";
 
-/// Who had changed a file since the two copies were the same.
+/// Which side changed a file since the two copies were identical.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum ChangedSide {
-    /// This node alone; its version is a conflict copy.
+    /// Only this node; its version is a conflict copy.
     Here,
-    /// Nobody: the owner had lost this node's version, which is a conflict copy.
+    /// Neither: the owner had lost this node's version, which is a conflict copy.
     LostThere,
     /// This node had deleted it, and the owner had not changed it.
     DeletedHere,
-    /// The owner alone had changed or deleted it.
+    /// Only the owner had changed or deleted it.
     There,
     /// The owner had created it.
     CreatedThere,
 }
 
-/// One file. A conflict copy without such a line was changed on both sides, for all that is known.
+/// The entry for one file. A conflict copy without one is assumed to have changed on both sides.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct FileDifference {
     pub(super) path: WirePath,
     pub(super) side: ChangedSide,
-    /// The owner's version that took its place; `None`: it had none.
+    /// The owner's version that replaced it; `None` if the owner had none.
     pub(super) version: Option<u64>,
 }
 
@@ -46,7 +47,7 @@ pub(super) struct FileDifference {
 #[derive(Debug)]
 pub(super) struct Differences {
     file: PathBuf,
-    /// This node's versions of the files that only the owner had changed, as far as there is room.
+    /// This node's versions of the files that only the owner had changed, space permitting.
     pub(super) shelf: ConflictStore,
 }
 
@@ -59,10 +60,10 @@ impl Differences {
         }
     }
 
-    /// Adds these.
+    /// Appends entries to the list.
     ///
     /// # Errors
-    /// The kernel's.
+    /// The list cannot be written.
     pub(super) fn add(&self, differences: &[FileDifference]) -> io::Result<()> {
         if differences.is_empty() {
             return Ok(());
@@ -78,7 +79,7 @@ impl Differences {
         file.write_all(&lines).and_then(|()| file.sync_data())
     }
 
-    /// The last line of each file.
+    /// The latest entry for each file.
     pub(super) fn read(&self) -> Vec<FileDifference> {
         let bytes = fs::read(&self.file).unwrap_or_default();
         let lines = bytes.split(|byte| *byte == b'\n');
@@ -93,12 +94,12 @@ impl Differences {
         fs::metadata(&self.file).map_or(0, |meta| meta.len())
     }
 
-    /// How many files that this node had deleted are back.
+    /// How many files deleted on this node have reappeared.
     pub(super) fn undeleted(&self) -> u64 {
         self.read().iter().filter(|one| one.side == ChangedSide::DeletedHere).count() as u64
     }
 
-    /// Somebody has decided, or there is nothing to decide.
+    /// Deletes the undo data when the conflict is resolved or there is none.
     pub(super) fn clear(&self) {
         if self.file.exists() || self.shelf.dir.exists() {
             let _ = fs::remove_file(&self.file);

@@ -6,26 +6,26 @@ use rustix::io::Errno;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// What was said during one run.
+/// The error output of one run.
 pub(super) struct RsyncErrors<'a> {
     root: &'a Path,
     owner: &'a str,
-    /// What concerns every file, and what concerns a single one: the first of each.
+    /// The first error that affects all files, and the first that affects a single file.
     all: Option<Message>,
     some: Option<Message>,
-    /// The last line that is none of rsync's own.
+    /// The last line that is not from rsync itself.
     other: Option<String>,
     no_acls: bool,
     no_attributes: bool,
-    /// There is no room left.
+    /// The disk is full.
     full: bool,
 }
 
-/// Lines about what is everyday work: files come and go while others are copied.
+/// Harmless messages: files are created and deleted during a transfer.
 const EVERYDAY: [&str; 5] = [
     "file has vanished",
     "WARNING: parent dir is absent",
-    // It is looked at again once it is known what is there.
+    // The path is retried once its current state is known.
     "could not make way for",
     "cannot delete non-empty directory",
     "rsync: connection unexpectedly closed",
@@ -45,7 +45,7 @@ impl<'a> RsyncErrors<'a> {
         }
     }
 
-    /// Takes a line of standard error.
+    /// Processes a line of standard error.
     pub(super) fn hear(&mut self, line: &[u8]) {
         let line = String::from_utf8_lossy(&line[..line.len().min(2048)]);
         let line = line.trim();
@@ -62,7 +62,7 @@ impl<'a> RsyncErrors<'a> {
         if line.is_empty() || EVERYDAY.iter().any(|known| line.contains(known)) {
             return;
         }
-        // A summary, with an exit code that says the same.
+        // A summary that only repeats the exit code.
         if line.starts_with("rsync error:") || line.starts_with("rsync warning:") {
             return;
         }
@@ -74,7 +74,7 @@ impl<'a> RsyncErrors<'a> {
         let theirs = ["sender", "Sender", "send_files", "link_stat", "change_dir"];
         let who = line.split('"').next().unwrap_or_default();
         let theirs = theirs.iter().any(|word| who.contains(word));
-        // What it was to send is not there any more, or not in a directory.
+        // The source no longer exists, or its parent is not a directory.
         if errno == Errno::NOENT || theirs && errno == Errno::NOTDIR {
             if theirs && who.contains("change_dir") {
                 let (root, owner) = (self.root.display(), self.owner);
@@ -94,20 +94,20 @@ impl<'a> RsyncErrors<'a> {
         }
     }
 
-    /// Whether ACLs, and extended attributes, cannot be carried between these two.
+    /// Whether ACLs and extended attributes, respectively, are unsupported between the two nodes.
     pub(super) fn lacking(&self) -> (bool, bool) {
         (self.no_acls, self.no_attributes)
     }
 
-    /// Why something could not be done on this node.
+    /// Converts a local I/O error.
     pub(super) fn of_io(&self, error: &io::Error) -> RsyncError {
         fault_of(error, self.root)
     }
 
-    /// What came of it all.
+    /// The overall result of the run.
     pub(super) fn verdict(self, ended: io::Result<OutputEnd>) -> Result<(), RsyncError> {
         if self.full {
-            // What was begun may be all that fills the disk, and would for ever.
+            // Partial transfers may be what fills the disk, and would otherwise stay for ever.
             forget_begun(self.root);
         }
         let owner = self.owner;
@@ -149,7 +149,7 @@ impl<'a> RsyncErrors<'a> {
     }
 }
 
-/// Why something could not be done on this node, below `root`.
+/// Converts a local I/O error that occurred under `root`.
 pub(super) fn fault_of(error: &io::Error, root: &Path) -> RsyncError {
     let errno = Errno::from_io_error(error);
     match errno.and_then(|errno| whole(errno, root)) {
@@ -163,7 +163,7 @@ fn number_at_end(line: &str) -> Option<i32> {
     line.strip_suffix(')')?.rsplit_once('(')?.1.parse().ok()
 }
 
-/// What hits every file of a file system.
+/// The message for an error that affects the whole file system.
 fn whole(errno: Errno, root: &Path) -> Option<Message> {
     let place = root.display();
     Some(match errno {
@@ -191,7 +191,7 @@ fn one(errno: Errno, path: &str) -> Message {
     }
 }
 
-/// The path itself, or the nearest one above it that is there.
+/// The path itself, or its nearest existing ancestor.
 fn existing(path: &Path) -> PathBuf {
     let there = path.ancestors().find(|path| path.exists());
     there.unwrap_or(Path::new("/")).to_owned()

@@ -4,7 +4,7 @@ use crate::guards::ReferenceReport;
 use crate::report::LinkReport;
 use latido_messages::{Language, ids};
 
-/// `alfa`, which hears neither `beta` nor the witness, and runs nothing.
+/// The report of `alfa`, which has no contact with `beta` or the witness and runs no group.
 fn alone() -> Report {
     let node = |name: &str, state: &str| NodeReport {
         name: name.into(),

@@ -1,4 +1,4 @@
-//! Rendering of a report as text, as a page, as a table and as JSON.
+//! Rendering of a report as text, HTML, CSV and JSON.
 use super::events::{moment, moment_message};
 use super::report::ReportRow;
 use latido_api::history::{Outage, Span};
@@ -7,22 +7,22 @@ use latido_core::time::Duration;
 use latido_messages::{Language, Message, msg};
 use std::fmt::Write;
 
-/// Seconds as people say them.
+/// Seconds as a human-readable duration.
 fn long(seconds: f64) -> Message {
     span_message(Duration::from_micros((seconds * 1e6) as u64))
 }
 
-/// `99.987 %`: as many decimals as it takes to see that something is missing.
+/// `99.987 %`: with enough decimals to show the difference from 100 %.
 fn percent(ratio: f64) -> String {
     let missing = 1.0 - ratio;
     let places =
         if missing <= 0.0 { 0 } else { (-missing.log10()).ceil().clamp(2.0, 7.0) as usize };
-    // Never more than it was, but for what the last bit of a number may lack.
+    // Round down, allowing for floating-point error.
     let scale = 10f64.powi(i32::try_from(places).unwrap_or(7));
     format!("{:.places$} %", (ratio * 100.0 * scale + 1e-4).floor() / scale)
 }
 
-/// The cause of an outage, from its word in the history.
+/// Describes the cause of an outage, given its keyword in the history.
 fn why(cause: &str) -> Message {
     match cause {
         "node-dead" => msg!(outage_node_dead),
@@ -52,7 +52,7 @@ fn why(cause: &str) -> Message {
     }
 }
 
-/// How many outages there were of a kind, and how long they took.
+/// The number and total duration of planned or unplanned outages.
 fn sum(one: &ReportRow, planned: bool) -> Message {
     let count = one.found.outages.iter().filter(|outage| outage.planned == planned).count();
     msg!(report_outages, count, total = long(one.found.down(planned)))
@@ -64,7 +64,7 @@ fn reached(one: &ReportRow) -> Option<Message> {
     Some(msg!(report_verdict, objective = percent(objective.0), reached))
 }
 
-/// How long an outage took, and when it began.
+/// The duration and start time of an outage.
 fn when(outage: &Outage) -> Message {
     let (lasted, from) = (long(outage.span.seconds()), moment_message(outage.span.from));
     msg!(report_outage_from, lasted, from)
@@ -74,7 +74,7 @@ fn lasting(outage: Message, lasts: bool) -> Message {
     if lasts { msg!(report_lasts, outage) } else { outage }
 }
 
-/// For people, 80 columns wide.
+/// Human-readable text, 80 columns wide.
 pub(super) fn text(
     title: &Message,
     wanted: Span,
@@ -118,7 +118,7 @@ pub(super) fn text(
     text
 }
 
-/// Watched services, for people: there may be many, so each has one line.
+/// A table of watched services, one line each because there may be many.
 pub(super) fn table(services: &[ReportRow], language: Language) -> String {
     let headings = [
         msg!(report_column_service),
@@ -145,7 +145,7 @@ pub(super) fn table(services: &[ReportRow], language: Language) -> String {
     text
 }
 
-/// A page that stands alone.
+/// A self-contained HTML page.
 pub(super) fn html(title: &Message, groups: &[ReportRow], language: Language) -> String {
     let row = |tag: &str, cells: [Message; 6]| {
         let cells = cells.map(|cell| format!("<{tag}>{}</{tag}>", escape(&cell.render(language))));
@@ -212,7 +212,7 @@ pub(super) fn csv(groups: &[ReportRow]) -> String {
     text
 }
 
-/// A name in a table. A spreadsheet takes what begins like a formula for one.
+/// Quotes a CSV field and keeps spreadsheets from interpreting it as a formula.
 fn cell(text: &str) -> String {
     let formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']);
     let before = if formula { "'" } else { "" };

@@ -1,4 +1,4 @@
-//! The fence devices on the screen of `latido status`.
+//! The fence devices in the output of `latido status`.
 use super::wrapped;
 use latido_api::report::Report;
 use latido_api::span_message;

@@ -216,7 +216,7 @@ fn links_that_are_taken_for_each_other_are_one_problem() {
     assert_eq!(found.len(), 1, "{found:?}");
     assert!(names.iter().all(|name| found[0].contains(name)), "{found:?}");
     assert!(found[0].contains("different order") && found[0].contains("latido check"), "{found:?}");
-    // One that works proves nothing of the others; one that is silent is silent.
+    // A working link proves nothing about the others; silent links are still reported.
     report.nodes[0].links[0].state = "up".into();
     let found = problems(&report);
     assert!(found.iter().all(|problem| problem.contains("Check its cable")), "{found:?}");
@@ -252,7 +252,7 @@ fn frames_under_another_key_and_another_configuration_are_the_first_suspects() {
     );
 }
 
-/// What the screen says, in one line.
+/// The output, joined into one line.
 fn told(report: &Report) -> String {
     let text = screen(report, false);
     text.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -275,7 +275,7 @@ fn another_machine_with_our_address_is_told_to_its_owner() {
     let text = told(&report);
     assert!(text.contains("192.168.0.20 of ftp is the address of this network's router"), "{text}");
     assert!(text.contains("leave the router unchanged, configure an unused address"), "{text}");
-    // Whoever does not run the group has nothing to defend.
+    // A node that does not run the group has no address to defend.
     report.groups[0].owner = Some("debian".into());
     assert!(problems(&report).is_empty());
 }
@@ -297,7 +297,7 @@ fn a_node_whose_own_links_are_down_blames_nobody_else() {
         text.contains("Check this node's network cable and switch. To force the takeover"),
         "{text}"
     );
-    // One that works hears: then the other node is the silent one.
+    // With a working local link, the silence is the peer's fault.
     report.links[1].up = true;
     let text = told(&report);
     assert!(text.contains("debian is dead") && text.contains("is down here"), "{text}");
@@ -323,7 +323,7 @@ fn a_node_whose_frames_come_is_neither_dead_nor_stopped() {
                 !text.contains("debian is dead") && !text.contains("stopped cleanly"),
                 "{text}"
             );
-            // By another list of nodes it may be another cluster, whose file was copied.
+            // A different node list may mean another cluster with a copied configuration file.
             assert_eq!(text.contains("confirm-dead"), why == "nodes" && state != "left", "{text}");
         }
     }

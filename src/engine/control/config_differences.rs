@@ -1,4 +1,4 @@
-//! The configurations of the other nodes, as their heartbeats bring them in pieces.
+//! The configurations of the peers, reassembled from pieces in their heartbeats.
 use latido_api::config_differences::DifferenceReport;
 use latido_config::{ConfigDifference, name_hash, resources_told};
 use latido_core::id::NodeId;
@@ -7,27 +7,26 @@ use latido_core::outline::Piece;
 use latido_core::wire::NameHash;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Longest text, in bytes. Its memory is reserved at the start, because the engine's thread must
-/// not allocate.
+/// Maximum text size, in bytes. Reserved at startup, because the engine's thread must not allocate.
 const TEXT_MAX: usize = 16 * 1024;
 
 /// Pieces begin at multiples of this.
 const UNIT: usize = 96;
 
-/// The texts of all nodes. The engine writes, whoever asks for a report reads.
+/// The configuration texts of all nodes. Written by the engine, read when a report is built.
 #[derive(Clone, Debug, Default)]
 pub struct OtherFiles(Arc<[Mutex<PeerText>; VOTERS_MAX]>);
 
-/// One node's text, as far as it has come.
+/// The part of one node's text received so far.
 #[derive(Debug, Default)]
 struct PeerText {
     bytes: Vec<u8>,
-    /// Which units have come.
+    /// Which units have been received.
     come: Vec<bool>,
 }
 
 impl OtherFiles {
-    /// Makes room for the texts of so many nodes.
+    /// Reserves memory for the texts of this many nodes.
     pub fn reserve(&self, nodes: usize) {
         for text in self.0.iter().take(nodes) {
             let mut text = text.lock().unwrap_or_else(PoisonError::into_inner);
@@ -36,14 +35,14 @@ impl OtherFiles {
         }
     }
 
-    /// Takes a piece. Never waits: it comes again.
+    /// Stores a piece. Never blocks: a dropped piece is sent again.
     pub fn put(&self, node: NodeId, piece: Piece<'_>) {
         if let Some(Ok(mut text)) = self.0.get(node.index()).map(Mutex::try_lock) {
             text.put(piece);
         }
     }
 
-    /// What the file of `node` says otherwise than `ours`; nothing before all of it has come.
+    /// How the configuration of `node` differs from `ours`; empty until it is fully received.
     pub(crate) fn differences(&self, node: NodeId, ours: &str) -> Vec<ConfigDifference> {
         let Some(text) = self.0.get(node.index()) else { return Vec::new() };
         let text = text.lock().unwrap_or_else(PoisonError::into_inner);
@@ -84,7 +83,7 @@ impl PeerText {
         let known = self.come.get(units.clone()).is_some_and(|come| !come.contains(&false));
         let other = known && self.bytes.get(at..end) != Some(piece.bytes);
         if self.bytes.len() != len || other {
-            // The pieces are of a newer file: that node was reloaded.
+            // The pieces belong to a newer file: that node was reloaded.
             self.bytes.clear();
             self.bytes.resize(len, 0);
             self.come.clear();
@@ -131,7 +130,7 @@ mod tests {
         assert_eq!(files.differences(node, &one), []);
     }
 
-    /// What is said of a node whose file says that instead of this.
+    /// The problems reported for a node whose configuration has these differences.
     fn said(differences: &[(&str, &str, Option<&str>, Option<&str>)]) -> Vec<String> {
         let differences = differences.iter().map(|(effect, what, here, there)| DifferenceReport {
             what: (*what).into(),
@@ -156,7 +155,7 @@ mod tests {
         for problem in said(&[nodes, prefer]) {
             assert!(problem.contains("`latido stop` and start it again"), "{problem}");
         }
-        // Where a rule asks for a witness, the reload is refused because of that one.
+        // If a rule requires a witness, the new witness causes the reload to be refused.
         let rule = ("rule", "rule", Some("assume-dead"), Some("majority"));
         let witnesses = ("nodes", "witnesses", Some(""), Some("pico"));
         let found = said(&[rule, witnesses]);

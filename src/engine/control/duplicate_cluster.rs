@@ -11,11 +11,11 @@ use latido_messages::{Message, msg};
 use latido_node::reachability::Origin;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// A stranger is reported for so long after its last frame. The core takes note of a few of its
-/// frames only, so this is much longer than a heartbeat.
+/// How long a foreign cluster is reported after its last frame. The core records only a few of its
+/// frames, so this is much longer than the heartbeat interval.
 const STRANGER: Duration = Duration::from_millis(600_000);
 
-/// The sentence about another cluster that was heard lately with our key, or with our name, too.
+/// The message about another cluster recently seen using our key, and possibly our name.
 pub(super) fn stranger(snapshot: &Snapshot, facts: &Facts) -> Option<Message> {
     let stranger = lately(snapshot).filter(|it| facts.authenticated || it.same_voters)?;
     let other = &snapshot.status.nodes[stranger.node.index()];
@@ -31,23 +31,23 @@ pub(super) fn stranger(snapshot: &Snapshot, facts: &Facts) -> Option<Message> {
     })
 }
 
-/// A machine has our cluster's name and our key, and its number is that of a node that we miss.
-/// Mostly it is that node, and its file writes the nodes' names in another way.
+/// The message for a sender with our cluster name, our key and the ID of a missing node. Usually it
+/// is that node, and its configuration spells the node names differently.
 fn other_names(node: NodeId, names: &Names) -> Message {
     msg!(stranger_other_node_names, node = names.node(node), nodes = names.nodes.join(", "))
 }
 
-/// Whether the stranger that was heard has our cluster's name, too.
+/// Whether the foreign cluster also has our cluster's name.
 pub(super) fn is_copied(snapshot: &Snapshot, facts: &Facts) -> bool {
     let ours = latido_config::tag_of(&facts.names.cluster);
     lately(snapshot).is_some_and(|stranger| stranger.tag == ours)
 }
 
-/// A node that runs sends more often than this.
+/// A running node sends more often than this.
 const RUNS: Duration = Duration::from_millis(60_000);
 
-/// What keeps a missing node from being heard although it runs: since it was heard last, frames
-/// have come that are its own, or most likely are.
+/// Why a missing node's frames are rejected although it is running. Applies if frames that are
+/// certainly or probably from it have arrived since its last valid heartbeat.
 pub(super) fn refused(node: NodeId, snapshot: &Snapshot, facts: &Facts) -> Option<Mismatch> {
     let status = &snapshot.status;
     let there = |node: NodeId| {
@@ -82,19 +82,19 @@ fn lately(snapshot: &Snapshot) -> Option<Stranger> {
     snapshot.status.stranger.filter(|stranger| snapshot.at.since(stranger.at) < STRANGER)
 }
 
-/// The latest sender. The engine notes it, whoever asks for a report reads it.
+/// The latest sender. Written by the engine, read when a report is built.
 #[derive(Clone, Debug, Default)]
 pub struct CopySender(Arc<Mutex<Option<Origin>>>);
 
 impl CopySender {
-    /// A frame came from there. Never waits: another one comes.
+    /// Records the origin of a frame. Never blocks: more frames will follow.
     pub fn note(&self, origin: Origin) {
         if let Ok(mut known) = self.0.try_lock() {
             *known = Some(origin);
         }
     }
 
-    /// Its address, and the Ethernet address of the machine, as far as they are known.
+    /// The sender's IP and MAC addresses, if known.
     pub(crate) fn words(&self) -> Option<Message> {
         let known = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         known.and_then(latido_node::logging::origin)
@@ -124,7 +124,7 @@ mod tests {
         assert!(told.contains("most likely beta") && told.contains("alfa, beta"), "{told}");
         snapshot.status.nodes[1].state = NodeState::Alive;
         assert!(text(&snapshot).contains("another cluster on this network"));
-        // With our voters, under another name: the node itself, since it was heard last.
+        // Same voters, different cluster name, after the last heartbeat: it is the node itself.
         stranger.same_voters = true;
         stranger.at = Instant::from_micros(9_000_000);
         snapshot.at = Instant::from_micros(10_000_000);
@@ -134,7 +134,7 @@ mod tests {
         assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Cluster));
         snapshot.status.nodes[1].silence = Duration::from_millis(500);
         assert_eq!(refused(beta, &snapshot, &facts), None, "that was before it left");
-        // By a file with other names for the nodes.
+        // Its configuration has different node names.
         snapshot.status.nodes[1].silence = Duration::from_millis(5_000);
         snapshot.status.stranger = Some(Stranger { same_voters: false, ..stranger });
         assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Nodes));
@@ -153,7 +153,7 @@ mod tests {
         snapshot.status.nodes[1].state = NodeState::Left;
         snapshot.status.nodes[1].silence = Duration::from_millis(5_000);
         assert_eq!(refused(beta, &snapshot, &facts), None);
-        // The card of this node was copied for the other one.
+        // This node's SD card was cloned for the peer.
         snapshot.status.namesake = Some(Instant::from_micros(9_000_000));
         assert_eq!(refused(beta, &snapshot, &facts), Some(Mismatch::Name));
         snapshot.status.nodes[1].unsealed = Some(Instant::from_micros(9_000_000));

@@ -11,7 +11,7 @@ use latido_core::time::Instant;
 use latido_messages::{MessageTable, msg};
 use latido_node::fence::{NodeFencing, Test};
 
-/// The report about one node.
+/// The fencing report for one node.
 pub(super) fn report(
     node: NodeId,
     snapshot: &Snapshot,
@@ -52,8 +52,8 @@ pub(super) fn report(
     }
 }
 
-/// The core's command for `fence` or `confirm-dead`; without the word that it is meant, what it
-/// would do.
+/// The core's command for `fence` or `confirm-dead`. An unconfirmed request gets a reply that
+/// describes what it would do.
 pub(super) fn command(request: &ControlRequest, facts: &Facts) -> Result<Command, ControlReply> {
     let nodes = &facts.names.nodes;
     let Some(name) = request.node.as_deref().map(str::to_ascii_lowercase) else {

@@ -7,23 +7,23 @@ use std::net::IpAddr;
 /// Kinds of interfaces that take over the frames that arrive at their ports. (A VRF does not.)
 const TAKES: [&str; 4] = ["bridge", "bond", "team", "openvswitch"];
 
-/// Whether what arrives at a port of `master` arrives at that one instead.
+/// Whether `master` receives the frames that arrive at its ports.
 pub fn takes_all(master: &Interface) -> bool {
     master.kind.as_deref().is_some_and(|kind| TAKES.contains(&kind))
 }
 
-/// What a link needs of this machine.
+/// What a link requires of the local interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkInterface {
     interface: String,
-    /// The others send to an address of its own: one of IPv4 (true) or of IPv6.
+    /// Peers send to the interface's own address: IPv4 (true) or IPv6.
     address: Option<bool>,
-    /// Its cable runs from machine to machine.
+    /// The cable connects two machines directly.
     direct: bool,
 }
 
 impl LinkInterface {
-    /// That of a link; none without an interface.
+    /// The requirements of a link; `None` if it uses no interface.
     pub(super) fn of(link: &latido_config::Link) -> Option<LinkInterface> {
         let address = match &link.medium {
             Medium::Unicast { peers, .. } => {
@@ -39,7 +39,7 @@ impl LinkInterface {
         self.direct
     }
 
-    /// Why nothing can arrive there; `None`: it can, as far as is known.
+    /// Why the interface cannot receive frames; `None` if no problem is known.
     pub(super) fn obstacle(&self) -> Option<Message> {
         let name = &self.interface;
         let mut socket = NetlinkSocket::open().ok()?;

@@ -32,11 +32,11 @@ const PATIENCE: RestartPolicy = RestartPolicy {
     release_from: Duration::from_millis(40),
 };
 
-/// A supervisor whose engine is a shell script; `$DIR` is a directory of its own.
+/// A supervisor whose engine is a shell script; `$DIR` is its temporary directory.
 fn scene(script: &str) -> Scene {
     let dir = TempDir::new();
     let script = format!("DIR={}; echo $$ >>$DIR/pids; {script}", dir.display());
-    // Under nohup(1) a shell would inherit that SIGHUP is ignored, and could not trap it.
+    // Under nohup(1) the shell would inherit an ignored SIGHUP and could not trap it.
     let args = ["--default-signal=HUP", "/bin/sh", "-c", &script];
     start(dir, Path::new("/usr/bin/env"), args.map(OsString::from).into())
 }
@@ -60,7 +60,7 @@ impl Scene {
         rustix::io::write(&self.writer, &[number as u8]).expect("signal");
     }
 
-    /// Waits until so many lines stand in a file of the scene's directory.
+    /// Waits until a file in the test directory has `count` lines.
     fn lines(&self, file: &str, count: usize) -> Vec<String> {
         wait_for(Duration::from_secs(20), &format!("{count} lines in {file}"), || {
             let text = std::fs::read_to_string(self.dir.join(file)).unwrap_or_default();
@@ -130,7 +130,7 @@ fn an_engine_that_keeps_dying_is_started_ever_more_rarely_and_its_addresses_remo
     assert_eq!(code, 1);
     let first_release = said.iter().position(|text| text == "RELEASE").expect("released");
     let deaths = said[..first_release].iter().filter(|text| text.contains("code 101")).count();
-    // Three restarts at once, one after 20 ms; before 40 ms the addresses go.
+    // Three immediate restarts, one after 20 ms; the addresses are removed before the 40 ms delay.
     assert_eq!(deaths, 5, "{said:?}");
     assert!(said.iter().any(|text| text.contains("addresses removed: 192.0.2.1")), "{said:?}");
 }

@@ -1,4 +1,4 @@
-//! Several watchers in virtual time, through every order of takeovers and restarts.
+//! Tests of several schedulers in virtual time, with takeovers and restarts in every order.
 use super::super::virtual_time::SimSite;
 use super::super::{Trap, downtime};
 use latido_api::history::Span;
@@ -10,7 +10,7 @@ use proptest::prelude::*;
 
 const START: u64 = 1_800_000_000;
 
-/// One service that is asked all ten seconds, and alerted once for each outage.
+/// One service that is checked every ten seconds, with one alert per outage.
 fn plan(more: &str) -> MonPlan {
     let text = format!(
         "[[watch]]\nname = \"w\"\nmonitor = \"m\"\ninterval = \"10s\"\n{more}\n\
@@ -32,7 +32,7 @@ proptest! {
         cases: 64, failure_persistence: None, ..ProptestConfig::default()
     })]
 
-    /// One node always lives, and has had the time to hear what the others knew.
+    /// One node is always alive and has had time to receive the others' state.
     #[test]
     fn each_outage_has_one_alert_and_one_upalert_whatever_befalls_the_nodes(
         on in prop::sample::select(vec!["", "on = \"standby\"", "on = \"all\""]),
@@ -164,7 +164,7 @@ fn what_a_node_saw_before_it_died_is_no_failure_when_it_is_back() {
     site.kill(1);
     pass(&mut site, 30, false);
     for _ in 0..10 {
-        // In each of the seconds between two questions, and gone before it has asked.
+        // Start at each second between two checks, and die before running one.
         site.start(1);
         pass(&mut site, 2, false);
         site.kill(1);

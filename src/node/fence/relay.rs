@@ -1,34 +1,34 @@
-//! A relay on a pin of this machine, in another node's power line.
+//! A relay on a local GPIO pin that switches another node's power.
 use super::program::FenceAction;
 use latido_config::Relay as Settings;
 use latido_messages::{Message, msg};
 use latido_platform::gpio::{self, GpioInput, GpioOutput, Pin, Rest};
 use std::time::{Duration, Instant};
 
-/// Between two looks at the sense line.
+/// Polling interval for the sense line.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// What became of an action.
+/// The result of an action.
 pub(super) enum ActionResult {
-    /// It is done; what the sense line says of the power, if there is one.
+    /// Succeeded, with the power state if there is a sense line.
     Done(Option<bool>),
-    /// It is not: why.
+    /// Failed, with the reason.
     Failed(Message),
-    /// It was broken off.
+    /// Aborted before completion.
     Aborted,
 }
 
 /// The coil, and the sense line.
 type RelayPins = (Box<dyn GpioOutput>, Option<Box<dyn GpioInput>>);
 
-/// The pins, once they are taken.
+/// A relay and its pins, once acquired.
 pub(super) struct GpioRelay {
     settings: Settings,
     pins: Option<RelayPins>,
 }
 
 impl GpioRelay {
-    /// The pins are taken by the first action: another program may have them still.
+    /// The first action acquires the pins, because another program may still hold them now.
     pub(super) fn new(settings: Settings) -> GpioRelay {
         GpioRelay { settings, pins: None }
     }
@@ -49,7 +49,7 @@ impl GpioRelay {
         let pin = str::parse::<Pin>;
         let say = |error: std::io::Error| Message::from(&error);
         let coil = gpio::output(&pin(&self.settings.pin)?).map_err(say)?;
-        // A broken wire must read as power: it proves nothing.
+        // A broken wire proves nothing, so it must read as power on.
         let sense = self.settings.sense.as_deref();
         let sense =
             sense.map(|text| gpio::input(&pin(text)?, Rest::Active).map_err(say)).transpose()?;
@@ -57,7 +57,7 @@ impl GpioRelay {
         Ok(())
     }
 
-    /// Carries out an action until `deadline`, unless `aborts` says otherwise.
+    /// Runs an action; gives up at `deadline` or when `aborts` returns true.
     pub(super) fn act(
         &mut self,
         action: FenceAction,
@@ -72,7 +72,7 @@ impl GpioRelay {
                 let end = Instant::now() + self.settings.pulse.unwrap_or_default();
                 let cut = self.cut(deadline, aborts);
                 if let Ok(ActionResult::Done(_)) = cut {
-                    // Proven already: nothing breaks it off, or the node would stay dark.
+                    // Already confirmed. Do not abort, or the node would stay off.
                     std::thread::sleep(end.saturating_duration_since(Instant::now()));
                 }
                 self.drive(false).and(cut)
@@ -92,7 +92,7 @@ impl GpioRelay {
         power.map(Some).map_err(|error| msg!(fence_relay_sense_unreadable, error))
     }
 
-    /// Cuts the power, and sees that it is gone: for as long as what is stored in the node lasts.
+    /// Cuts the power and verifies that it stays off until the node's residual charge has drained.
     fn cut(
         &mut self,
         deadline: Instant,

@@ -1,4 +1,4 @@
-//! Fencing tests against programs that speak the protocols as the real ones do.
+//! Fencing tests against mock programs that implement the real protocols.
 use super::program::{FenceAction, FenceProgram};
 use super::*;
 use latido_config::ConfigSource;
@@ -10,7 +10,7 @@ use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(30);
 
-/// A directory with devices, and what they have recorded.
+/// A directory with mock fence devices and their call logs.
 struct Bench {
     dir: TempDir,
 }
@@ -44,7 +44,7 @@ impl Bench {
         text.lines().map(str::to_owned).collect()
     }
 
-    /// The nodes `a` and `b`; the devices for both, `{dir}` replaced.
+    /// A configuration with nodes `a` and `b` and these devices for both; expands `{dir}`.
     fn config(&self, devices: &str) -> NodeConfig {
         let keys = self.dir.join("keys");
         fs::write(&keys, format!("use 1\n1 {}\n", "5a".repeat(32))).expect("keys");
@@ -92,8 +92,8 @@ esac
 exit 0
 "#;
 
-/// A fence agent: options from standard input only, `status` ends with 2 when the power is off.
-/// `lazy`: the power goes a while after `off` has ended.
+/// A fence agent that reads options only from standard input; `status` exits with 2 if the power is
+/// off. With `lazy`, the power goes off some time after `off` exits.
 const AGENT: &str = r#"
 while IFS= read -r line; do
   case $line in action=*) action=${line#action=};; plug=*) plug=${line#plug=};;
@@ -122,7 +122,7 @@ fn a_command_switches_off_is_believed_and_switches_on_again() {
     assert!(fences.fence(b(), JobId(7)));
     let report = reports.recv_timeout(SOON).expect("a report");
     assert_eq!(report, FenceResult { node: b(), request: JobId(7), confirmed: true });
-    // The proof did not wait for the power to return.
+    // The fence was confirmed without waiting for the power to return.
     assert!(bench.has("is-off") && !bench.has("was-on"));
     bench.remove("hold-on");
     wait_for(SOON, "the power to return", || (!bench.has("is-off")).then_some(()));
@@ -381,7 +381,7 @@ fn an_empty_program_fences_nobody() {
     assert!(!reports.recv_timeout(SOON).expect("a report").confirmed);
 }
 
-/// The agent's options never show, wherever a configuration is printed for debugging.
+/// The agent's options never appear in the debug output of a configuration.
 #[test]
 fn passwords_do_not_show() {
     let bench = Bench::new();

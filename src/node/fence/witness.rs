@@ -1,5 +1,4 @@
-//! Fencing by a relay of a witness: heartbeats carry the request there, and the witness's carry the
-//! answer back.
+//! Fencing through a relay on a witness. Heartbeats carry both the request and the reply.
 use super::program::FenceAction;
 use super::relay::ActionResult;
 use latido_core::id::NodeId;
@@ -9,28 +8,28 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Between two looks for the answer.
+/// Polling interval for the reply.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// Marks a request as there.
+/// Marks a request as pending.
 const ASKED: u64 = 1 << 63;
 /// Marks a request as a test.
 const TEST: u64 = 1 << 62;
 
-/// What the engine's thread and those that fence tell each other. Without locks for the engine.
+/// State shared by the engine's thread and the fencing threads. Lock-free for the engine.
 #[derive(Debug, Default)]
 pub struct PowerMailbox {
-    /// Mark, test, witness, node and number.
+    /// Pending flag, test flag, witness, node and request number.
     request: AtomicU64,
-    /// The number, and the outcome's place from one on.
+    /// The request number and the outcome's one-based index.
     answer: AtomicU64,
     numbers: AtomicU32,
-    /// One thread asks at a time.
+    /// Allows one request at a time.
     turn: Mutex<()>,
 }
 
 impl PowerMailbox {
-    /// What is to be asked now. For the engine: never blocks, allocates nothing.
+    /// The pending request. Called by the engine: never blocks or allocates.
     pub fn wanted(&self) -> Option<SwitchRequest> {
         let word = self.request.load(Ordering::Acquire);
         let node = |shift: u32| NodeId::new(usize::from((word >> shift).to_le_bytes()[0]));
@@ -38,12 +37,12 @@ impl PowerMailbox {
         Some(SwitchRequest {
             witness: node(40)?,
             node: node(32)?,
-            number: word as u32, // cast: the rest lies above
+            number: word as u32, // cast: higher bits hold the rest
             test: word & TEST != 0,
         })
     }
 
-    /// The witness has answered. For the engine.
+    /// Stores the witness's reply. Called by the engine.
     pub fn answered(&self, number: u32, outcome: SwitchOutcome) {
         let place =
             SwitchOutcome::ALL.iter().position(|known| *known == outcome).unwrap_or_default();
@@ -76,8 +75,8 @@ pub(super) struct WitnessRelay {
 }
 
 impl WitnessRelay {
-    /// Asks until `deadline`, unless `aborts` says otherwise. The witness gives the power back by
-    /// itself.
+    /// Sends the request until `deadline` or until `aborts` returns true. The witness restores the
+    /// power by itself.
     pub(super) fn act(
         &self,
         action: FenceAction,
@@ -97,7 +96,7 @@ impl WitnessRelay {
                 Some(SwitchOutcome::StillOn | SwitchOutcome::NoRelay | SwitchOutcome::Yourself) => {
                     break ActionResult::Failed(why(latest));
                 }
-                // The others may end by themselves.
+                // The other outcomes may be temporary.
                 _ if aborts() => break ActionResult::Aborted,
                 _ if Instant::now() >= deadline => break ActionResult::Failed(why(latest)),
                 _ => std::thread::sleep(LOOK),
@@ -109,7 +108,7 @@ impl WitnessRelay {
     }
 }
 
-/// What people read behind the witness's name.
+/// The error message shown after the witness's name.
 fn why(outcome: Option<SwitchOutcome>) -> Message {
     match outcome {
         None => msg!(fence_witness_silent),
@@ -142,7 +141,7 @@ mod tests {
         WitnessRelay { witness: node(7), node: node(1), post: Arc::default() }
     }
 
-    /// Acts as the engine: what is asked is answered with these, one after the other.
+    /// Simulates the engine, replying to the request with `answers` in order.
     fn played(
         action: FenceAction,
         limit: u64,
@@ -157,7 +156,7 @@ mod tests {
                     None => std::thread::yield_now(),
                 }
             };
-            // Of another request: it counts for nothing.
+            // A reply to another request is ignored.
             post.answered(request.number.wrapping_sub(1), SwitchOutcome::Off);
             for outcome in answers {
                 std::thread::sleep(LOOK * 3);

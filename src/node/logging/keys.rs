@@ -1,5 +1,4 @@
-//! Log messages about unexpected senders: who has our key under another cluster's name, and from
-//! where frames come.
+//! Log messages about unexpected senders: other clusters that use our key, and frame origins.
 use crate::reachability::Origin;
 use latido_api::Names;
 use latido_config::{other_spelling, tag_of};
@@ -7,12 +6,12 @@ use latido_core::io::Stranger;
 use latido_messages::{Message, msg};
 use latido_platform::neighbour;
 
-/// That one is heard on this link.
+/// The message for a foreign cluster seen on this link.
 pub(super) fn heard(link: &str, stranger: Stranger, names: &Names) -> Message {
     msg!(event_link_stranger, link, stranger = other_cluster(stranger, names))
 }
 
-/// Who has our key and another cluster's name, and what to do.
+/// Describes another cluster that uses our key, and the remedy.
 pub fn other_cluster(stranger: Stranger, names: &Names) -> Message {
     let ours = &names.cluster;
     if stranger.tag == tag_of(ours) {
@@ -29,7 +28,7 @@ pub fn other_cluster(stranger: Stranger, names: &Names) -> Message {
     }
 }
 
-/// From where frames come: the address, and the Ethernet address, as far as they are known.
+/// The source IP and MAC addresses of frames, if known.
 pub fn origin(origin: Origin) -> Option<Message> {
     let address = origin.address.map(|address| address.ip().to_canonical());
     let mac = origin.mac.or_else(|| neighbour::learnt(address?));

@@ -7,10 +7,10 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::mem::discriminant;
 
-/// A line for people.
+/// A human-readable log line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogMessage {
-    /// How much it matters.
+    /// Severity.
     pub level: Level,
     /// What happened, and what to do about it.
     pub text: String,
@@ -23,7 +23,7 @@ impl LogMessage {
         LogMessage { level, message: message.source().cloned(), text: message.into() }
     }
 
-    /// What it says, in any language.
+    /// The line as a translatable message.
     pub fn says(&self) -> Message {
         Message::from_parts(&self.text, self.message.as_ref())
     }
@@ -34,7 +34,7 @@ pub fn event(event: Event, names: &Names) -> LogMessage {
     LogMessage::new(describe(event, names))
 }
 
-/// The events stand in the order of their subjects.
+/// The level and message of an event. The match arms are grouped by subject.
 fn describe(event: Event, names: &Names) -> (Level, Message) {
     use Level::{Error, Info, Notice, Warning};
     let (n, v) = (|id| names.node(id), |id| names.voter_message(id));
@@ -130,7 +130,7 @@ pub(super) fn notice(notice: Notice, names: &Names) -> LogMessage {
     })
 }
 
-/// What a notice is about, for the rate limit: the same kind about the same thing.
+/// The rate limit key of a notice: its kind and subject.
 pub(super) fn source(notice: Notice) -> u64 {
     let mut source = DefaultHasher::new();
     discriminant(&notice).hash(&mut source);
@@ -148,7 +148,7 @@ pub(super) fn source(notice: Notice) -> u64 {
         | Notice::CannotRemember(_)
         | Notice::AskedToEnd => {}
     }
-    // The highest bit is that of other lines.
+    // The highest bit is reserved for other log lines.
     source.finish() >> 1
 }
 
@@ -212,7 +212,7 @@ mod tests {
         }
     }
 
-    /// One event of each kind, and of each kind of what they carry.
+    /// One event of each kind, with each payload variant.
     pub(in super::super) fn samples() -> Vec<Event> {
         let (peer, me, group) = (node(0), node(1), GroupId::default());
         let witness = latido_core::Config::witness(0).expect("the first");
@@ -311,7 +311,7 @@ mod tests {
         assert_ne!(source(Event::NodeAlive(debian)), source(Event::NodeAlive(pi)));
         assert_ne!(source(Event::NodeAlive(debian)), source(Event::NodeLeft(debian)));
         assert_ne!(source(Event::LinkUp(link)), source(Event::NodeAlive(debian)));
-        // How long, and in which state, is no other thing.
+        // Duration and state do not affect the key.
         let late = |ms| Event::NodeLate(debian, Duration::from_millis(ms));
         assert_eq!(source(late(1)), source(late(2)));
         let path = |state| Event::PeerLink(debian, link, state);

@@ -1,18 +1,18 @@
-//! The cause of a peer's silence, as it follows from what was seen.
+//! Diagnosis of a peer's silence from the observed symptoms.
 use latido_api::SilenceCause;
 use latido_messages::{Message, ToArgument, msg};
 use std::net::IpAddr;
 
-/// What was seen.
+/// The observed symptoms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Symptoms {
-    /// Addresses of the peer that were asked.
+    /// The peer's addresses that were probed.
     pub(super) asked: Vec<IpAddr>,
     /// Those that answered an echo request.
     pub(super) echoed: Vec<IpAddr>,
     /// Those whose kernel answered an ARP request.
     pub(super) resolved: Vec<IpAddr>,
-    /// How many references were asked.
+    /// How many reference hosts were probed.
     pub(super) references: usize,
     /// How many of them answered.
     pub(super) reached: usize,
@@ -22,17 +22,17 @@ pub(super) struct Symptoms {
     pub(super) all_carriers: bool,
     /// Names of serial links whose lines dropped.
     pub(super) lines_down: Vec<String>,
-    /// The link on which frames in its name come that our key does not open.
+    /// The link on which frames in the peer's name fail authentication.
     pub(super) unsealed: Option<String>,
-    /// Names of serial links on which only noise comes.
+    /// Names of serial links that receive only noise.
     pub(super) noise: Vec<String>,
-    /// UDP ports that heartbeats come by.
+    /// UDP ports used for heartbeats.
     pub(super) ports: Vec<u16>,
-    /// They come by other ways, too, where no firewall is.
+    /// Heartbeats also use media that no firewall filters.
     pub(super) beside: bool,
 }
 
-/// Why no heartbeat comes from a machine that is there, and what to do.
+/// Why no heartbeat arrives from a reachable machine, and the remedy.
 fn unheard(seen: &Symptoms) -> Message {
     let daemon = msg!(silence_daemon);
     let Some(port) = seen.ports.first() else { return msg!(silence_without_udp, daemon) };
@@ -44,12 +44,12 @@ fn unheard(seen: &Symptoms) -> Message {
     }
 }
 
-/// `a, b`; none if there are none.
+/// `a, b`; `None` for an empty list.
 fn list<T: ToArgument>(all: &[T]) -> Option<Message> {
     (!all.is_empty()).then(|| Message::join(all, ", "))
 }
 
-/// What follows from what was seen.
+/// Infers the cause from the symptoms.
 pub(super) fn judge(seen: &Symptoms) -> (SilenceCause, Message) {
     let (count, reached) = (seen.references, seen.reached);
     let (carrier, lines) = (list(&seen.no_carrier), list(&seen.lines_down));
@@ -141,7 +141,7 @@ mod tests {
                 SilenceCause::Key,
                 "on eth0 fail authentication",
             ),
-            // What says more comes first.
+            // The more informative symptom takes precedence.
             (
                 Symptoms { no_carrier: carrier.clone(), ..lost.clone() },
                 SilenceCause::Us,

@@ -1,4 +1,4 @@
-//! An address that this node should hold, and the timers of its upkeep.
+//! A floating address that this node should hold, and its timers.
 use super::address::AddressPlan;
 use super::announce::AGAIN;
 use super::claim::AddressClaims;
@@ -8,62 +8,61 @@ use latido_messages::{Message, msg};
 use latido_platform::clock;
 use std::time::Duration;
 
-/// Lifetimes are renewed this often, in microseconds: one may fail before an address vanishes.
+/// Lifetime renewal interval, in microseconds. An address survives one failed renewal.
 pub(super) const REFRESH: u64 = 400_000;
-/// A node that does not hear the other one announces its addresses at least so often.
+/// Maximum interval between announcements while a node has no contact with its peer.
 const ALONE: Duration = Duration::from_secs(10);
-/// A complaint about the same address is not repeated sooner, in microseconds.
+/// Minimum interval between warnings about the same address, in microseconds.
 const COMPLAIN: u64 = 5_000_000;
 pub(super) const NEVER: u64 = u64::MAX;
 
-/// Why an address that should be there is not.
+/// Why an address is missing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Missing {
-    /// Removed because nobody vouched for it.
+    /// Removed because the engine stopped confirming ownership.
     Withdrawn,
-    /// Removed by somebody else, who did it through the netlink port with this number; 0: the
-    /// kernel by itself.
+    /// Removed by another process, through this netlink port; 0 means the kernel.
     Taken(u32),
-    /// Gone with its interface, or with the one that has its virtual MAC.
+    /// Its interface, or the interface with its virtual MAC, was removed.
     InterfaceGone,
-    /// There, but the interface that has its virtual MAC was switched off.
+    /// Still assigned, but the interface with its virtual MAC was set down.
     SwitchedOff,
 }
 
-/// An address that should be there.
+/// An address that this node should hold.
 pub(super) struct HeldAddress {
     pub(super) plan: AddressPlan,
     /// When its lifetime is renewed.
     pub(super) refresh_at: u64,
     pub(super) missing: Option<Missing>,
-    /// Its interface has gone: there may be another of that name, which has to be gated first.
+    /// Its interface was removed. A new one with the same name must be gated first.
     pub(super) moved: bool,
-    /// The interface that has its virtual MAC is switched off, that below it is not.
+    /// The interface with its virtual MAC is down while the parent interface is up.
     pub(super) off: bool,
-    /// That it has gone was said.
+    /// The removal has been logged.
     pub(super) said_gone: bool,
-    /// How often it was put back without a word.
+    /// How many times it was restored without a log message.
     pub(super) unsaid: u32,
-    /// When it is announced again, and which of [`AGAIN`] comes after that.
+    /// Time of the next announcement, and the step of [`AGAIN`] that follows it.
     pub(super) announce_at: u64,
     announce_from: u64,
     step: usize,
-    /// The interface had a carrier, and was on, when it was last heard of.
+    /// The last known carrier and up states of the interface.
     pub(super) carrier: bool,
     pub(super) up: bool,
-    /// What was heard of rivals.
+    /// Claims to this address by other machines.
     pub(super) claims: AddressClaims,
-    /// Claims count. They do not in the first turn, which brings what was heard before this address
-    /// was here.
+    /// Whether claims count. They do not in the first iteration, which delivers packets received
+    /// before the address was added.
     pub(super) listens: bool,
-    /// The neighbours are asked: now, or as soon as they can be.
+    /// The running neighbour check, and whether one should start as soon as possible.
     pub(super) check: Option<NeighbourCheck>,
     pub(super) check_wanted: bool,
     complained: u64,
 }
 
 impl HeldAddress {
-    /// An address that was added just now, and was announced (`announced`) or not.
+    /// A newly added address; `announced` is whether it has already been announced.
     pub(super) fn new(plan: AddressPlan, announced: bool) -> Self {
         let now = clock::now().micros();
         let (carrier, up) = (plan.lan.carrier, plan.lan.up);
@@ -93,7 +92,7 @@ impl HeldAddress {
         held
     }
 
-    /// What the log calls it.
+    /// Its name in the log.
     pub(super) fn label(&self, group: &str) -> String {
         format!("{group}/{}", self.plan.address.address)
     }
@@ -103,22 +102,22 @@ impl HeldAddress {
         (self.announce_from, self.announce_at, self.step) = (now, now, 0);
     }
 
-    /// The same, and neighbours are asked whether they have heard: somebody may have told them
-    /// something else.
+    /// Announces it and checks that the neighbours have learnt it, because another machine may have
+    /// announced it too.
     pub(super) fn teach(&mut self, now: u64) {
         self.announce_anew(now);
         self.check_wanted = true;
     }
 
-    /// Nobody is told of it or asked about it any more. What was heard until now is forgotten: it
-    /// may be the voice of a rightful owner.
+    /// Stops announcements and neighbour checks. Discards the claims received so far, which may
+    /// come from a legitimate owner.
     pub(super) fn be_silent(&mut self) {
         (self.claims, self.listens) = (AddressClaims::default(), false);
         (self.check, self.check_wanted) = (None, false);
     }
 
-    /// It was announced: when is the next time? `alone`: the other node is not heard. It may have
-    /// the address as well behind a switch that does not forward yet, and is to learn of us soon.
+    /// Schedules the next announcement. `alone`: there is no contact with the peer, which may also
+    /// hold the address behind a switch that is not forwarding yet, and should detect us soon.
     pub(super) fn announced(&mut self, now: u64, alone: bool) {
         let every = self.plan.wanted.announcing.every;
         let every = if alone { every.min(ALONE) } else { every };
@@ -130,13 +129,13 @@ impl HeldAddress {
         self.step = (self.step + 1).min(AGAIN.len() + 1);
     }
 
-    /// When something is to be done about it while it may be here.
+    /// The next timer deadline while this node may hold the address.
     pub(super) fn next(&self) -> u64 {
         let check = self.check.as_ref().map_or(NEVER, NeighbourCheck::next);
         self.refresh_at.min(self.announce_at).min(self.claims.next()).min(check)
     }
 
-    /// What is to be heard for its sake.
+    /// The packet subscriptions that this address needs.
     pub(super) fn wanted(&self) -> impl Iterator<Item = Subscription> {
         let lan = &self.plan.lan;
         let ethernet = !lan.no_arp && !lan.loopback && lan.mac.is_some();
@@ -144,7 +143,7 @@ impl HeldAddress {
         rivals.into_iter().chain(self.check.iter().flat_map(NeighbourCheck::wanted))
     }
 
-    /// Whether a complaint is due; at most one each [`COMPLAIN`].
+    /// Whether a warning may be logged; at most one per [`COMPLAIN`].
     pub(super) fn complain(&mut self, now: u64) -> bool {
         let due = self.complained == 0 || now >= self.complained.saturating_add(COMPLAIN);
         if due {
@@ -153,7 +152,7 @@ impl HeldAddress {
         due
     }
 
-    /// Nothing that was opened on its former interfaces is of use any more.
+    /// Switches to new interfaces and discards everything opened on the old ones.
     pub(super) fn move_to(&mut self, plan: AddressPlan) {
         (self.carrier, self.up) = (plan.lan.carrier, plan.lan.up);
         (self.claims, self.listens, self.check) = (AddressClaims::default(), false, None);
@@ -162,10 +161,10 @@ impl HeldAddress {
     }
 }
 
-/// No process has a higher number (`PID_MAX_LIMIT`); a process's further sockets do.
+/// The highest PID (`PID_MAX_LIMIT`). A process's additional netlink sockets have higher ports.
 const PROCESS_MAX: u32 = 4_194_304;
 
-/// Who did it, as far as that can be found out: a process's first netlink socket has its number.
+/// Identifies the process behind a netlink port, if possible: its first socket uses its PID.
 pub(super) fn culprit(port: u32) -> Message {
     if port == 0 {
         return msg!(address_by_kernel);

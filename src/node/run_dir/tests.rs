@@ -46,8 +46,8 @@ fn memory_of_this_boot_comes_back_and_that_of_another_does_not() {
 }
 
 proptest! {
-    /// Whatever part of the last write reached the file, and whatever garbage lies in its place,
-    /// the content is the last or the one before: never a mixture, never nothing.
+    /// After any partial or corrupted write, the content is the latest or the previous version:
+    /// never a mixture, never missing.
     #[test]
     fn a_torn_write_leaves_the_content_before(
         contents in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..600), 2..5),
@@ -150,7 +150,7 @@ fn the_space_of_the_vouch_words_is_set_aside() {
     let path = scratch.join("vouch");
     let _vouch = SharedDeadlines::open(&create(&path).expect("file"), BOOT).expect("vouch");
     let known = std::fs::metadata(&path).expect("metadata");
-    // A hole in a full file system would be SIGBUS at the first store.
+    // A sparse file on a full file system would cause SIGBUS at the first store.
     assert!(known.blocks() > 0);
 }
 
@@ -167,7 +167,7 @@ fn addresses_that_are_noted_already_are_not_written_again() {
     let runtime = RuntimeDir::open(&scratch).expect("runtime");
     let noted = [NotedAddress { address: IpAddr::from([192, 0, 2, 1]), interface: None }];
     runtime.note_addresses(&noted).expect("noted");
-    // Where the new list would be written there is no room.
+    // Block the path where the new list would be written.
     std::fs::create_dir(scratch.join("addresses.new")).expect("obstacle");
     runtime.note_addresses(&noted).expect("the same");
     assert!(runtime.note_addresses(&[]).is_err());

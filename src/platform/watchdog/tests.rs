@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 
-/// A terminal of our own: the end to keep, and its path.
+/// A new pseudo-terminal: the master, which must stay open, and the device path.
 pub(super) fn terminal() -> (rustix::fd::OwnedFd, PathBuf) {
     use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
     let ours = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal");
@@ -14,7 +14,7 @@ pub(super) fn terminal() -> (rustix::fd::OwnedFd, PathBuf) {
     (ours, path.to_string_lossy().into_owned().into())
 }
 
-/// A watchdog that resets nothing and writes down what is done to it.
+/// A mock watchdog that records calls and resets nothing.
 #[derive(Clone)]
 struct Shim {
     support: Support,
@@ -95,7 +95,7 @@ const ALL: u32 = SETTIMEOUT | MAGICCLOSE | PRETIMEOUT;
 fn what_the_device_says_counts_not_what_was_asked_for() {
     for (options, longest, asked, expected, remarks) in [
         (ALL, 60, 10, 10, 0),
-        // The Raspberry Pi's.
+        // The Raspberry Pi's watchdog.
         (ALL, 15, 20, 15, 1),
         (ALL & !SETTIMEOUT, 60, 10, 60, 2),
         (ALL, 0, 10, 60, 2),
@@ -116,7 +116,7 @@ fn what_a_driver_does_counts_not_what_it_says() {
         ("iTCO_wdt", 10, 10, 20),
         ("i6300ESB timer", 60, 60, 60),
     ] {
-        // The kernel would take more.
+        // The kernel would accept a longer timeout.
         let mut shim = Shim::new(ALL, 1000);
         shim.support.identity = identity.into();
         let armed = Armed::arm(shim.clone(), None, &wanted(asked, None));
@@ -124,7 +124,7 @@ fn what_a_driver_does_counts_not_what_it_says() {
         let told = (info.said.as_secs(), info.timeout.as_secs());
         assert_eq!(told, (said, counted), "{identity}");
         assert_eq!(info.remarks.is_empty(), said == asked && said == counted, "{info:?}");
-        // One that a former version has left with too long a timeout.
+        // A watchdog that an earlier version left with too long a timeout.
         *shim.present.lock().expect("present") = u32::try_from(asked).expect("short");
         let armed = Armed::take_over(shim.clone(), None, &wanted(asked, None));
         drop(armed.unwrap_or_else(|_| panic!("armed")));
@@ -208,7 +208,7 @@ fn what_is_no_watchdog_says_what_it_takes() {
     let wanted = WatchdogRequest { device: "/dev/no-such-watchdog".into(), ..wanted(10, None) };
     let why = open(&wanted).err().expect("refused").to_string();
     assert!(why.contains("does not exist") && why.contains("modprobe softdog"), "{why}");
-    // A terminal takes no part in this protocol, and is not harmed.
+    // A terminal does not support the watchdog API and is not harmed by it.
     let (_ours, device) = terminal();
     let why = open(&WatchdogRequest { device, ..wanted }).err().expect("refused").to_string();
     assert!(why.contains("does not report its timeout"), "{why}");

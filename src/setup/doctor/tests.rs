@@ -3,7 +3,7 @@ use super::*;
 use crate::setup::named;
 use latido_testing::TempDir;
 
-/// A machine made of files.
+/// A mock machine: a directory tree of system files.
 struct Machine(TempDir);
 
 impl Machine {
@@ -17,7 +17,7 @@ impl Machine {
         fs::write(path, text).expect("written");
     }
 
-    /// What is said of a topic, the gravest level and the texts.
+    /// The findings on a topic: their highest severity and their texts.
     fn said(&self, board: &str, topic: &str) -> (FindingLevel, String) {
         let profile = named(board).expect("known");
         let found = look(&self.0, Some(&profile), None);

@@ -1,5 +1,5 @@
-//! Conflict copies, made before files are overwritten or deleted. A file that cannot be saved
-//! stays.
+//! Conflict copies, created before files are overwritten or deleted. A file that cannot be saved is
+//! left unchanged.
 use super::super::conflict_store::{Batch, SaveError};
 use super::super::differences::{ChangedSide, FileDifference};
 use super::super::known_versions::version;
@@ -14,23 +14,23 @@ use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// What is saved during one step.
+/// The copies saved during one step.
 pub(super) struct StepCopies<'a> {
     /// Versions that the owner has never had, and those that it may have lost.
     own: Batch<'a>,
     lost: Batch<'a>,
-    /// What undoes the owner's changes, where two copies have diverged.
+    /// Versions needed to undo the owner's changes if two copies have diverged.
     undo: Batch<'a>,
-    /// The files that were saved, or undo something, or were missing here.
+    /// The files that were saved as conflict or undo copies, or were missing here.
     sides: Vec<(PathBuf, ChangedSide)>,
-    /// What could not be saved, and why the first of it could not.
+    /// The files that could not be saved, and the first error.
     stays: BTreeSet<PathBuf>,
     pub(super) trouble: Option<Message>,
 }
 
 impl StepCopies<'_> {
-    /// Whether a file, or one in the place of a directory above it, could not be saved: then it is
-    /// not touched.
+    /// Whether a path must be left unchanged because it, or a file in place of one of its parent
+    /// directories, could not be saved.
     pub(super) fn stays(&self, path: &Path) -> bool {
         !self.stays.is_empty() && path.ancestors().any(|above| self.stays.contains(above))
     }
@@ -41,12 +41,12 @@ impl StepCopies<'_> {
 pub(super) enum SaveReason {
     /// The owner has never had this version.
     Own,
-    /// It has had it, and may have lost it.
+    /// The owner had this version and may have lost it.
     Lost,
 }
 
 impl<'a> Applier<'a> {
-    /// Does something that saves files, and reports what was saved.
+    /// Runs `work` and reports the files that it saved.
     pub(super) fn saving(
         &self,
         work: impl FnOnce(&mut StepCopies<'a>) -> Result<(), RsyncError>,
@@ -76,7 +76,7 @@ impl<'a> Applier<'a> {
         done.and(saving.trouble.map_or(Ok(()), |text| Err(RsyncError::Some(text))))
     }
 
-    /// Why a file here has to be saved before `item` replaces or deletes it, if it has to.
+    /// Why a local file must be saved before `item` replaces or deletes it, if at all.
     pub(super) fn reason(
         &self,
         path: &Path,
@@ -86,7 +86,7 @@ impl<'a> Applier<'a> {
         if !self.known.has(version(path, meta)) {
             return Some(SaveReason::Own);
         }
-        // What differs in its content alone looks like a version that the owner has had.
+        // A file that differs only in content looks like a version that the owner has had.
         let rotten = item.change == ItemChange::Content
             && (item.bytes, item.modified) == (meta.len(), Some(meta.mtime()))
             && self.by_content.get();
@@ -94,7 +94,7 @@ impl<'a> Applier<'a> {
         doubted.then_some(SaveReason::Lost)
     }
 
-    /// Saves what these differences would take away.
+    /// Saves the files that these items would overwrite or delete.
     pub(super) fn save_items(
         &self,
         saving: &mut StepCopies<'_>,
@@ -115,7 +115,7 @@ impl<'a> Applier<'a> {
                 {
                     saving.sides.extend(diverged.then_some((path, ChangedSide::CreatedThere)));
                 }
-                // A directory is nobody's work. What is in it has items of its own.
+                // A directory needs no copy; its contents have their own items.
                 Some(meta) if !meta.is_dir() => match self.reason(&path, &meta, item) {
                     Some(reason) => {
                         if item.change == ItemChange::Content && item.bytes == meta.len() {
@@ -132,7 +132,7 @@ impl<'a> Applier<'a> {
                 _ => {}
             }
         }
-        // A copy that was made by hand has the same content and other times.
+        // A manually copied file has the same content but different timestamps.
         let differing = self.differing(root, &alike, true)?;
         let alike: BTreeSet<&PathBuf> = alike.iter().collect_tree();
         wanted.retain(|(name, _)| !alike.contains(name) || differing.contains(*name));
@@ -141,7 +141,7 @@ impl<'a> Applier<'a> {
             .try_for_each(|(name, reason)| self.save(saving, &root.join(name), reason))
     }
 
-    /// Those of these files whose content the owner's would replace.
+    /// The files among `names` whose content the owner's version would replace.
     pub(super) fn differing(
         &self,
         root: &Path,
@@ -159,7 +159,7 @@ impl<'a> Applier<'a> {
         Ok(differing)
     }
 
-    /// Saves one file. It stays where it is, too.
+    /// Saves a copy of one file, leaving the original in place.
     pub(super) fn save(
         &self,
         saving: &mut StepCopies<'_>,
@@ -175,12 +175,12 @@ impl<'a> Applier<'a> {
                 } else {
                     ChangedSide::LostThere
                 };
-                // A power cut leaves files empty: that is no change which a merge should take.
+                // A power cut can leave files empty; a merge should not treat that as a change.
                 let is_empty = fs::symlink_metadata(path).is_ok_and(|it| it.len() == 0);
                 saving.sides.extend((!is_empty).then(|| (path.into(), side)));
                 return Ok(());
             }
-            // It went by itself.
+            // The file no longer exists.
             Err(SaveError::Failed(error)) if error.kind() == ErrorKind::NotFound => return Ok(()),
             Err(SaveError::Failed(error)) if error.kind() == ErrorKind::Interrupted => {
                 return Err(RsyncError::Halted);
@@ -198,7 +198,7 @@ impl<'a> Applier<'a> {
         Ok(())
     }
 
-    /// Comes between saving files and changing them.
+    /// Flushes the saved copies to disk. Call this before changing the originals.
     pub(super) fn secure(&self, saving: &StepCopies<'_>) -> Result<(), RsyncError> {
         if let Err(error) =
             saving.own.flush().and(saving.lost.flush()).map_err(std::io::Error::from)
@@ -209,12 +209,12 @@ impl<'a> Applier<'a> {
                 place = self.place
             )));
         }
-        // The disk may have taken long, and the group may have started here meanwhile.
+        // The flush may have been slow, and the group may have started here meanwhile.
         if self.rsync.halt.is_said() { Err(RsyncError::Halted) } else { Ok(()) }
     }
 
-    /// The owner's versions have arrived, and are not noted yet: if one is known all the same, the
-    /// owner has not changed that file.
+    /// Records which side changed each file. The owner's versions have arrived but are not recorded
+    /// yet, so a version that is already known means that the owner did not change the file.
     pub(super) fn list_sides(&self, saving: &mut StepCopies<'_>) {
         let difference = |(path, side): (PathBuf, ChangedSide)| {
             let now = fs::symlink_metadata(&path).ok().map(|meta| version(&path, &meta));
@@ -229,7 +229,7 @@ impl<'a> Applier<'a> {
         };
         let differences: Vec<FileDifference> =
             saving.sides.drain(..).filter_map(difference).collect();
-        // Without a line a file counts as changed on both sides, and a person has to choose.
+        // Without an entry, a file counts as changed on both sides and needs a manual choice.
         let _ = self.differences.add(&differences);
         let deleted = || differences.iter().filter(|one| one.side == ChangedSide::DeletedHere);
         if let Some(first) = deleted().next() {

@@ -1,7 +1,7 @@
 //! The outbox of a group's owner: the files that the other nodes lack.
 //!
-//! One thread watches the files, one for each receiver tells it where to look. What is told is read
-//! from the disk at that moment, so nothing of the files is kept here.
+//! One thread watches the files, and one thread per receiver sends it the changed paths. Data is
+//! read from disk at the time of sending, so no file contents are kept here.
 mod backlog;
 mod hard_links;
 mod marks;
@@ -41,62 +41,61 @@ use std::time::{Duration, Instant};
 use writes::Unrecorded;
 
 const STACK: usize = 512 << 10;
-/// Between two looks at the kernel's queue: meanwhile it makes one event of several that are alike.
+/// Pause between reads of the kernel's queue, during which it coalesces identical events.
 const PAUSE: Duration = Duration::from_millis(50);
-/// It looks at its directories so often, though nothing changes.
+/// Interval for checking the directories while nothing changes.
 const IDLE: Duration = Duration::from_secs(5);
-/// Before it tries again to watch what could not be watched.
+/// Delay before retrying a watch that failed.
 const AGAIN: Duration = Duration::from_secs(10);
-/// Whoever waits looks so often whether it shall give up.
+/// How often a waiting thread checks whether to give up.
 const LOOK: Duration = Duration::from_millis(20);
-/// So many entries of a new directory are counted; the rest shows as it is sent.
+/// Maximum number of entries counted in a new directory; the rest are counted as they are sent.
 const COUNTED_MAX: u64 = 10_000;
-/// New directories that wait to be sent are counted again after so long, at least.
+/// Minimum interval between recounts of new directories that are waiting to be sent.
 const RECOUNT: Duration = Duration::from_secs(2);
-/// After a walk through directories it rests so many times as long as that has taken.
+/// The pause after a directory walk, as a multiple of the walk's duration.
 const REST: u32 = 50;
 
 /// The files of one `[[sync]]`, while this node owns the group.
 pub(super) struct SyncOutbox {
     sync: FileSync,
-    /// The nodes that are to have them.
+    /// The receiving nodes.
     others: Vec<String>,
     patterns: Patterns,
     place: PathBuf,
     ground: SourceDirs,
     recorder: Arc<RecordWriter>,
     state: Mutex<OutboxState>,
-    /// Something in `state` has changed.
+    /// Signalled when `state` changes.
     news: Condvar,
 }
 
 #[derive(Default)]
 struct OutboxState {
     closed: bool,
-    /// Ends the wait of the thread that watches; `None`: it does not watch yet.
+    /// Wakes the watcher thread; `None` until it is watching.
     waker: Option<Arc<Wake>>,
     coverage: Option<Coverage>,
-    /// Why nothing is watched.
+    /// Why the watch failed.
     trouble: Option<Message>,
-    /// Counts the changes.
+    /// Sequence number of the latest change.
     sequence: u64,
     /// Changes up to this one are sent at once.
     urgent: u64,
-    /// Somebody wants all that has changed up to now to be noticed: how often that was asked, and
-    /// how many of these are done.
+    /// Requests to detect all changes up to now: how many were made, and how many are complete.
     asked: u64,
     noticed: u64,
     sessions: u64,
     peers: BTreeMap<String, OutboxPeer>,
     marks: GenerationMarks,
-    /// It is not known yet what has changed before the watch began.
+    /// The scan for changes made before the watch began is still running.
     surveying: bool,
-    /// Since when the files are not trusted: most are missing, though nobody was seen to remove
-    /// them, or a directory was replaced.
+    /// When the files became suspect: most are missing although no deletions were observed, or a
+    /// directory was replaced.
     suspect_since: Option<Instant>,
-    /// A directory that was replaced is still being filled, and is judged when that has ended.
+    /// A replaced directory is still being filled; it is evaluated afterwards.
     filling: bool,
-    /// When the files were last copied for a switchover, and until when the next owner starts.
+    /// When the files were last copied for a switchover, and the next owner's deadline to start.
     copied_first: Option<Instant>,
     handed_until: Option<Instant>,
 }
@@ -107,21 +106,21 @@ struct OutboxPeer {
     lacks: Backlog,
     complete: bool,
     trouble: Option<Message>,
-    /// Its connection, with that one's number and beginning; `None`: it is gone.
+    /// The session number, connection and start time; `None` if disconnected.
     session: Option<(u64, UnixStream, Instant)>,
-    /// Its release keeps a generation record, and what that has said last.
+    /// Whether its release keeps a generation record, and the last generation it reported.
     has_record: bool,
     reached: Option<Generation>,
-    /// It is yet to be told to compare by content.
+    /// A request to compare by content has yet to be sent to it.
     by_content: bool,
-    /// What it lacks besides, as it says itself, and since when.
+    /// The additional backlog that the receiver itself reports, and when it began.
     deferred: Option<(Amount, Instant)>,
-    /// The big files among that: their bytes, and since when.
+    /// The big files in that backlog: their size, and when they were deferred.
     big: BTreeMap<Arc<Path>, (u64, Instant)>,
 }
 
 impl OutboxPeer {
-    /// Since when the oldest change is missing, and how much is, as far as it is known.
+    /// The time of the oldest pending change, and the known size of the backlog.
     fn sum(&self) -> (Option<Instant>, Amount) {
         let (since, mut amount) = self.lacks.sum();
         self.deferred.iter().for_each(|(deferred, _)| amount.add(*deferred));
@@ -130,11 +129,11 @@ impl OutboxPeer {
 }
 
 impl SyncOutbox {
-    /// Watches the files from now on, in a thread of its own, until [`close`](Self::close).
-    /// `watch`: the one that this node has had as a receiver.
+    /// Watches the files in a separate thread until [`close`](Self::close). `watch` is the watcher
+    /// that this node used as a receiver.
     ///
     /// # Errors
-    /// The kernel has no thread for it.
+    /// The thread cannot be started.
     pub(super) fn open(
         sync: FileSync,
         others: Vec<String>,
@@ -169,7 +168,7 @@ impl SyncOutbox {
         Ok(outbox)
     }
 
-    /// Ends all connections and the watch.
+    /// Closes all connections and stops watching.
     pub(super) fn close(&self) {
         let mut state = self.lock();
         state.closed = true;
@@ -186,15 +185,15 @@ impl SyncOutbox {
         self.lock().closed
     }
 
-    /// Has every receiver compare everything.
+    /// Requests a full comparison from every receiver.
     pub(super) fn compare_now(&self) {
         let now = Instant::now();
         self.lock().peers.values_mut().for_each(|peer| peer.lacks.compare(now));
         self.news.notify_all();
     }
 
-    /// Why nobody may fetch anything now; `None`: all that is to be sent is there. It waits
-    /// for the few seconds in which that is not known.
+    /// Why receivers must not fetch now; `None` if all source files are present. Blocks for the few
+    /// seconds during which this is unknown.
     pub(super) fn unfit(&self) -> Option<Message> {
         let mut state = self.lock();
         while state.filling && !state.closed {
@@ -215,7 +214,7 @@ impl SyncOutbox {
         })
     }
 
-    /// The files are right as they are: a person has said so, or no node has better ones.
+    /// Accepts the files as they are: an administrator confirmed them, or no node has better ones.
     pub(super) fn accept(&self, change: impl FnOnce(&mut Replica)) {
         self.recorder.update(|record| {
             record.change(change);
@@ -228,7 +227,7 @@ impl SyncOutbox {
         self.news.notify_all();
     }
 
-    /// What each node lacks: its path, its bytes, and for how long.
+    /// The pending changes: node, path, size and age.
     pub(super) fn pending(&self, most: usize) -> Vec<(String, PathBuf, u64, Duration)> {
         let state = self.lock();
         let all = state.peers.iter().flat_map(|(node, peer)| {
@@ -239,7 +238,7 @@ impl SyncOutbox {
         all.collect()
     }
 
-    /// The other nodes, also those that are not connected.
+    /// Reports on all peers, including disconnected ones.
     pub(super) fn peers(&self) -> Vec<SyncPeerReport> {
         let state = self.lock();
         let report = |(node, peer): (&String, &OutboxPeer)| {
@@ -248,7 +247,7 @@ impl SyncOutbox {
                 node: node.clone(),
                 connected: peer.session.is_some(),
                 complete: peer.complete,
-                // Rounded up: what has just changed is missing, too.
+                // Round up, so that a very recent change also shows as lag.
                 lag_s: since.map_or(0, |since| since.elapsed().as_millis().div_ceil(1000) as u64),
                 files: amount.files,
                 bytes: amount.bytes,
@@ -257,7 +256,7 @@ impl SyncOutbox {
         state.peers.iter().map(report).collect()
     }
 
-    /// What needs somebody, each with what to do.
+    /// Problems that need attention, each with its remedy.
     pub(super) fn troubles(&self) -> Vec<Message> {
         let unfit = self.known_unfit().filter(|_| !self.lock().filling);
         let mut troubles: Vec<Message> = unfit.into_iter().chain(self.ground.full()).collect();
@@ -284,7 +283,7 @@ impl SyncOutbox {
         lock(&self.state)
     }
 
-    /// Waits for news, at most so long.
+    /// Waits up to `limit` for a state change.
     fn wait<'a>(
         &self,
         state: MutexGuard<'a, OutboxState>,
@@ -293,7 +292,7 @@ impl SyncOutbox {
         self.news.wait_timeout(state, limit).unwrap_or_else(PoisonError::into_inner).0
     }
 
-    /// The thread that watches.
+    /// The watcher thread.
     fn watch(self: &Arc<Self>, mut given: Option<FsWatcher>) {
         let opened = FileTime::now();
         while !self.lock().closed {
@@ -314,7 +313,7 @@ impl SyncOutbox {
         }
     }
 
-    /// Finds out, beside the watch, what has changed from `gap` on until that began.
+    /// Scans in the background for changes made between `gap` and the start of the watch.
     fn begin_survey(self: &Arc<Self>, gap: Option<FileTime>) {
         let survey = |outbox: &SyncOutbox, gap| {
             outbox.survey(gap);
@@ -323,7 +322,7 @@ impl SyncOutbox {
             state.waker.iter().for_each(|waker| waker.set());
             outbox.news.notify_all();
         };
-        // A watch that was handed over has missed nothing, and its sample is filled.
+        // An inherited watcher has missed nothing, and its sample is filled.
         self.lock().surveying = gap.is_some();
         let outbox = self.clone();
         if gap.is_some()
@@ -333,14 +332,14 @@ impl SyncOutbox {
         }
     }
 
-    /// Notes what changes, until it is closed.
+    /// Records changes until the outbox is closed.
     fn follow(&self, mut changes: FsWatcher) -> io::Result<()> {
         let mut state = self.lock();
         state.waker = Some(changes.waker());
         state.trouble = None;
-        // Who came before has missed something.
+        // Receivers that connected earlier have missed changes.
         state.lose();
-        // After a takeover the old owner may be away for days. What it misses is counted, too.
+        // After a takeover the old owner may be down for days. Track its backlog too.
         for node in &self.others {
             state.peers.entry(node.clone()).or_default();
         }
@@ -353,7 +352,7 @@ impl SyncOutbox {
             let asked = state.asked;
             let is_urgent = asked != state.noticed;
             if is_urgent {
-                // It looks at everything now, and waits for nothing.
+                // Make the watcher check everything now, without blocking.
                 changes.waker().set();
             }
             let waits = state.marks.is_due() || state.suspect_since.is_some();
@@ -383,7 +382,7 @@ impl SyncOutbox {
         }
     }
 
-    /// Notes for each receiver what has changed.
+    /// Records the changes for each receiver.
     fn note(&self, seen: &FsChanges, twins: &mut HardLinks, unrecorded: &mut Unrecorded) {
         let mut found = Vec::new();
         let mut known = BTreeSet::new();
@@ -391,7 +390,7 @@ impl SyncOutbox {
         for FsChange { path, what } in &seen.changes {
             replaced |= *what != FsChangeKind::Entry && self.sync.paths.contains(path);
             match what {
-                // What it is now is found once for all of its changes.
+                // Read a path's current state once for all of its changes.
                 FsChangeKind::Entry if !known.insert(path) => {}
                 FsChangeKind::Entry => found.extend(self.find(path, false, None)),
                 FsChangeKind::Tree => found.extend(self.find(path, true, None)),
@@ -404,10 +403,10 @@ impl SyncOutbox {
             }
         }
         found.iter().for_each(|changed| twins.add(&changed.path));
-        // Only a comparison of everything asks whether an empty disk is meant to be empty.
+        // Only a full comparison checks whether an empty disk is meant to be empty.
         let was_suspect = self.lock().suspect_since.is_some();
         self.verify(unrecorded, replaced, !found.is_empty() || seen.lost);
-        // What fills a lost directory is not the work of the group's services.
+        // Writes that refill a lost directory do not come from the group's services.
         if replaced || was_suspect || found.is_empty() && !seen.lost {
             return;
         }
@@ -421,8 +420,8 @@ impl SyncOutbox {
         state.note(&found);
     }
 
-    /// A new directory is one entry, to which each change in it is added as if it were a new file.
-    /// This puts the sum right.
+    /// Corrects the totals. A new directory is one entry, and each change in it is counted as if it
+    /// were a new file.
     fn recount(&self) {
         let paths: BTreeSet<Arc<Path>> =
             self.lock().peers.values_mut().flat_map(|peer| peer.lacks.miscounted()).collect_tree();
@@ -433,17 +432,17 @@ impl SyncOutbox {
         }
     }
 
-    /// Whether a path belongs to what is sent.
+    /// Whether a path is synchronised.
     fn is_carried(&self, path: &Path, is_directory: bool) -> bool {
         self.patterns.carry(&self.sync.paths, path, is_directory)
     }
 
-    /// A changed path as it is now; `None`: it is not sent.
+    /// The current state of a changed path; `None` if it is not sent.
     fn find(&self, path: &Path, is_new: bool, from: Option<Arc<Path>>) -> Option<NoticedChange> {
         let found = std::fs::symlink_metadata(path).ok();
         let is_gone = found.is_none();
         if is_gone && self.sync.paths.iter().any(|root| root == path) {
-            // Its disk may have gone. Nobody else's files are removed for that.
+            // Its disk may have disappeared. That must not delete files on other nodes.
             return None;
         }
         let kind = found.as_ref().map(std::fs::Metadata::file_type);
@@ -451,7 +450,7 @@ impl SyncOutbox {
             return None;
         }
         let is_directory = kind.is_some_and(|kind| kind.is_dir());
-        // What is gone may have been a file. No receiver removes a directory that is left out.
+        // A deleted path may have been a file. Receivers never remove an excluded directory.
         let carried = self.is_carried(path, is_directory);
         let amount = match &found {
             Some(found) if !is_directory => Amount { files: 1, bytes: found.len() },
@@ -462,7 +461,7 @@ impl SyncOutbox {
         carried.then(|| NoticedChange { path: Arc::from(path), tree, from, amount })
     }
 
-    /// What is in a directory.
+    /// Counts the files and bytes in a directory.
     fn count(&self, path: &Path) -> Amount {
         let mut amount = Amount { files: 1, bytes: 0 };
         self.walk(path, &mut |_, found| {
@@ -472,7 +471,7 @@ impl SyncOutbox {
         amount
     }
 
-    /// Shows everything that is sent of what is below a directory, until `visit` has enough.
+    /// Visits every synchronised entry under a directory until `visit` returns false.
     fn walk(&self, path: &Path, visit: &mut dyn FnMut(&Path, &std::fs::Metadata) -> bool) {
         let mut directories = vec![path.to_owned()];
         while let Some(directory) = directories.pop() {
@@ -492,13 +491,13 @@ impl SyncOutbox {
     }
 }
 
-/// When the next walk may follow one that began then: walks take a small share of the time.
+/// The earliest time for the next walk, so that walks take only a small share of the time.
 fn rested(began: Instant) -> Instant {
     Instant::now() + began.elapsed() * REST
 }
 
 impl OutboxState {
-    /// Every receiver lacks these.
+    /// Adds these changes to every receiver's backlog.
     fn note(&mut self, found: &[NoticedChange]) {
         let now = Instant::now();
         for changed in found {
@@ -508,7 +507,7 @@ impl OutboxState {
         }
     }
 
-    /// Changes were missed.
+    /// Records that changes were missed.
     fn lose(&mut self) {
         self.sequence += 1;
         let (sequence, now) = (self.sequence, Instant::now());

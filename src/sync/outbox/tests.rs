@@ -1,4 +1,4 @@
-//! An outbox with real files, and a receiver that speaks the other end.
+//! Tests of the outbox with real files and a mock receiver.
 use super::super::known_versions::{self, KnownVersions};
 use super::super::protocol::{ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome};
 use super::super::rsync::OWN;
@@ -50,11 +50,11 @@ impl Ground {
     }
 }
 
-/// Closes it in the end.
+/// Closes the outbox on drop.
 struct Open(Arc<SyncOutbox>);
 
 impl Open {
-    /// The error says who is late.
+    /// The error lists the receivers that are behind.
     fn flush(&self, limit: Duration, given_up: &dyn Fn() -> bool) -> Result<(), String> {
         let (_, late) = self.0.flush(limit, given_up);
         if late.is_empty() { Ok(()) } else { Err(late.join("; ")) }
@@ -93,7 +93,7 @@ impl Receiver {
         (receiver, welcome)
     }
 
-    /// One that has compared everything.
+    /// A receiver that has completed a full comparison.
     fn new(outbox: &Open, node: &str) -> Receiver {
         let (mut receiver, welcome) = Receiver::connect(outbox, node);
         assert_eq!(welcome.refused, None);
@@ -113,7 +113,7 @@ impl Receiver {
         writeln!(self.input.get_mut(), "{line}").expect("sent");
     }
 
-    /// The next news with something in it.
+    /// The next non-empty batch.
     fn news(&mut self) -> ChangeBatch {
         let start = Instant::now();
         loop {
@@ -129,7 +129,7 @@ impl Receiver {
         self.say(&ReceiverReport { done: news.number, ..ReceiverReport::default() });
     }
 
-    /// News until this path is in it; all others have arrived.
+    /// Reads and acknowledges batches until one contains this path.
     fn entry(&mut self, path: &Path) -> ChangeEntry {
         loop {
             let news = self.news();
@@ -200,7 +200,7 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
         assert!(!known().has(version_of(&ground.www("new"))));
         let peer = &outbox.peers()[0];
         assert_eq!((peer.connected, peer.lag_s > 0, peer.files, peer.bytes), (true, true, 2, 10));
-        // It has changed again before it arrived.
+        // The file changes again before it arrives.
         fs::write(ground.www("new"), "123456").expect("written");
         pi.done(&news);
         assert_eq!(pi.entry(&ground.www("new")).from, None);
@@ -209,7 +209,7 @@ fn a_receiver_hears_what_it_lacks_and_what_it_has_is_known() {
         assert!(known().has(version_of(&ground.www("cache"))));
         fs::remove_file(ground.www("new")).expect("removed");
         assert!(!pi.entry(&ground.www("new")).tree, "gone");
-        // It lives, though nothing changes.
+        // Keepalives are sent while nothing changes.
         let beat: ChangeBatch = pi.read().expect("news");
         assert_eq!((beat.number, beat.entries.len(), beat.behind_ms, beat.files), (0, 0, 0, 0));
         outbox.compare_now();
@@ -300,7 +300,7 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
             ..ReceiverReport::default()
         });
         until(|| outbox.troubles() == ["nas: its disk is full"]);
-        // Who is gone is not waited for, and lacks more and more.
+        // A disconnected receiver is not waited for, and its backlog grows.
         drop(nas);
         until(|| outbox.peers().iter().any(|peer| !peer.connected));
         let late = outbox.flush(SOON, &|| false).expect_err("that is reported");
@@ -347,7 +347,7 @@ fn a_file_that_changes_all_the_time_holds_up_no_other() {
             (times, others)
         });
         assert!(others > times + 1, "it was sent {times} times, among {others} other files");
-        // What it was in the end arrives if somebody waits for it.
+        // A flush delivers the final content.
         fs::write(&log, "the end").expect("written");
         std::thread::scope(|scope| {
             let flush = scope.spawn(|| outbox.flush(SOON, &|| false));
@@ -365,7 +365,7 @@ fn files_that_are_not_there_are_removed_nowhere_else() {
         let outbox = ground.open(&[]);
         let mut pi = Receiver::new(&outbox, "pi");
         fs::rename(ground.path("www"), ground.path("away")).expect("renamed");
-        // It ends the connection, and says why to whoever comes again.
+        // The outbox closes the connection and gives the reason on reconnection.
         while let Some(news) = pi.read::<ChangeBatch>() {
             assert_eq!((news.entries.len(), news.whole), (0, false), "{news:?}");
         }
@@ -391,7 +391,7 @@ fn a_file_changes_under_all_its_names() {
         let mut pi = Receiver::new(&outbox, "pi");
         fs::write(ground.www("one"), "2").expect("written");
         pi.entry(&ground.www("far/other"));
-        // Only directories of that name are left out.
+        // Only directories of that name are excluded.
         fs::remove_file(ground.www("cache")).expect("removed");
         pi.entry(&ground.www("cache"));
     });
@@ -401,7 +401,7 @@ fn a_file_changes_under_all_its_names() {
 fn a_file_with_more_names_than_are_remembered_has_everything_compared() {
     on_own_disk(|| {
         let ground = Ground::new();
-        // ext4 lets a file have 65,000 names.
+        // ext4 allows 65,000 hard links per file.
         let files = ["one", "two"].map(|name| ground.www(name));
         files.iter().for_each(|file| fs::write(file, "1").expect("written"));
         for number in 0..backlog::PATHS_MAX {
@@ -437,7 +437,7 @@ fn nothing_that_a_receiver_says_does_harm() {
     });
 }
 
-/// What a directory holds: each path with its content; `None`: a directory.
+/// Each path under a directory with its content; `None` for a directory.
 fn content(root: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
     let mut all = BTreeMap::new();
     let mut directories = vec![root.to_owned()];
@@ -453,7 +453,7 @@ fn content(root: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
     all
 }
 
-/// Makes a copy follow the news: renames first, then each path as it is at the owner's.
+/// Applies a batch to the copy: renames first, then the owner's current state of each path.
 fn follow(ground: &Ground, news: &ChangeBatch) {
     let there = |path: &Path| {
         ground.path("copy").join(path.strip_prefix(ground.path("www")).expect("below"))
@@ -482,9 +482,9 @@ fn follow(ground: &Ground, news: &ChangeBatch) {
         above.iter().rev().filter(|above| above.is_file()).for_each(|file| {
             fs::remove_file(file).expect("removed");
         });
-        // The directory of the news may have become a file since.
+        // The directory in the batch may have become a file since.
         if *tree && path.is_dir() {
-            // As a comparison does it.
+            // As a comparison would.
             let _ = remove(&to);
             copy(path, &to);
         } else if path.is_dir() {
@@ -506,7 +506,7 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Does something anywhere in a directory.
+/// Makes a random change in the directory.
 fn change(ground: &Ground, random: &mut impl FnMut(usize) -> usize) {
     let all: Vec<PathBuf> = content(&ground.www("")).into_keys().collect();
     let mut any = || all.get(random(all.len().max(1))).cloned().unwrap_or_default();
@@ -573,7 +573,7 @@ fn files_count_as_written_if_the_clock_was_set_back_while_nothing_watched_them()
     fs::write(ground.www("order"), "17").expect("written");
     let outbox = ground.open(&[]);
     until(|| outbox.recorder.replica().generation != before);
-    // Or every later gap would count, too.
+    // Otherwise every later gap would count too.
     fs::write(ground.www("order"), "18").expect("written");
     until(|| outbox.recorder.with(|it| it.live.watched_until.is_some_and(|until| until < ahead)));
 }
@@ -618,7 +618,7 @@ mod as_root {
             let refused = welcome.refused.expect("refused");
             assert!(refused.contains(&format!("`mount {}`", disk.display())), "{refused}");
             assert_eq!(outbox.troubles(), [&*refused]);
-            // Without its directory, and with a person's word, it is gone on purpose.
+            // With the directory removed and an administrator's confirmation, the loss is intended.
             fs::remove_dir(&disk).expect("removed");
             outbox.accept(|replica| replica.choose(2, 0));
             Receiver::new(&outbox, "pi");

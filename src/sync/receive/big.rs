@@ -15,14 +15,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Between two looks whether the second thread has ended.
+/// Polling interval for the exit of the second thread.
 const LOOK: Duration = Duration::from_millis(20);
 
-/// What the second thread does.
+/// The job of the second thread.
 type FetchFn<'a> = &'a (dyn Fn(&Applier<'_>) -> Result<(), RsyncError> + Sync);
 
 impl ReceiverShared {
-    /// Fetches the big files that news have named.
+    /// Fetches the big files listed in change batches.
     pub(super) fn fetch_deferred(&self, applier: &Applier<'_>) {
         let mut entries = applier.deferred.take();
         entries.shared_sort_by(|one, other| one.path.cmp(&other.path));
@@ -37,8 +37,8 @@ impl ReceiverShared {
         let _ = self.conclude(applier, done, reached, good);
     }
 
-    /// Has these paths fetched while this thread follows the news. News that move or remove one of
-    /// them interrupt it; what has arrived of a file is not fetched again.
+    /// Fetches these paths in the background while this thread applies change batches. A batch that
+    /// moves or removes one of them interrupts the transfer; partial data is not fetched again.
     pub(super) fn beside(
         &self,
         applier: &Applier<'_>,
@@ -61,7 +61,7 @@ impl ReceiverShared {
         done
     }
 
-    /// How one attempt has ended, and the news that have interrupted it.
+    /// Runs one attempt; returns its result and the batch that interrupted it, if any.
     fn attempt(
         &self,
         applier: &Applier<'_>,
@@ -100,7 +100,7 @@ impl ReceiverShared {
                         held = Some(news);
                         halt.say();
                     }
-                    // A failure is noted, and made up for by a comparison.
+                    // A failure is recorded, and a later comparison repairs it.
                     Some(news) => _ = self.take(applier, &news),
                     None => self.halt.wait(Some(self.work.as_fd()), LOOK),
                 }
@@ -110,8 +110,8 @@ impl ReceiverShared {
     }
 }
 
-/// Whether following an entry would touch one of these files. A big file that has changed again is
-/// only put off again.
+/// Whether applying an entry would affect one of these files. A big file that has changed again is
+/// just deferred again.
 fn disturbs(entry: &ChangeEntry, paths: &BTreeSet<&Path>) -> bool {
     let covers = |path: &Path| paths.range(path..).next().is_some_and(|it| it.starts_with(path));
     let is_put_off = entry.bytes > BIG && entry.from.is_none();

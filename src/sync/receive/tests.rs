@@ -1,5 +1,5 @@
-//! Real rsyncs between two directories. What stands in for ssh runs the owner's end on this
-//! machine, in the other directory; a thread speaks for the owner's companion.
+//! Tests with real rsync between two directories. A mock ssh runs the owner's end locally in the
+//! other directory, and a thread simulates the owner's companion.
 mod as_root;
 mod local_changes;
 mod random;
@@ -14,7 +14,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
 use std::path::Path;
 
-/// Names that somebody has, one day.
+/// Unusual but valid file names.
 fn odd_names() -> Vec<PathBuf> {
     let mut long = vec![b'n'; 254];
     long.push(b'\xff');
@@ -80,7 +80,7 @@ fn news_are_followed() {
     until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
     assert_eq!(inode("new/name/deep/7"), before, "renamed, and not copied");
 
-    // Directories whose content is not named, in either direction.
+    // Directories whose contents are not listed, in either direction.
     fs::remove_dir_all(there("new")).expect("removed");
     fs::remove_dir_all(there("turns")).expect("removed");
     fs::write(there("turns"), "a file again").expect("written");
@@ -88,7 +88,7 @@ fn news_are_followed() {
     until("it has arrived", || rig.reports().iter().any(|report| report.done == 2));
     assert_eq!(fs::read_to_string(rig.here.join("turns")).expect("there"), "a file again");
     assert!(!rig.here.join("new").exists());
-    // The times of directories follow with the next comparison.
+    // The next comparison updates directory timestamps.
     receiver.compare_now();
     until("it is compared", || rig.reports().iter().filter(|report| report.compared).count() == 2);
     receiver.stop();
@@ -165,7 +165,7 @@ fn a_stop_is_at_once_and_what_was_begun_is_continued() {
         text.extend(number.wrapping_mul(2_654_435_761).to_le_bytes());
     }
     fs::write(rig.there.join("big"), &text).expect("written");
-    // Slowly enough to be caught in the middle.
+    // Slow enough to be interrupted mid-transfer.
     rig.slow(true);
     let receiver = rig.receive();
     let half = || {

@@ -1,4 +1,4 @@
-//! The protocol of DynDNS, which most providers and many routers speak, and that of Duck DNS.
+//! The DynDNS protocol, which most providers and many routers support, and the Duck DNS protocol.
 //!
 //! <https://help.dyn.com/remote-access-api/return-codes/>,
 //! <https://www.noip.com/integrate/response>, <https://www.duckdns.org/spec.jsp>
@@ -9,7 +9,7 @@ use latido_messages::{Message, msg};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-/// Tells the addresses of names; what has come of each.
+/// Updates the addresses of host names; returns a result for each name.
 pub(super) async fn tell(
     ddns: &Ddns,
     names: &[&str],
@@ -36,8 +36,8 @@ pub(super) async fn tell(
     outcomes.into_iter().flatten().collect()
 }
 
-/// The places of the names that share a request. deSEC takes those of one domain at a time, and
-/// limits the requests for each; where a domain begins can only be guessed.
+/// The indices of the names that share a request. deSEC accepts one domain per request and
+/// rate-limits each domain; the domain boundary can only be guessed.
 fn batches(ddns: &Ddns, names: &[&str]) -> Vec<Vec<usize>> {
     let mut domains: BTreeMap<Vec<&str>, Vec<usize>> = BTreeMap::new();
     for (index, name) in names.iter().enumerate() {
@@ -50,7 +50,7 @@ fn batches(ddns: &Ddns, names: &[&str]) -> Vec<Vec<usize>> {
     domains.into_values().collect()
 }
 
-/// Whether one answer for all names refuses them because of one, or because they are several.
+/// Whether a single response rejects all names because one is wrong or there are too many.
 fn blames_some_name(answer: &HttpReply) -> bool {
     let text = answer.text.trim();
     let word = text.split_whitespace().next().unwrap_or_default();
@@ -58,7 +58,7 @@ fn blames_some_name(answer: &HttpReply) -> bool {
     of_names && text.lines().count() == 1 || [400, 404].contains(&answer.status) && word != "badsys"
 }
 
-/// What is sent.
+/// Builds the update request.
 fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
     let find = |ipv6: bool| addresses.iter().find(|address| address.is_ipv6() == ipv6);
     let (v4, v6) = (find(false).map(IpAddr::to_string), find(true).map(IpAddr::to_string));
@@ -75,7 +75,7 @@ fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
     } else {
         query.append_pair("hostname", &list(names));
         if ddns.provider == DdnsProvider::DeSec {
-            // What is left out it would delete, or take from the connection.
+            // The provider would delete an omitted address, or take it from the connection.
             let keep = || "preserve".to_owned();
             query.append_pair("myipv4", &v4.unwrap_or_else(keep));
             query.append_pair("myipv6", &v6.unwrap_or_else(keep));
@@ -88,7 +88,7 @@ fn request(ddns: &Ddns, names: &[&str], addresses: &[IpAddr]) -> HttpCall {
             basic(&format!("{}:{}", login.user, login.password)),
         ));
     }
-    // Some providers do not read a comma that is written otherwise.
+    // Some providers do not accept a percent-encoded comma.
     let query = query.finish().replace("%2C", ",").replace("%3A", ":");
     let server = UrlParts::of(&ddns.server);
     let given = server.parameters().filter(|(it, _)| !ddns.provider.own_parameters().contains(it));
@@ -107,7 +107,7 @@ fn duck(ddns: &Ddns, answer: &HttpReply) -> Result<(), DdnsError> {
     }
 }
 
-/// One line for each name; some providers answer with one for all.
+/// Parses the response: one line per name, or with some providers one line for all.
 fn judge(ddns: &Ddns, names: &[&str], answer: &HttpReply) -> Vec<Result<(), DdnsError>> {
     let lines: Vec<&str> = answer.text.lines().filter(|line| !line.trim().is_empty()).collect();
     let outcome = |index: usize| {
@@ -124,7 +124,7 @@ fn read(ddns: &Ddns, said: &str, answer: &HttpReply) -> Result<(), DdnsError> {
     let status = &answer.said;
     let mut words = said.split_whitespace();
     match words.next().unwrap_or_default() {
-        // So it answers whoever it does not want to hear.
+        // The provider's response to a request that it ignores.
         "good" if words.next() == Some("127.0.0.1") => refused(msg!(ddns_ignored)),
         "good" | "nochg" if answer.status == 200 => Ok(()),
         "badauth" => refused(msg!(ddns_bad_login, file)),
@@ -146,7 +146,7 @@ fn read(ddns: &Ddns, said: &str, answer: &HttpReply) -> Result<(), DdnsError> {
     }
 }
 
-/// An answer that no such server gives.
+/// The error for an unexpected response.
 fn strange(ddns: &Ddns, answer: &HttpReply) -> DdnsError {
     let (server, status) = (host(&ddns.server), &answer.said);
     let (page, said) = (answer.text.trim_start().starts_with('<'), line(&answer.text));

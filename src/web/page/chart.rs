@@ -1,15 +1,15 @@
-//! Response times as a small chart: a bar for each answer, the newest on the right.
+//! Response times as a small chart: one bar per check, the newest on the right.
 use super::times;
 use latido_messages::Language;
 use maud::{Markup, html};
 
-/// So many answers are drawn.
+/// Number of results shown.
 const BARS: usize = 30;
 /// The height of the drawing; a bar is 2 wide, with a gap of 1.
 const HEIGHT: u64 = 20;
 
-/// The chart and the last time. `times_us`: oldest first, `None` for a bad answer. A good one is
-/// at most three quarters high, so that a bad one stands out without its colour, too.
+/// The chart and the latest response time. `times_us`: oldest first, `None` for a failure. Other
+/// bars reach at most three quarters of the height, so failures stand out even without colour.
 pub(super) fn response_times(times_us: &[Option<u32>], language: Language) -> Markup {
     let shown = &times_us[times_us.len().saturating_sub(BARS)..];
     let Some(last) = shown.last() else { return html! {} };

@@ -21,7 +21,7 @@ pub(super) const NOW: f64 = 1_798_082_000.0;
 const DAY: f64 = 86_400.0;
 const LINKS: [&str; 3] = ["eth0 broadcast", "eth1 broadcast", "/dev/ttyUSB0"];
 
-/// Each situation, by the name of its picture.
+/// Each situation, with the name of its screenshot.
 pub(super) fn all() -> Vec<(&'static str, View)> {
     vec![
         ("well", well()),
@@ -35,7 +35,7 @@ pub(super) fn all() -> Vec<(&'static str, View)> {
     ]
 }
 
-/// The files that a browser needs to show all of it.
+/// The files that a browser needs to show all samples.
 pub(crate) fn pages() -> Vec<(String, String)> {
     use Language::{English, Spanish};
     let mut pages: Vec<(String, String)> = Vec::new();
@@ -135,7 +135,7 @@ fn health(state: HealthState, since_s: u64) -> HealthReport {
     HealthReport { state: state.into(), since_s, ..HealthReport::default() }
 }
 
-/// Response times around this one.
+/// Response times that vary around `usual`.
 fn times_us(usual: u32) -> Vec<Option<u32>> {
     (0..40).map(|n| Some(usual + usual * (n * n % 7) / 9 + usual * u32::from(n == 23))).collect()
 }
@@ -170,7 +170,7 @@ fn node(name: &str, me: &str, links: &[&str]) -> NodeReport {
     NodeReport { name: name.into(), state, me: name == me, links, ..NodeReport::default() }
 }
 
-/// The cluster as one of its nodes sees it while all is well.
+/// A healthy cluster as seen from one node.
 fn report(me: &str) -> Report {
     let link = |name: &str| LinkReport { name: name.into(), up: true, ..LinkReport::default() };
     let web = [("192.168.0.20/24", "address"), ("nginx", "service")];
@@ -216,7 +216,7 @@ fn term(count: u32, node: &str) -> Option<RecordTerm> {
     Some(RecordTerm { count, node: node.into() })
 }
 
-/// A group goes from node to node: its owner was silent, or handed it over.
+/// The records of a takeover (`dead`) or a switchover.
 fn moves(from: &str, to: &str, ago: f64, group: &str, count: u32, dead: bool) -> Vec<Record> {
     let (event, cause) =
         if dead { ("takeover", "owner-dead") } else { ("switchover", "handed-over") };
@@ -241,7 +241,7 @@ fn moves(from: &str, to: &str, ago: f64, group: &str, count: u32, dead: bool) ->
     all
 }
 
-/// What the pair has noted in the last weeks.
+/// The pair's history of the last few weeks.
 fn history() -> Vec<Record> {
     let runs = |node: &str, ago: f64, group: &str, count: u32| {
         let first = record(node, ago, "group-running", group, "free");
@@ -257,7 +257,7 @@ fn history() -> Vec<Record> {
     let alive = record("pi", 41.2 * DAY, "node-alive", "", "");
     all.push(Record { peer: Some("debian".into()), ..alive });
     all.extend(moves("pi", "debian", 41.1 * DAY, "web", 3, false));
-    // The house had no power.
+    // A power cut affected both nodes.
     for (node, group, count) in [("debian", "web", 4), ("pi", "mail", 2)] {
         let started = record(node, 12.5 * DAY, "started", "", "boot");
         all.push(Record { lost_ms: Some(1_080_000.0), ..started });
@@ -338,7 +338,7 @@ pub(super) fn failing_service() -> View {
     view(own, vec![other], &history)
 }
 
-/// Every link between them is cut, and yet the desks reach each other.
+/// All heartbeat links are down, but the web companions still reach each other.
 pub(super) fn two_owners() -> View {
     let view_of = |me: usize| {
         let mut report = report(["debian", "pi"][me]);
@@ -368,7 +368,7 @@ pub(super) fn cut_off() -> View {
     view(own, vec![], &history())
 }
 
-/// Somebody works on a node.
+/// An administrator is doing maintenance on a node.
 pub(super) fn logged_in() -> View {
     let mut own = report("pi");
     own.maintenance = Some(MaintenanceReport { left_s: Some(2_700) });
@@ -406,7 +406,7 @@ pub(super) fn first_day() -> View {
     view(own, vec![], &[record("pi", 60.0, "started", "", "boot"), first])
 }
 
-/// As much as there can be: so many nodes, links and groups, all with a long past.
+/// The largest cluster: `most` nodes, links and groups, all with a long history.
 pub(super) fn eight(most: usize) -> View {
     let names = |what: &str| (1..=most).map(|number| format!("{what}{number}")).collect::<Vec<_>>();
     let (nodes, links, groups) = (names("server-"), names("eth0 vlan "), names("customer-"));

@@ -8,7 +8,7 @@ use latido_core::io::Phase;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Everything that a browser fetches for the page, in bytes, with the buttons of 24 resources.
+/// Size limit in bytes for all that a browser fetches for the page, with buttons for 24 resources.
 const WHOLE_MAX: usize = 80_000;
 
 /// The text that a reader sees.
@@ -46,7 +46,7 @@ fn the_first_sentence_says_what_matters_most() {
 
 #[test]
 fn a_report_from_before_a_takeover_is_no_second_owner() {
-    // Its node has lost its power a moment ago: what it said last is still known.
+    // The node has just lost power; its last report is still cached.
     let mut view = samples::dead_node();
     let mut stale = samples::well().others.remove(0);
     stale.age = Duration::from_secs(4);
@@ -59,7 +59,7 @@ fn a_report_from_before_a_takeover_is_no_second_owner() {
     assert_eq!(first_sentence(&page), "All services are running, but debian is offline.");
     assert!(shown(&page).contains("web on pi"), "{}", shown(&page));
 
-    // Its engine hangs, while its desk goes on telling what it knew last.
+    // Its engine hangs while its web companion keeps serving the last known state.
     let mut view = samples::two_owners();
     view.others[0].age = Duration::from_secs(60);
     assert!(!whole(&view, English).contains("Split brain"));

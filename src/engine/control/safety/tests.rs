@@ -12,7 +12,7 @@ fn voter(name: &str) -> VoterFacts {
     }
 }
 
-/// Three nodes, one address, all is well.
+/// A healthy cluster with three nodes and one address.
 fn basis() -> Basis {
     Basis {
         messages: MessageTable::default(),
@@ -49,12 +49,12 @@ fn power(test: Test) -> Vec<Power> {
     vec![Power { node: "laptop".into(), devices: vec![device("relay", test)] }]
 }
 
-/// A pair under `fencing`, all is well.
+/// A healthy pair under `fencing`.
 fn fenced(basis: &Basis) -> Evidence<'_> {
     Evidence { voters: vec![voter("laptop")], power: power(Test::Good), ..well(basis) }
 }
 
-/// Asserts that exactly this stands against it, and whether that asks for somebody now.
+/// Asserts that this is the only reason for an unsafe verdict, and whether it is urgent.
 fn unsafe_because(evidence: &Evidence<'_>, what: &str, cure: &str, urgent: bool) {
     let judged = judge(evidence);
     assert!(!judged.safe, "{judged:?}");
@@ -174,14 +174,14 @@ fn an_address_needs_the_gate_or_a_lease_that_waits() {
         let judged = judge(&Evidence { gate, ..well(&waiting) });
         assert!(judged.safe && judged.why.contains("every lease waits"), "{judged:?}");
     }
-    // Under `fencing` whoever does not fall silent is switched off.
+    // Under `fencing`, a node that does not silence itself is powered off.
     let fencing = Basis { rule: Rule::Fencing, ..basis() };
     for gate in [gaps, missing] {
         assert!(judge(&Evidence { gate, ..fenced(&fencing) }).safe);
     }
     let none = Basis { addresses: false, ..basis() };
     assert!(judge(&Evidence { gate: GateCoverage::Unneeded, ..well(&none) }).safe);
-    // Not to be known is not to be well.
+    // An unknown state does not count as safe.
     assert!(!judge(&Evidence { gate: GateCoverage::Unneeded, ..well(&gated) }).safe);
 }
 
@@ -227,7 +227,7 @@ fn fencing_is_as_safe_as_its_devices() {
     let hollow = vec![("stonith null".to_owned(), "it is a test agent and does not cut power")];
     let dummy = Basis { hollow, ..basis.clone() };
     unsafe_because(&fenced(&dummy), "stonith null cannot confirm power-off", "outlet", false);
-    // A silent node is what the devices are for.
+    // Fence devices exist to handle a silent node.
     let mut silent = fenced(&basis);
     silent.voters[0].state = NodeState::Dead;
     assert!(judge(&silent).safe);

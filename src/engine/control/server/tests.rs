@@ -7,7 +7,7 @@ use latido_node::logging::LogSettings;
 use latido_testing::{TempDir, wait_for};
 use std::io::{BufRead, BufReader};
 
-/// A server with an engine that answers as `decide` says.
+/// A server with a mock engine whose replies come from `decide`.
 struct Scene {
     dir: TempDir,
     server: Option<Server>,
@@ -187,7 +187,7 @@ fn strangers_cannot_occupy_the_server() {
         raw.read_line(&mut line).expect("reply");
         assert!(line.starts_with(&format!("{{\"ok\":{ok}")), "{line}");
     }
-    // A line without an end is not collected for ever.
+    // An unterminated line is not buffered without limit.
     let mut endless = scene.raw();
     let _ = endless.get_mut().write_all(&[b'x'; 3 * REQUEST_MAX]);
     line.clear();
@@ -195,7 +195,7 @@ fn strangers_cannot_occupy_the_server() {
     assert_eq!(endless.read_line(&mut line).unwrap_or(0), 0, "{line}");
     drop(endless);
     drop(raw);
-    // As many as are admitted, silent; the next one is told, and others are served again later.
+    // Fill all slots with idle clients: the next gets an error, and service resumes later.
     let mut crowd: Vec<_> = (0..CLIENTS).map(|_| scene.raw()).collect();
     let mut refused = String::new();
     while refused.is_empty() {
@@ -292,7 +292,7 @@ fn a_client_waits_for_a_place() {
         client.status()
     });
     told.recv().expect("connected");
-    // Long enough to be refused at least once, and well within its patience.
+    // Long enough to be refused at least once, and well within the client's timeout.
     std::thread::sleep(Duration::from_millis(200));
     drop(crowd);
     assert_eq!(asker.join().expect("asker").expect("served at last").node, "pi");
@@ -301,7 +301,7 @@ fn a_client_waits_for_a_place() {
 
 #[test]
 fn whoever_hangs_up_while_waiting_leaves_its_place_at_once() {
-    // An engine that does not answer: each of them would be waited for.
+    // The engine never replies, so every request stays pending.
     let scene = scene(|_| None);
     let begun = Instant::now();
     for _ in 0..3 {

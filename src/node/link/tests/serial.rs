@@ -39,7 +39,7 @@ impl Line {
         }
     }
 
-    /// What has come so far.
+    /// The bytes received so far.
     fn read(&self) -> Vec<u8> {
         let mut found = Vec::new();
         let mut buffer = [0; 4096];
@@ -134,7 +134,7 @@ fn a_full_line_never_blocks_and_carries_the_newest_next() {
     let mut port = open(&line, 115_200);
     let len = 1000;
     let (mut mark, mut streak) = (0, 0);
-    // The kernel moves bytes on towards the reader a while after it said that it was full.
+    // The kernel keeps moving bytes to the reader for a while after reporting a full buffer.
     while streak < 500 {
         streak = if port.send(&frame(mark, len)) == Sent::Busy { streak + 1 } else { 0 };
         mark += 1;
@@ -214,7 +214,7 @@ fn a_device_that_comes_back_is_opened_again() {
         let line = Line::new();
         std::os::unix::fs::symlink(&line.device, &device).expect("plugs it in");
         let mut port = loop {
-            // Half plugged in, an attempt may meet the device that is just going.
+            // During replugging, an attempt may hit the device that is being removed.
             if let (_, Ok(port)) = await_opened(&mut opener) {
                 break port;
             }
@@ -245,14 +245,14 @@ fn what_is_no_free_serial_line_is_named() {
     assert!(error.contains("cannot set up"), "{error}");
 }
 
-/// Random numbers that are the same each time.
+/// Deterministic pseudo-random numbers.
 fn draw(random: &mut u64, below: u64) -> u64 {
     *random =
         random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
     (*random >> 33) % below
 }
 
-/// What a line brings that is no frame: noise, another speed, an open wire, a torn frame.
+/// Invalid input: noise, a wrong baud rate, an open wire or a truncated frame.
 fn garbage(random: &mut u64) -> Vec<u8> {
     let len = draw(random, 600) as usize;
     match draw(random, 4) {
@@ -274,7 +274,7 @@ fn garbage_at_full_rate_costs_no_frame_and_little_processor() {
         let noise = garbage(&mut random);
         let whole = [noise, encoded(&frame(mark, 120))].concat();
         bytes += whole.len();
-        // Cut anywhere.
+        // Split at a random position.
         let (one, two) = whole.split_at(draw(&mut random, whole.len() as u64) as usize);
         line.write(one);
         let early = drain(&mut port);
@@ -285,7 +285,7 @@ fn garbage_at_full_rate_costs_no_frame_and_little_processor() {
     }
     let end = cpu();
     let used = (end.tv_sec - begin.tv_sec) as f64 + (end.tv_nsec - begin.tv_nsec) as f64 / 1e9;
-    // Without optimisation, the writing end included.
+    // Holds for an unoptimised build, including the writer.
     let lasts = bytes as f64 / 300_000.0;
     assert!(used < lasts, "{bytes} bytes last {lasts} s and cost {used} s of a processor");
 }
@@ -300,7 +300,7 @@ fn bus(line: &Line, slot: Duration) -> Port {
     Port::open(&link("bus", medium), &FILTER).expect("opens")
 }
 
-/// A frame by a node of the bus.
+/// A frame from a node on the bus.
 fn spoken(node: u8, mark: u64) -> Vec<u8> {
     let mut spoken = frame(mark, 90);
     spoken[0] = latido_core::wire::VERSION;
@@ -314,7 +314,7 @@ fn on_a_bus_a_port_waits_for_its_turn_and_does_not_hear_itself() {
     let mut port = bus(&line, Duration::from_millis(200));
     assert_eq!(port.send(&spoken(1, 1)), Sent::Done);
     assert_eq!(line.read(), Vec::<u8>::new(), "it listens first");
-    // Node 2 has spoken: 0 has its slot, then 1.
+    // Node 2 has sent: the next slot is node 0's, then node 1's.
     line.write(&encoded(&spoken(2, 7)));
     assert_eq!(await_frame(&mut port), Ok(spoken(2, 7)));
     assert_eq!(port.send(&spoken(1, 2)), Sent::Done, "a newer one replaces it");
@@ -326,7 +326,7 @@ fn on_a_bus_a_port_waits_for_its_turn_and_does_not_hear_itself() {
         sent = line.read();
     }
     assert_eq!(decoded(&sent), [spoken(1, 2)]);
-    // The adapter hears what it sends.
+    // The adapter echoes what it sends.
     line.write(&sent);
     line.write(&encoded(&spoken(0, 9)));
     assert_eq!(await_frame(&mut port), Ok(spoken(0, 9)));

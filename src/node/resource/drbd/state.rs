@@ -1,24 +1,23 @@
-//! The kernel's state of DRBD resources: the lines of `drbdsetup events2`, which DRBD 8.4 and 9
-//! write alike, and what follows from them.
+//! The kernel's state of DRBD resources, derived from the output of `drbdsetup events2`, which has
+//! the same format in DRBD 8.4 and 9.
 use latido_messages::{Message, msg};
 use latido_platform::sort::CollectTree;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Its connection to a peer is being made, or nobody answers.
+/// Connection states in which DRBD is connecting or the peer does not respond.
 const WAITING: [&str; 2] = ["Connecting", "Unconnected"];
 
-/// All resources of this machine, as the lines read so far have them. A line tells only what has
-/// changed.
+/// All local resources, according to the lines read so far. A line reports only what changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DrbdState {
     objects: BTreeMap<DrbdKey, BTreeMap<String, String>>,
-    /// Both sides of these were written without each other.
+    /// Resources with a split brain.
     split: BTreeSet<String>,
-    /// The state at the beginning was told to its end.
+    /// The initial state has been read completely.
     complete: bool,
 }
 
-/// What a line is about: resource, kind, peer and volume, as far as it has them.
+/// The subject of a line: resource, kind, peer and volume, where present.
 type DrbdKey = [String; 4];
 
 /// One resource on this node.
@@ -26,16 +25,15 @@ type DrbdKey = [String; 4];
 pub struct DrbdResource {
     /// The name of the DRBD resource.
     pub name: String,
-    /// It can be written here, and nowhere else.
-    /// It is Primary.
+    /// This node is Primary: the resource is writable only here.
     pub primary: bool,
-    /// Both sides were written without each other, and DRBD keeps them apart.
+    /// Split brain: both sides were written independently, and DRBD keeps them disconnected.
     pub split: bool,
     /// Why DRBD has frozen all I/O: `quorum`, `fencing`, `no-data`, `user`, or several of them.
     pub suspended: Option<String>,
     /// DRBD 9: a volume has lost its quorum.
     no_quorum: bool,
-    /// DRBD 9: all I/O fails, since a forced demotion.
+    /// DRBD 9: all I/O fails after a forced demotion.
     fails_io: bool,
     /// Its volumes on this node.
     pub volumes: Vec<Volume>,
@@ -43,31 +41,31 @@ pub struct DrbdResource {
     pub peers: Vec<DrbdPeer>,
 }
 
-/// One of its disks here.
+/// A local volume of a resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Volume {
     /// The device is `/dev/drbd` with this number.
     pub minor: String,
     /// `UpToDate`, `Outdated`, `Inconsistent`, `Consistent`, `Diskless` …
     pub disk: String,
-    /// A peer that is connected has the newest data of it.
+    /// A connected peer has up-to-date data for it.
     there: bool,
 }
 
 /// Another node with the same data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DrbdPeer {
-    /// As DRBD 9 calls it; 8.4 has one peer, and says `peer`.
+    /// The name in DRBD 9; 8.4 has only one peer, called `peer`.
     pub name: String,
     /// `Connected`, `Connecting`, `StandAlone` …
     pub connection: String,
     /// It is Primary.
     pub primary: bool,
-    /// Of each volume: `Established`, `SyncSource`, `SyncTarget`, `Off` …
+    /// Replication state of each volume: `Established`, `SyncSource`, `SyncTarget`, `Off` …
     replication: Vec<String>,
-    /// Its disks.
+    /// Its disk states.
     pub disks: Vec<String>,
-    /// So many KiB are not the same on both.
+    /// Out-of-sync data, in KiB.
     pub behind: u64,
 }
 
@@ -75,16 +73,16 @@ pub struct DrbdPeer {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Ready {
     Yes,
-    /// A peer still has it, or had it when it was last heard.
+    /// A peer is still Primary, or was at the last contact.
     Taken(String),
-    /// Most likely it will be in a moment.
+    /// Probably ready in a moment.
     Soon(Message),
-    /// Not before somebody does something.
+    /// Not without manual intervention.
     No(Message),
 }
 
 impl DrbdState {
-    /// Takes over what a line tells; others, such as an error of the program, tell nothing.
+    /// Applies an event line. Other lines, such as error messages, are ignored.
     pub fn read(&mut self, line: &str) {
         let mut words = line.split_whitespace();
         let (Some(what), Some(kind)) = (words.next(), words.next()) else { return };
@@ -114,7 +112,7 @@ impl DrbdState {
         }
     }
 
-    /// Whether the state at the beginning was told to its end.
+    /// Whether the initial state has been read completely.
     pub fn is_complete(&self) -> bool {
         self.complete
     }
@@ -181,44 +179,44 @@ impl DrbdState {
 }
 
 impl DrbdPeer {
-    /// Whether it answers.
+    /// Whether the peer is connected.
     pub fn is_connected(&self) -> bool {
         self.connection == "Connected"
     }
 
-    /// Whether DRBD knows that it lacks what was written here.
+    /// Whether DRBD has marked the peer's data as outdated.
     pub fn is_outdated(&self) -> bool {
         self.disks.iter().any(|disk| disk == "Outdated")
     }
 }
 
 impl DrbdResource {
-    /// Whether a peer answers.
+    /// Whether any peer is connected.
     pub fn is_connected(&self) -> bool {
         self.peers.iter().any(DrbdPeer::is_connected)
     }
 
-    /// Whether DRBD has given up looking for any peer: by hand, or because both sides were written.
+    /// Whether DRBD has stopped connecting to all peers, after a manual disconnect or split brain.
     pub fn is_alone(&self) -> bool {
         self.peers.iter().all(|peer| peer.connection == "StandAlone")
     }
 
-    /// Whether DRBD knows that a peer lacks what was written here.
+    /// Whether DRBD has marked any peer's data as outdated.
     pub fn has_outdated_peer(&self) -> bool {
         self.peers.iter().any(DrbdPeer::is_outdated)
     }
 
-    /// Whether all of it is here, as new as anybody knows.
+    /// Whether all local volumes are up to date.
     pub fn is_up_to_date(&self) -> bool {
         !self.volumes.is_empty() && self.volumes.iter().all(|volume| volume.disk == "UpToDate")
     }
 
-    /// Whether a disk is here that may have data of its own.
+    /// Whether there is a local disk that may hold data of its own.
     pub fn has_disk(&self) -> bool {
         self.volumes.iter().any(|volume| !["Diskless", "Failed"].contains(&&*volume.disk))
     }
 
-    /// Whether what is here or at a peer that answers can be worked with.
+    /// Whether every volume is up to date locally or on a connected peer.
     pub(crate) fn is_usable(&self) -> bool {
         self.volumes.iter().all(|volume| volume.disk == "UpToDate" || volume.there)
     }
@@ -235,7 +233,7 @@ impl DrbdResource {
         self.fails_io.then(|| msg!(drbd_fails_io))
     }
 
-    /// Whether it may be written here. `young`: its peers may not have had the time to answer.
+    /// Whether it may be written here. `young`: its peers may not have had time to connect.
     pub(crate) fn ready(&self, young: bool) -> Ready {
         if let Some(peer) = self.peers.iter().find(|peer| peer.primary) {
             return Ready::Taken(peer.name.clone());
@@ -268,7 +266,7 @@ impl DrbdResource {
         }
     }
 
-    /// Why another node is a better place for it; `None`: this one is as good as any.
+    /// Why another node would be a better owner; `None` if this one is as good as any.
     pub fn flaw(&self) -> Option<Message> {
         if let Some(why) = self.obstacle() {
             return Some(why);

@@ -1,5 +1,4 @@
-//! The processes that keep a file system busy: those that work in it, have files of it open, or run
-//! programs of it.
+//! The processes that keep a file system busy with a working directory, open file or executable.
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::{MountTable, Mounted};
 use latido_platform::sort::CollectTree;
@@ -14,7 +13,7 @@ pub(super) struct MountHolder {
     pub(super) pid: i32,
     name: String,
     how: &'static str,
-    /// It is not to be touched: the first process, or one of Latido's own.
+    /// It must not be signalled: it is init or one of Latido's own processes.
     pub(super) spared: bool,
 }
 
@@ -25,25 +24,24 @@ impl MountHolder {
 
     pub(super) fn signal(&self, signal: Signal) {
         if let Some(pid) = Pid::from_raw(self.pid).filter(|_| !self.spared) {
-            // It may have ended just now.
+            // It may have just exited.
             let _ = kill_process(pid, signal);
         }
     }
 }
 
-/// The number of the mount that a path leads to; `None`: it leads nowhere, or the kernel is older
-/// than 5.8.
+/// The mount ID of a path; `None` if the path does not exist or the kernel is older than 5.8.
 pub(super) fn mount_of(path: &Path) -> Option<u64> {
     let flags = AtFlags::NO_AUTOMOUNT | AtFlags::STATX_DONT_SYNC;
     let found = statx(CWD, path, flags, StatxFlags::MNT_ID).ok()?;
     (found.stx_mask & StatxFlags::MNT_ID.bits() != 0).then_some(found.stx_mnt_id)
 }
 
-/// Who keeps one of these mounts busy, or the same ones in another namespace.
+/// The processes that keep these mounts busy, or their copies in another namespace.
 pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
     let mut ids: BTreeSet<u64> = mounts.iter().map(|one| one.id).collect_tree();
     let processes = Processes::read();
-    // A service with a view of its own has a copy of each mount; both can only go together.
+    // A service with a private mount namespace has a copy of each mount; both must go together.
     for pid in processes.elsewhere.values().filter_map(|pids| pids.first()) {
         let table = MountTable::of(*pid);
         let same = |one: &&Mounted| {
@@ -57,8 +55,8 @@ pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
     processes.all.iter().filter_map(holder).collect()
 }
 
-/// Another mount namespace that has such a mount, such as a container's: one of its processes,
-/// and what is mounted there.
+/// Finds another mount namespace, such as a container's, with a matching mount. Returns one of its
+/// processes and its mount table.
 pub(super) fn elsewhere(wanted: impl Fn(&Mounted) -> bool) -> Option<(i32, MountTable)> {
     let processes = Processes::read();
     let first = processes.elsewhere.values().filter_map(|pids| pids.first());
@@ -67,7 +65,7 @@ pub(super) fn elsewhere(wanted: impl Fn(&Mounted) -> bool) -> Option<(i32, Mount
         .find(|(_, table)| table.iter().any(&wanted))
 }
 
-/// In which way a process keeps a mount busy: the entry of its directory in /proc that shows it.
+/// How a process keeps a mount busy: the entry in its /proc directory that shows it.
 fn how(pid: i32, mounts: &BTreeSet<u64>, disks: &BTreeSet<(u32, u32)>) -> Option<&'static str> {
     let process = PathBuf::from(format!("/proc/{pid}"));
     let is_there = |path: &Path| mount_of(path).is_some_and(|id| mounts.contains(&id));
@@ -95,9 +93,9 @@ fn how(pid: i32, mounts: &BTreeSet<u64>, disks: &BTreeSet<(u32, u32)>) -> Option
 /// All processes that /proc shows.
 struct Processes {
     all: Vec<i32>,
-    /// Those with other mounts than ours, by their namespace.
+    /// Processes in other mount namespaces, by namespace.
     elsewhere: BTreeMap<PathBuf, Vec<i32>>,
-    /// This program, and whatever has started it.
+    /// This executable and the ancestors of this process.
     program: Option<PathBuf>,
     ancestors: Vec<i32>,
 }
@@ -106,7 +104,7 @@ impl Processes {
     fn read() -> Processes {
         let own = std::fs::read_link("/proc/thread-self/ns/mnt").ok();
         let me = std::process::id() as i32;
-        // Elsewhere /proc may show another PID namespace, where our numbers are those of strangers.
+        // /proc may belong to another PID namespace, where our PIDs refer to unrelated processes.
         let seen = std::fs::read_link("/proc/self").ok();
         let is_ours = seen.is_some_and(|link| link == Path::new(&me.to_string()));
         let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
@@ -133,7 +131,7 @@ impl Processes {
     }
 }
 
-/// The file that a process runs, also when an upgrade has replaced it.
+/// The executable of a process, even if an upgrade has replaced it.
 fn program(pid: i32) -> Option<PathBuf> {
     let path = std::fs::read_link(format!("/proc/{pid}/exe")).ok()?;
     let text = path.to_str()?;

@@ -1,11 +1,11 @@
-//! Services and scripts: order, time limits, what they inherit and what they leave behind.
+//! Tests of services and scripts: order, timeouts, what they inherit and what they leave behind.
 use super::*;
 use std::sync::Mutex;
 
 #[test]
 fn a_script_gets_its_arguments_and_a_clean_environment() {
     let mut lab = Lab::without_cable();
-    // Something that a script must not inherit, under a number that no shell uses.
+    // A file descriptor that a script must not inherit, with a number that no shell uses.
     let null = std::fs::File::open("/dev/null").expect("open");
     let leak = rustix::io::fcntl_dupfd_cloexec(&null, 700).expect("a copy");
     rustix::io::fcntl_setfd(&leak, rustix::io::FdFlags::empty()).expect("no close-on-exec");
@@ -91,7 +91,7 @@ fn a_failed_start_ends_there_and_everything_is_stopped_all_the_same() {
 #[test]
 fn a_hanging_start_is_killed_with_its_children_at_its_time() {
     let mut lab = Lab::without_cable();
-    // A grandchild in a process group of its own that ignores every request to end.
+    // A grandchild in its own process group that ignores termination signals.
     let body = "[ $action = status ] && exit 3; [ $action = stop ] && exit 0
         set -m; (trap '' TERM HUP INT; echo $$ >/dev/null; exec sleep 77) & echo $! >$state.new
         mv $state.new $state; echo waiting for godot; trap '' TERM; while :; do sleep 1; done";
@@ -128,7 +128,7 @@ fn a_stop_breaks_off_a_start() {
 #[test]
 fn a_failing_stop_is_judged_by_its_status() {
     let mut lab = Lab::without_cable();
-    // Not as LSB wants it: stop fails when there is nothing to stop.
+    // Not LSB-compliant: stop fails when there is nothing to stop.
     let picky = "case $action in start) touch $state;; stop) rm $state;;
         status) [ -e $state ] && echo running || echo not running;; esac";
     let picky = lab.script("picky", picky, Duration::from_secs(10));
@@ -212,7 +212,7 @@ fn a_missing_script_cannot_start_but_counts_as_stopped() {
     };
     lab.run(vec![resource("nowhere", kind, Duration::from_secs(5))]);
     assert_eq!(lab.probe(), Outcome::Stopped);
-    // Where it is not installed nothing of it can run: the node must be able to let go.
+    // If it is not installed it cannot be running, so the node must be able to release the group.
     assert_eq!(lab.stop(), Outcome::Stopped);
     assert_eq!(lab.start(), Outcome::Failed);
     assert_eq!(lab.stop(), Outcome::Stopped);

@@ -5,7 +5,7 @@ use latido_testing::TempDir;
 const BROADCAST: &str = "udp = \"broadcast\"\ninterface = \"eth0\"";
 const UNICAST: &str = "udp = \"unicast\"\ninterface = \"eth0\"\npeers = [\"10.0.0.2\"]";
 
-/// The chain that drops what arrives over a link, with these rules.
+/// The chain that drops a link's incoming packets under these rules.
 fn dropped(tables: &[FirewallTable], link: &str) -> Option<String> {
     let link = latido_config::link_of(&format!("[[link]]\n{link}")).expect("a link");
     let mut packets = packets(&link).into_iter();
@@ -56,7 +56,7 @@ fn a_policy_that_drops_and_no_rule_for_the_port() {
     for states in [KNOWN, STATES] {
         let shut = ruleset("drop", &[LO, states, PING, SSH]);
         assert_eq!(dropped(&shut, BROADCAST).as_deref(), Some("input"));
-        // What this machine sends makes its peer's heartbeats answers.
+        // Outgoing heartbeats make the firewall treat the peer's heartbeats as replies.
         assert_eq!(dropped(&shut, UNICAST), None);
     }
     assert_eq!(dropped(&ruleset("accept", &[LO, SSH]), BROADCAST), None);
@@ -64,7 +64,7 @@ fn a_policy_that_drops_and_no_rule_for_the_port() {
         assert_eq!(dropped(&ruleset("drop", &[LO, &udp(port)]), BROADCAST), None, "{port}");
     }
     assert!(dropped(&ruleset("drop", &[&udp("695")]), BROADCAST).is_some());
-    // A last rule that drops everything, and one whose condition nobody knows.
+    // A final rule that drops everything, and one whose condition cannot be evaluated.
     assert!(dropped(&ruleset("accept", &[SSH, r#"{"reject":null}"#]), BROADCAST).is_some());
     let some = r#"{"match":{"op":"==","left":{"payload":{"protocol":"ip","field":"saddr"}},
     "right":"10.0.0.1"}}"#;
@@ -74,7 +74,7 @@ fn a_policy_that_drops_and_no_rule_for_the_port() {
     assert_eq!(dropped(&ruleset("drop", &[]), "ethernet = \"eth0\""), None);
 }
 
-/// As Debian's ufw makes it, in the parts that matter.
+/// The relevant parts of the rules that Debian's ufw generates.
 const UFW: &str = r#"*nat
 :INPUT ACCEPT [0:0]
 COMMIT

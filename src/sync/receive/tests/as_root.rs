@@ -18,7 +18,7 @@ fn everything_is_compared_first() {
     rustix::fs::setxattr(there("tool"), "user.note", b"mine", flags).expect("attributes");
     let holes = fs::File::create(there("holes")).expect("made");
     holes.set_len(50 << 20).expect("long");
-    // What is here and nowhere else.
+    // Files that exist only on this node.
     fs::write(rig.here.join("tool"), "my own tool").expect("written");
     fs::create_dir_all(rig.here.join("mine/deep")).expect("made");
     fs::write(rig.here.join("mine/deep/work"), "of a night").expect("written");
@@ -68,7 +68,7 @@ fn nothing_is_written_below_a_disk_that_is_not_mounted() {
     });
 }
 
-/// ext4 with inodes of 128 bytes keeps whole seconds.
+/// ext4 with 128-byte inodes stores timestamps in whole seconds.
 #[test]
 fn a_disk_with_coarse_times_is_not_written_anew_at_each_comparison() {
     latido_testing::with_own_mounts(|| {
@@ -114,7 +114,7 @@ fn what_was_saved_on_another_disk_outlives_a_power_cut() {
         let receiver = rig.receive();
         until("all is compared", || rig.reports().iter().any(|report| report.compared));
         receiver.stop();
-        // A power cut leaves what has reached the card, and nothing of the kernel's cache.
+        // A power cut keeps what was written to the card and loses the kernel's cache.
         sh("cd ..; cp card left; umount state; mount -o loop left state");
         let kept = rig.kept();
         sh("umount ../state");
@@ -259,7 +259,7 @@ fn an_empty_disk_empties_no_other() {
     assert_eq!(rig.kept(), [("file".to_owned(), "x".to_owned())]);
 }
 
-/// Mounts in a mount namespace of its own, where this test is run once more.
+/// Reruns itself in a private mount namespace, where it does the mounts.
 #[test]
 fn a_disk_that_takes_nothing_is_told_and_made_up_for() {
     const WITHIN: &str = "LATIDO_TEST_MOUNTS";

@@ -19,7 +19,7 @@ use std::path::PathBuf;
 use std::sync::Mutex;
 use std::time::Duration;
 
-/// Each look of a desk is so much later than the one before, in seconds.
+/// Simulated time between polls of a web companion, in seconds.
 const STEP: f64 = 0.2;
 
 fn notify() -> Notify {
@@ -40,7 +40,7 @@ fn web(owner: &str, health: HealthState) -> GroupService {
     GroupService { name: "web".into(), owner: Some(owner.into()), health, ..Default::default() }
 }
 
-/// The desks of `pi` and `laptop`, each with what it has told people and when.
+/// The web companions of `pi` and `laptop`, each with its sent notifications and their times.
 struct Pair {
     now: f64,
     desks: [Desk; 2],
@@ -52,12 +52,12 @@ struct Desk {
     notices: Notifier,
     /// Its machine has power.
     on: bool,
-    /// People are reached from there.
+    /// It can deliver notifications.
     online: bool,
-    /// The other desk hears it.
+    /// The other web companion can reach it.
     heard: bool,
     told: Vec<(f64, Notification)>,
-    /// A message that is under way until this moment.
+    /// A notification being sent, and when it completes.
     under_way: Option<(f64, Vec<super::pending::IncidentUpdate>, Notification)>,
 }
 
@@ -88,7 +88,7 @@ impl Pair {
         Pair { now: 1e9, desks: NAMES.map(desk), number: 0, groups: vec![web("laptop", Serving)] }
     }
 
-    /// A node notes something; the desk of the other one hears of it if it can.
+    /// Records an event on a node; the peer's web companion receives it if it can.
     fn note(&mut self, node: usize, record: Record) {
         self.number += 1;
         let record = Record { node: NAMES[node].into(), number: self.number, ..record };
@@ -101,7 +101,7 @@ impl Pair {
         }
     }
 
-    /// `laptop` loses its power, and `pi` takes over.
+    /// `laptop` loses power, and `pi` takes over.
     fn takeover(&mut self, term: u32) {
         self.desks[1].on = false;
         let of = |event: &str| Record {
@@ -118,7 +118,7 @@ impl Pair {
         self.served("pi");
     }
 
-    /// Every node that is on notes an outage that began so many seconds ago.
+    /// Every running node records an outage that began `ago` seconds ago.
     fn outage(&mut self, now: GroupService, (cause, why): (&str, Message), ago: f64) {
         let (reason, planned) = (cause.to_owned(), latido_api::health::is_planned(cause));
         let said = msg!(health_event_outage, group = "web", why);
@@ -139,7 +139,7 @@ impl Pair {
         (0..2).for_each(|node| self.note(node, record.clone()));
     }
 
-    /// `nginx` has been failing its check on `laptop` for so many seconds.
+    /// `nginx` has been failing its check on `laptop` for `ago` seconds.
     fn check_fails(&mut self, ago: f64) {
         let why = msg!(health_check, resource = "nginx", node = "laptop");
         self.outage(web("laptop", Failing), ("check", why), ago);
@@ -156,7 +156,7 @@ impl Pair {
         self.note(0, Record { peer, ..Record::new("node-alive", "notice", "laptop is alive") });
     }
 
-    /// Time goes by.
+    /// Advances the simulated time.
     fn pass(&mut self, seconds: f64) {
         let end = self.now + seconds;
         while self.now < end {
@@ -239,7 +239,7 @@ fn a_takeover_is_one_message_and_its_end_another() {
 
 #[test]
 fn what_the_notifying_node_has_told_the_other_does_not_tell_again() {
-    // `pi` tells that a group has failed, and dies right after.
+    // `pi` sends the notification of a failed group and dies right after.
     let failed = |pair: &mut Pair| pair.check_fails(0.0);
     let mut pair = Pair::new(&notify());
     failed(&mut pair);
@@ -250,7 +250,7 @@ fn what_the_notifying_node_has_told_the_other_does_not_tell_again() {
     pair.pass(600.0);
     assert_eq!(pair.titles().len(), 1, "{:?}", pair.titles());
 
-    // It dies before it could tell anybody.
+    // It dies before it can send the notification.
     let mut pair = Pair::new(&notify());
     failed(&mut pair);
     pair.pass(4.0);
@@ -258,7 +258,7 @@ fn what_the_notifying_node_has_told_the_other_does_not_tell_again() {
     pair.pass(600.0);
     assert_eq!((pair.desks[0].told.len(), pair.desks[1].told.len()), (0, 1));
 
-    // Nobody is reached from there.
+    // It cannot deliver notifications.
     let mut pair = Pair::new(&notify());
     pair.desks[0].online = false;
     failed(&mut pair);
@@ -423,13 +423,13 @@ fn a_node_that_comes_back_does_not_tell_what_the_other_has_told() {
         group: Some("web".into()),
         ..Record::new(event, "notice", event)
     };
-    // `laptop` has told that `pi` is dead, 100 seconds ago, and that it is back.
+    // `laptop` reported `pi` dead 100 seconds ago, and later reported it back.
     let mut told = IncidentLog::default();
     told.take(&of("laptop", 1, "node-dead"), (900.0, 900.0), "laptop", &[]);
     told.take(&of("laptop", 2, "takeover"), (901.0, 901.0), "laptop", &[]);
     told.take(&of("laptop", 3, "node-alive"), (990.0, 990.0), "laptop", &[]);
     told.incidents.iter_mut().for_each(|incident| incident.settle(&way.id, 996.0));
-    // `pi` has noted its own start before it hears of all that.
+    // `pi` records its own start before it receives those events.
     let mut book = IncidentLog::default();
     book.take(&of("pi", 9, "started"), (980.0, 980.0), "pi", &[]);
     for (number, event, at) in
@@ -561,7 +561,7 @@ fn what_happened_long_before_anybody_wanted_to_be_told_is_no_news() {
         term: Some(RecordTerm { count: number as u32, node: "laptop".into() }),
         ..Record::new("takeover", "notice", "taken")
     };
-    // The history comes in several parts; of some of it nobody knows when it was.
+    // The history arrives in several parts; the time of some records is unknown.
     for part in 0..3 {
         let all: Vec<Record> =
             (1..500).map(|at| old(part * 500 + at, 86_400.0 * (at % 2) as f64)).collect();

@@ -1,4 +1,4 @@
-//! Tests of the notifications of outages.
+//! Tests of outage notifications.
 use super::*;
 
 const CAUSE: &str = "nginx fails its check on laptop: 403 Forbidden";
@@ -117,7 +117,7 @@ fn an_all_clear_of_another_desk_does_not_cover_an_outage_that_began_after_it() {
     book.know(&way.id, "group:web", 101.0, &all_clear);
     assert!(book.incidents[0].said.is_empty());
 
-    // Nor is it the end of what people have been told later.
+    // Nor does an all-clear cancel a notification that was sent after it.
     let told = |over, at| super::super::incident::Notified { over, at, ..all_clear.clone() };
     book.know(&way.id, "group:web", 103.0, &told(false, 110.0));
     book.know(&way.id, "group:web", 103.0, &told(true, 105.0));

@@ -23,7 +23,7 @@ fn mac(text: &str) -> Mac {
     text.parse().expect("an Ethernet address")
 }
 
-/// Two nodes with a cable and no IP at all, and known Ethernet addresses.
+/// Two connected nodes with fixed MAC addresses and no IP addresses.
 fn bare_pair() -> (Node, Node, [Mac; 2]) {
     let (one, two) = pair();
     let macs = ["02:00:00:00:00:01", "02:00:00:00:00:02"];
@@ -34,7 +34,7 @@ fn bare_pair() -> (Node, Node, [Mac; 2]) {
     (one, two, macs.map(mac))
 }
 
-/// What anybody on the cable may send.
+/// A sender of arbitrary frames on the segment.
 struct Stranger {
     socket: packet::PacketSocket,
     index: u32,
@@ -54,12 +54,12 @@ impl Stranger {
     }
 }
 
-/// Head of an Ethernet frame.
+/// An Ethernet header.
 fn head(to: [u8; 6], ethertype: u16) -> Vec<u8> {
     [&to[..], &[2, 0, 0, 0, 0, 9], &ethertype.to_be_bytes()].concat()
 }
 
-/// A good frame behind our mark and its length.
+/// A valid frame, prefixed with our marker and its length.
 fn body(mark: u64, len: usize) -> Vec<u8> {
     let length = u16::try_from(len).expect("short").to_be_bytes();
     [&[b'L', 1][..], &length, &frame(mark, len)].concat()
@@ -116,16 +116,16 @@ fn frames_go_to_the_machines_named_and_to_no_other() {
     let named = ethernet(None, &macs);
     let (mut here, mut there) = (one.open(&named), two.open(&named));
     each_hears_its_own(std::slice::from_mut(&mut here), std::slice::from_mut(&mut there));
-    // The one end names, the other does not.
+    // One end lists its peers, the other broadcasts.
     let mut there = two.open(&broadcast());
     each_hears_its_own(std::slice::from_mut(&mut here), std::slice::from_mut(&mut there));
     each_hears_its_own(std::slice::from_mut(&mut there), std::slice::from_mut(&mut here));
-    // A switch that does not know the address yet gives such a frame to everybody.
+    // A switch that has not learnt the address yet floods such a frame to all ports.
     let mut elsewhere = one.open(&ethernet(None, &[mac("02:00:00:00:00:77")]));
     assert_eq!(elsewhere.send(&frame(1, 100)), Sent::Done);
     assert_eq!(here.send(&frame(2, 100)), Sent::Done);
     assert_eq!(await_frame(&mut there), Ok(frame(2, 100)), "the other was not for us");
-    // Nobody but ourselves in the list: it listens.
+    // With only its own address in the list, the port only listens.
     let mut alone = one.open(&ethernet(None, &macs[..1]));
     assert_eq!(alone.send(&frame(3, 100)), Sent::Done);
     assert!(drain(&mut there).is_empty());
@@ -156,7 +156,7 @@ fn only_frames_of_this_cluster_arrive_and_junk_crowds_nobody_out() {
         [&tagged[..], &good_body].concat(),
         [&twice[..], &good_body].concat(),
     ];
-    // Nobody reads meanwhile: unfiltered, 26,000 frames would overflow any buffer.
+    // Nothing is read meanwhile: unfiltered, 26,000 frames would overflow any buffer.
     for round in 0..2000 {
         for junk in &junk {
             // A full queue at the sender is not what is tested here.
@@ -177,7 +177,7 @@ fn only_frames_of_this_cluster_arrive_and_junk_crowds_nobody_out() {
     assert!(!readable(port.fd(), Duration::ZERO), "nothing to wake up for");
     assert_eq!(port.tally().damaged, 0, "the kernel dropped them");
 
-    // What no filter can tell: a length that is not there.
+    // The filter cannot detect a length field that exceeds the payload.
     let (mut lying, len) = (body(9, 100), 101u16.to_be_bytes());
     lying[2..4].copy_from_slice(&len);
     stranger.send(&[&ours, &lying]);
@@ -258,7 +258,7 @@ fn what_may_pass_is_no_loss() {
     each_hears_its_own(&mut there, &mut here);
 }
 
-/// Sends until something arrives, and takes all that came.
+/// Sends until a frame arrives, then drains the receiver.
 fn await_carrier(from: &mut Port, to: &mut Port) {
     let end = Instant::now() + PATIENCE;
     while !readable(to.fd(), Duration::from_millis(20)) {
@@ -331,7 +331,7 @@ fn sockets_are_prepared_for_a_busy_machine_and_for_scripts() {
     let socket = socket2::SockRef::from(&fd);
     assert!(socket.nonblocking().expect("flags"));
     assert_eq!(socket.priority().expect("priority"), 6);
-    // The kernel doubles what was asked for.
+    // The kernel doubles the requested size.
     assert_eq!(socket.recv_buffer_size().expect("size"), 2 << 20);
     let fixed = socket.detach_filter().expect_err("the filter is locked");
     assert_eq!(fixed.kind(), std::io::ErrorKind::PermissionDenied);
@@ -355,7 +355,7 @@ fn a_macvlan_hears_the_network_but_not_the_card_below_it() {
     }
 }
 
-/// By hand, where there are these modules: `cargo test -p latido-node modules -- --ignored`.
+/// Run manually where these modules exist: `cargo test -p latido-node modules -- --ignored`.
 #[test]
 #[ignore = "needs the kernel modules 8021q and bonding"]
 fn vlans_with_an_interface_of_their_own_and_bonds_work_as_well_with_modules() {
@@ -364,7 +364,7 @@ fn vlans_with_an_interface_of_their_own_and_bonds_work_as_well_with_modules() {
     one.ip("link set eth0.42 up");
     let (plain, tagged, own) =
         (ethernet(None, &[]), ethernet(Some(42), &[]), on("eth0.42", None, &[]));
-    // The interface of the VLAN is given the frames; whoever asks for the tag hears them too.
+    // The VLAN interface receives the frames, and so does a link configured with the tag.
     let mut own = [one.open(&plain), one.open(&own)];
     let mut there = [two.open(&plain), two.open(&tagged)];
     each_hears_its_own(&mut own, &mut there);

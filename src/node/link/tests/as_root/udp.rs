@@ -6,8 +6,8 @@ use std::sync::mpsc::{Sender, channel};
 
 const PORT: u16 = 694;
 
-/// A network namespace: a thread that lives in it and does what it is told. It ends, and the
-/// namespace with it, when this is dropped.
+/// A network namespace with a thread that runs jobs in it. Dropping this stops the thread and
+/// removes the namespace.
 pub(super) struct Node {
     jobs: Sender<Box<dyn FnOnce() + Send>>,
     thread: i32,
@@ -32,7 +32,7 @@ impl Node {
         node
     }
 
-    /// Does `job` in the namespace.
+    /// Runs `job` in the namespace.
     pub(super) fn run<T: Send + 'static>(&self, job: impl FnOnce() -> T + Send + 'static) -> T {
         let (send, receive) = channel();
         self.jobs.send(Box::new(move || drop(send.send(job())))).expect("the thread lives");
@@ -114,7 +114,7 @@ fn unicast(peers: &[&str]) -> Link {
     link("unicast", Medium::Unicast { interface: "eth0".into(), port: PORT, peers })
 }
 
-/// Sends on each of `from` in turn; only the port at the same place of `to` hears it.
+/// Sends on each of `from` in turn; only the port with the same index in `to` may receive it.
 pub(super) fn each_hears_its_own(from: &mut [Port], to: &mut [Port]) {
     for place in 0..from.len() {
         let sent = frame(place as u64, 100);
@@ -132,7 +132,7 @@ pub(super) fn each_hears_its_own(from: &mut [Port], to: &mut [Port]) {
 #[test]
 fn three_links_on_one_port_do_not_mix() {
     let (one, two) = pair();
-    // The same list on both nodes, as in Heartbeat's ha.cf: the own address is left out.
+    // The same list on both nodes, as in Heartbeat's ha.cf: the local address is skipped.
     let both = unicast(&["10.77.0.1", "10.77.0.2"]);
     let links = [broadcast(), multicast("225.0.0.1"), both];
     let mut here = links.each_ref().map(|link| one.open(link));
@@ -171,7 +171,7 @@ fn sockets_are_prepared_for_a_busy_machine_and_for_scripts() {
         let socket = udp.socket();
         assert!(socket.nonblocking().expect("flags"));
         assert_eq!(socket.priority().expect("priority"), 6);
-        // The kernel doubles what was asked for.
+        // The kernel doubles the requested size.
         assert_eq!(socket.recv_buffer_size().expect("size"), 2 << 20);
         let fixed = socket.detach_filter().expect_err("the filter is locked");
         assert_eq!(fixed.kind(), std::io::ErrorKind::PermissionDenied);
@@ -197,7 +197,7 @@ fn ipv6_links_do_not_mix_either() {
     each_hears_its_own(&mut there, &mut here);
     // The same unicast ports by their link-local addresses.
     drop((here, there));
-    // A datagram may be lost while neighbours find each other, which is not our subject.
+    // A datagram may be lost during neighbour discovery, which is not under test.
     wait_until_heard(&one, &two, "[fe80::2%2]:9");
     wait_until_heard(&two, &one, "[fe80::1%2]:9");
     let mut here = [one.open(&unicast(&["fe80::2%eth0"]))];
@@ -237,7 +237,7 @@ fn only_frames_of_this_cluster_arrive_and_junk_crowds_nobody_out() {
         [&frame(6, 100)[..5], &[frame(6, 100)[5] ^ 1], &frame(6, 100)[6..]].concat(),
         vec![0xFF; 1000],
     ];
-    // Nobody reads meanwhile: unfiltered, 18,000 datagrams would overflow any buffer.
+    // Nothing is read meanwhile: unfiltered, 18,000 datagrams would overflow any buffer.
     for round in 0..2000 {
         for datagram in &junk {
             // A full queue at the sender is not what is tested here.
@@ -292,7 +292,7 @@ fn an_interface_that_is_replaced_heals() {
         let mut ports = [None, None, None];
         while ports.iter().any(Option::is_none) {
             let (id, result) = await_opened(opener);
-            // Between the two cables there is no interface, which is said once.
+            // The interface is missing while the cable is replaced; this is reported once.
             ports[id.index()] = result.ok();
         }
         ports.map(|port| port.expect("open"))
@@ -319,7 +319,7 @@ fn what_may_pass_is_no_loss() {
     let (one, two) = pair();
     let links = [broadcast(), multicast("225.0.0.1"), unicast(&["10.77.0.2", "10.77.0.99"])];
     let mut here = links.each_ref().map(|link| one.open(link));
-    // Nobody listens at the peer's port, and there is no 10.77.0.99 at all.
+    // Nothing listens on the peer's port, and 10.77.0.99 does not exist.
     for port in &mut here {
         for mark in 0..50 {
             assert_eq!(port.send(&frame(mark, 100)), Sent::Done, "{port:?}");

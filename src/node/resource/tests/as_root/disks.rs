@@ -48,13 +48,13 @@ impl Disk {
         Disk { device: run(&format!("losetup --find --show {image}")), dir }
     }
 
-    /// It goes to `data`, which is not there yet.
+    /// A mount on `data`, which does not exist yet.
     fn mount(&self) -> Mount {
         let (directory, device) = (self.dir.join("data"), self.device.clone());
         Mount { directory, device, options: "noatime".into(), ..Mount::default() }
     }
 
-    /// Whether nobody has it mounted, in whatever namespace: the kernel gives it to one alone.
+    /// Whether it is unmounted in all namespaces; only then does an exclusive open succeed.
     fn is_free(&self) -> bool {
         use rustix::fs::{Mode, OFlags, open};
         open(&*self.device, OFlags::RDONLY | OFlags::EXCL | OFlags::CLOEXEC, Mode::empty()).is_ok()
@@ -73,7 +73,7 @@ fn soon() -> ActionDeadline {
     ActionDeadline::within(Duration::from_secs(3))
 }
 
-/// A process that has said that it is ready, and ends with the test.
+/// A process that has reported readiness and is killed when the test ends.
 struct Holder(Child);
 
 impl Holder {
@@ -125,7 +125,7 @@ fn a_disk_is_mounted_watched_and_unmounted() {
     let why = mount::start(&twice, ALONE, soon()).expect_err("it is mounted elsewhere");
     assert!(why.contains("data") && why.contains("bind"), "{why}");
 
-    // As the kernel does it with a damaged disk.
+    // Remount read-only, as the kernel does after disk errors.
     mount_remount(&it.directory, MountFlags::RDONLY, "").expect("read-only");
     let why = mount::status(&it, ALONE, soon()).expect_err("nobody can write to it");
     assert!(why.contains(&disk.device) && why.contains("read-only"), "{why}");
@@ -169,7 +169,7 @@ fn a_damaged_disk_is_repaired_before_it_is_mounted_or_refused() {
     mount::stop(&it, ALONE, soon()).expect("unmounted");
     let state = run(&format!("dumpe2fs -h {} 2>/dev/null | grep state", disk.device));
     assert!(state.ends_with(" clean"), "{state}");
-    // The first directory has lost its type: that is no question for a program.
+    // Clear the root directory's file type, which fsck does not repair automatically.
     run(&format!("debugfs -w -R 'set_inode_field <2> mode 0' {}", disk.device));
     run(&format!("debugfs -w -R 'set_super_value state 2' {}", disk.device));
     let why = mount::start(&it, ALONE, soon()).expect_err("fsck needs a person");
@@ -183,7 +183,7 @@ fn whatever_keeps_a_disk_busy_is_ended() {
     let it = disk.mount();
     mount::start(&it, ALONE, soon()).expect("mounted");
     let data = it.directory.display().to_string();
-    // Another one below it, one on top of it, and a second place that shows a part of it.
+    // A nested mount, a mount on top, and a bind mount of a subdirectory.
     fs::create_dir_all(format!("{data}/below")).expect("made");
     fs::create_dir_all(disk.dir.join("part")).expect("made");
     let part = disk.dir.join("part").display().to_string();
@@ -192,7 +192,7 @@ fn whatever_keeps_a_disk_busy_is_ended() {
     let mut deaf = Holder::new("/bin/sh", &["-c", &deaf]);
     let open = format!("exec 5>{part}/open; echo ready; exec sleep 60");
     let mut open = Holder::new("/bin/sh", &["-c", &open]);
-    // A container keeps its copies of the mounts when ours have gone.
+    // A container keeps its copies of the mounts after ours are unmounted.
     let apart = ["--mount", "--propagation", "private", "sh", "-c", "echo ready; sleep 60"];
     let mut apart = Holder::new("unshare", &apart);
     run(&format!("mount -t tmpfs over {data}"));
@@ -234,7 +234,7 @@ fn a_directory_is_shown_elsewhere_and_its_disk_stays() {
     mount::stop(&first, ALONE, soon()).expect("unmounted");
 }
 
-/// A container: it keeps its copies of the mounts when ours have gone.
+/// A container, which keeps its copies of the mounts after ours are unmounted.
 fn container() -> Holder {
     let apart = ["--mount", "--propagation", "private", "sh", "-c", "echo ready; exec sleep 60"];
     Holder::new("unshare", &apart)
@@ -287,7 +287,7 @@ fn a_disk_is_not_stopped_while_a_container_has_it() {
         let it = disk.mount();
         mount::start(&it, ALONE, soon()).expect("mounted");
         let _container = container();
-        // By hand, or by a stop that has failed halfway.
+        // Unmounted manually, or by a stop that failed halfway.
         run(&format!("umount {}", it.directory.display()));
         let ran = &MountContext { ran: true, ..MountContext::default() };
         let why = mount::status(&it, ran, soon()).expect_err("the kernel still writes to it");
@@ -301,7 +301,7 @@ fn a_disk_is_not_stopped_while_a_container_has_it() {
 #[test]
 fn a_mount_that_only_reports_success_has_failed() {
     let disk = Disk::new("nofail");
-    // As mount.nfs with `bg` when its server does not answer.
+    // Behaves like mount.nfs with `bg` when its server does not respond.
     let (helper, told) = (disk.dir.join("mount.away"), disk.dir.join("told"));
     write_script(&helper, &format!("#!/bin/sh\necho \"$@\" >{}\n", told.display()));
     run(&format!("mount -t tmpfs none /sbin && cp {} /sbin", helper.display()));
@@ -358,13 +358,13 @@ fn a_route_is_there_while_its_group_is() {
         assert_eq!(route::status(&it), Ok(NativeState::Stopped), "{text}");
         assert_eq!(lab.socket.route_to(ip(towards), None).expect("asked"), None, "{text}");
     }
-    // In a table of its own it leads nobody who is not sent there.
+    // A route in a separate table only affects traffic directed to that table.
     let it = to("10.8.0.0/24 via 192.168.7.2 table 1000");
     route::start(&it).expect("added");
     assert_eq!(route::status(&it), Ok(NativeState::Running));
     assert_eq!(lab.socket.route_to(ip("10.8.0.9"), None).expect("asked"), None);
 
-    // The machine's own is left alone, and so is one that somebody else has put in its place.
+    // The machine's own route is left alone, as is a replacement added by another program.
     lab.socket.add_default_route(ip("192.168.7.254"), lab.veth).expect("added");
     let it = to("default via 192.168.7.3");
     let why = route::start(&it).expect_err("there is one");
@@ -413,7 +413,7 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         assert_eq!((source::status(it), source_to(towards)), (Ok(NativeState::Stopped), usual));
         assert_eq!(lab.socket.routes(it.is_ipv4()).expect("a list"), before, "all as it was");
 
-        // A DHCP client sets its route anew: nobody may believe that all is well.
+        // A DHCP client sets its route again: the status must not be falsely healthy.
         source::start(it).expect("set");
         let mut renewed = before.iter().find(|route| route.to().1 == 0).expect("there").clone();
         renewed.set_source(Some(ip(own)));
@@ -428,13 +428,13 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         source::start(it).expect("set again");
         assert_eq!((source::status(it), source_to(towards)), (Ok(NativeState::Running), it));
 
-        // The lease ends, and the address goes first: the machine still finds its way.
+        // The lease expires and the address is removed first: the machine still has a route.
         assert!(lab.socket.delete_address(&address).expect("removed"));
         let way = lab.socket.route_to(ip(towards), None).expect("asked").expect("a default route");
         assert_eq!((way.gateway, source_to(towards)), (Some(ip(gateway)), ip(own)));
         let routes = lab.socket.routes(it.is_ipv4()).expect("a list");
         assert!(routes.iter().all(|route| route.source() != Some(it)), "{routes:?}");
-        // The kernel removes an IPv4 copy with its address, and takes only the source from others.
+        // With the address, the kernel removes an IPv4 copy; other routes only lose their source.
         assert_eq!(source::status(it).ok(), it.is_ipv4().then_some(NativeState::Stopped));
         source::stop(it).expect("put back");
         let after = lab.socket.routes(it.is_ipv4()).expect("a list");

@@ -1,11 +1,11 @@
-//! Tests that addresses are put back, but only by whoever may have them, and behind the gate.
+//! Tests that addresses are restored, but only by a node that may hold them, and behind the gate.
 use super::*;
 use latido_config::Rule;
 use latido_platform::clock;
 use latido_platform::gate::{Gate, Tag, Ungated};
 use std::sync::atomic::AtomicBool;
 
-/// Takes an address away as fast as it comes, until it is dropped.
+/// Removes an address as soon as it appears, until dropped.
 struct Vandal(Arc<AtomicBool>, Option<std::thread::JoinHandle<u32>>);
 
 impl Vandal {
@@ -33,7 +33,7 @@ impl Vandal {
     }
 }
 
-/// For so long anything that was still under way would have come.
+/// Asserts that the address stays absent for long enough that any pending restore would finish.
 fn stays_away(lab: &mut Lab, text: &str) {
     let begin = Instant::now();
     while begin.elapsed() < Duration::from_millis(600) {
@@ -65,7 +65,7 @@ fn what_is_taken_away_in_the_middle_of_a_stop_is_not_put_back() {
     lab.run(vec![address("192.168.7.20"), slow]);
     assert_eq!(lab.start(), Outcome::Running);
     let job = lab.ask(Resources::stop);
-    // The engine vouches on, until all is stopped: what is there is renewed.
+    // The engine confirms ownership until all has stopped, so existing addresses are renewed.
     std::thread::sleep(Duration::from_millis(500));
     let there = lab.find("192.168.7.20").expect("stopped last");
     assert!(lab.socket.delete_address(&there).expect("deleted"));
@@ -86,18 +86,18 @@ fn what_nobody_vouches_for_any_more_is_not_put_back() {
     let mut vandal = Vandal::of("192.168.7.20");
     std::thread::sleep(Duration::from_millis(60));
     lab.vouch[0].store(clock::now().micros(), Ordering::Relaxed);
-    std::thread::sleep(Duration::from_millis(60)); // the turn that was under way
+    std::thread::sleep(Duration::from_millis(60)); // the iteration in progress
     vandal.end();
     stays_away(&mut lab, "192.168.7.20");
     assert_eq!(lab.stop(), Outcome::Stopped);
 }
 
-/// The cable of the laboratory, made anew; the new one's first interface.
+/// Deletes and recreates the test's veth pair.
 fn exchange(lab: &mut Lab, pause: Duration) {
     lab.socket.delete_link(lab.veth).expect("deleted");
     std::thread::sleep(pause);
     let kind = LinkKind::Veth { peer: "peer0", peer_namespace: None };
-    // Another interface in between, so that the number differs.
+    // Create another interface in between, so that the index differs.
     let other = LinkKind::Veth { peer: "other1", peer_namespace: None };
     lab.socket.add_link("other0", other).expect("a cable");
     lab.veth = lab.socket.add_link("veth0", kind).expect("a cable");
@@ -206,7 +206,7 @@ fn a_virtual_mac_of_a_former_configuration_is_removed() {
     assert_eq!(lab.stop(), Outcome::Stopped);
 }
 
-/// Behind the gate it is silent by then, and removed when its lifetime would be renewed.
+/// With the gate the address is already silenced, and is removed at its next lifetime renewal.
 #[test]
 fn an_address_that_nobody_vouches_for_is_removed_with_the_gate_and_without() {
     for gated in [false, true] {
@@ -246,7 +246,7 @@ fn no_address_appears_on_a_new_interface_before_the_gate_stands_there() {
     assert!(cover.wait(Duration::from_secs(5)), "it works");
     lab.resources.as_ref().expect("running").wait_for(cover);
     assert_eq!(lab.start(), Outcome::Running);
-    // A gate whose thread has ended never comes to a new interface.
+    // A gate whose thread has exited is never attached to a new interface.
     drop(gate);
     exchange(&mut lab, Duration::ZERO);
     stays_away(&mut lab, "192.168.7.20");

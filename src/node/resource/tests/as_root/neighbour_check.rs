@@ -1,4 +1,4 @@
-//! Tests that neighbours are asked until they have learnt, and not for ever.
+//! Tests that neighbours are probed until they have learnt the address, but not indefinitely.
 use super::super::super::address::resolve;
 use super::super::super::listeners::Listeners;
 use super::super::super::neighbour_check::{Learnt, NeighbourCheck};
@@ -14,17 +14,17 @@ const OURS: Ipv4Addr = Ipv4Addr::new(192, 168, 7, 20);
 const GATEWAY: Ipv4Addr = Ipv4Addr::new(192, 168, 7, 254);
 const NAMED: Ipv4Addr = Ipv4Addr::new(192, 168, 7, 9);
 const MAC: [u8; 6] = [2, 0, 0, 0, 0, 0xfe];
-/// Longer than all waiting together, in microseconds.
+/// Longer than all timeouts combined, in microseconds.
 const LONG: u64 = 20_000_000;
 
-/// The far end of the cable: what was asked, and a neighbour that answers ARP.
+/// A mock neighbour at the far end of the cable, which captures requests and answers ARP.
 struct Neighbour {
     arp: packet::PacketSocket,
     pings: packet::PacketSocket,
     index: u32,
 }
 
-/// A question: for whom, and whether it was sent to everybody.
+/// An ARP request: its target, and whether it was broadcast.
 type Asked = (Ipv4Addr, bool);
 
 impl Neighbour {
@@ -34,7 +34,7 @@ impl Neighbour {
         Neighbour { arp: open(0x0806), pings: open(0x0800), index: lab.peer }
     }
 
-    /// Reads the questions since the last call; answers those for `answers`.
+    /// Reads the requests since the last call and replies to those for `answers`.
     fn hear(&self, answers: &[Ipv4Addr]) -> Vec<Asked> {
         let mut asked = Vec::new();
         let mut buffer = [0; 2048];
@@ -75,12 +75,12 @@ impl Neighbour {
         self.arp.send(self.index, &bytes).expect("sent");
     }
 
-    /// How many pings came.
+    /// The number of pings received.
     fn pings(&self) -> usize {
         let mut buffer = [0; 2048];
         let mut count = 0;
         while let Some(frame) = self.pings.receive(&mut buffer).expect("received") {
-            // ICMP to the neighbour's own Ethernet address.
+            // ICMP to the neighbour's MAC address.
             count += usize::from(frame[..6] == MAC && frame[23] == 1 && frame[34] == 8);
         }
         count
@@ -97,7 +97,7 @@ fn begin(lab: &mut Lab, neighbours: &[Ipv4Addr], now: u64) -> Option<NeighbourCh
     NeighbourCheck::begin(&mut lab.socket, &plan, mac, now)
 }
 
-/// Lets a check run to its end, attempt by attempt; what came of it, and all questions.
+/// Runs a check to completion, attempt by attempt; returns its results and all requests.
 fn run(
     check: &mut NeighbourCheck,
     far: &Neighbour,
@@ -121,7 +121,7 @@ fn run(
 fn without_a_gateway_and_neighbours_nobody_is_asked() {
     let mut lab = Lab::new();
     assert!(begin(&mut lab, &[], 0).is_none());
-    // Neither is who is not on this network, nor we ourselves.
+    // Hosts on other networks and our own address are not probed either.
     assert!(begin(&mut lab, &["10.9.9.9".parse().expect("one"), OURS], 0).is_none());
 }
 
