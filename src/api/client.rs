@@ -57,7 +57,8 @@ impl fmt::Display for ClientError {
         match self {
             ClientError::NotRunning(path) => write!(
                 f,
-                "no daemon is running at {}; start it (`latido run`), or specify its --runtime-dir",
+                "no daemon is running at {}; see `systemctl status latido`, start it by hand \
+                 (`latido run`), or specify its --runtime-dir",
                 path.display()
             ),
             ClientError::NotPermitted(path) => {

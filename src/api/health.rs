@@ -90,7 +90,9 @@ pub fn reason_message(
     let node = owner.map(|node| names.node(node));
     let name = |place: u16| {
         let resources = names.resources.get(group.index());
-        resources.and_then(|all| all.get(usize::from(place))).map_or("?", String::as_str)
+        // The owner may already have a newer file with more resources.
+        let number = || format!("#{}", usize::from(place) + 1);
+        resources.and_then(|all| all.get(usize::from(place))).cloned().unwrap_or_else(number)
     };
     match reason {
         HealthReason::Check(place) => msg!(health_check, resource = name(place), node),

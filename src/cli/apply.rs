@@ -1,10 +1,11 @@
 //! `latido apply`: copies this node's configuration file to all nodes and reloads them.
+mod preflight;
 mod rollout;
 
 use super::command::{CommandError, conclude_as};
 use super::remote::{
-    AgentSession, ConfigDraft, ConfigSummary, Destination, FileContents, KnownHosts, Scrutiny,
-    lock_all, progress,
+    AgentSession, ConfigDraft, ConfigSummary, Destination, FileContents, KnownHosts, lock_all,
+    progress,
 };
 use super::{DaemonArgs, durations, prompt};
 use latido_api::report::Report;
@@ -15,8 +16,8 @@ use std::process::ExitCode;
 const AFTER: &str = "\
 Edit /etc/latido/latido.toml on one node, then run this command there. It connects to the other
 nodes with your ssh and uses sudo where needed. It shows the changes, checks the file on every node,
-and reloads one node at a time. If a reload fails or a group stops serving, all nodes get their old
-file back, and your version is saved as latido.toml.edited.
+and reloads one node at a time. If the check or a reload fails, or a group stops serving, all nodes
+get their old file back, and your version is saved as latido.toml.edited.
 
 Without HOST it uses the ssh destination that worked last time, or else the node's name or address.
 
@@ -26,6 +27,10 @@ Examples:
   latido apply --file /etc/latido/latido.toml.edited
 
 Exit codes: 0 all nodes have the file, 1 refused or rolled back, 2 usage error";
+
+const NOT_RUNNING: &str = "Latido is not running; start it with `systemctl start latido`";
+/// The nodes that have missed this node's configuration because of `--without`, one on each line.
+const SKIPPED: &str = "/var/lib/latido/skipped-nodes";
 
 #[derive(clap::Args)]
 #[command(after_help = AFTER)]
@@ -45,7 +50,7 @@ pub(super) struct ApplyArgs {
     /// Do not ask for confirmation
     #[arg(long, short)]
     yes: bool,
-    /// Continue although a node lacks something, and do not wait for new groups to start
+    /// Ignore problems found on a node, overwrite other changes, and do not wait for new groups
     #[arg(long)]
     force: bool,
     /// How long to wait for each reload, and for the groups to serve after it
@@ -81,7 +86,7 @@ impl<'a> ApplyTarget<'a> {
     }
 
     fn draft(&self, file: &FileContents) -> ConfigDraft {
-        let node = self.status.as_ref().map_or(&self.machine.name, |status| &status.node).clone();
+        let node = self.machine.name.clone();
         ConfigDraft { path: self.path.clone(), file: file.clone(), node }
     }
 
@@ -98,6 +103,11 @@ impl<'a> ApplyTarget<'a> {
         loaded && self.on_disk.bytes == new.bytes
     }
 
+    /// The file that is active, or that would be after a start.
+    fn old_file(&self) -> &FileContents {
+        self.loaded.as_ref().unwrap_or(&self.on_disk)
+    }
+
     /// Where an edited file is saved until all nodes have accepted it.
     fn edited_path(&self) -> String {
         format!("{}.edited", self.path)
@@ -109,32 +119,35 @@ pub(super) fn run(args: &ApplyArgs) -> ExitCode {
 }
 
 fn apply(args: &ApplyArgs) -> Result<String, String> {
-    let unchanged = |why: String| {
-        let edits = " Your edits stay in this node's file, which Latido reads at its next start.";
-        format!("{why}\nNothing was changed.{}", if args.file.is_none() { edits } else { "" })
+    let local = open(None, args)?;
+    let new = ApplyTarget::read(&local)?.new_file(args)?;
+    let summary = match local.summarise(&new) {
+        Ok(summary) => summary,
+        Err(why) => {
+            lock_all(std::slice::from_ref(&local))?;
+            return Err(rollout::reject(&ApplyTarget::read(&local)?, &why, args));
+        }
     };
-    let (machines, names) = connect(args).map_err(unchanged)?;
+    let unchanged = |why| format!("{why}\nNothing was changed.");
+    let (machines, names) = connect(local, &summary, args).map_err(unchanged)?;
     lock_all(&machines)?;
     let mut targets = Vec::new();
-    for machine in &machines {
+    for (machine, node) in machines.iter().zip(&names) {
         targets.push(ApplyTarget::read(machine)?);
-    }
-    let new = targets[0].new_file(args)?;
-    let summary = machines[0].summarise(&new)?;
-    if !args.dry_run {
-        for (peer, node) in machines.iter().zip(&names) {
-            KnownHosts::remember(&machines[0], node, peer);
+        if !args.dry_run {
+            KnownHosts::remember(&machines[0], node, machine);
         }
+    }
+    if targets[0].new_file(args)?.file.bytes != new.file.bytes {
+        return Err(unchanged(format!("{} was modified meanwhile: check it and retry", new.path)));
     }
     if targets.iter().all(|target| target.is_current(&new.file)) {
-        let edited = targets[0].edited_path();
-        if machines[0].read(&edited)?.is_some() {
-            progress(format_args!("To retry your last edit: latido apply --file {edited}"));
-        }
-        return Ok(format!("nothing to do: the file is up to date on {}", names.join(", ")));
+        return up_to_date(&targets, args);
     }
-    show_changes(&targets, &new.file)?;
-    check(&targets, &new.file, &summary, args.force).map_err(unchanged)?;
+    preflight::show_changes(&targets, &new.file)?;
+    let owned = preflight::compare(&targets, &new.file, &summary, args).map_err(unchanged)?;
+    preflight::check(&targets, &new.file, owned, args.force)
+        .map_err(|why| rollout::reject(&targets[0], &why, args))?;
     if args.dry_run {
         return Ok("dry run, nothing was changed".to_owned());
     }
@@ -148,17 +161,37 @@ fn apply(args: &ApplyArgs) -> Result<String, String> {
     Ok(format!("updated {}", names.join(", ")))
 }
 
-/// Starts an agent on this node and on all others. Also returns their node names.
-fn connect(args: &ApplyArgs) -> Result<(Vec<AgentSession>, Vec<String>), String> {
-    let open = |destination: Option<&Destination>| -> Result<AgentSession, String> {
-        let mut machine = AgentSession::open(destination, &[])?;
-        machine.runtime_dir = args.place.runtime_dir.display().to_string();
-        Ok(machine)
-    };
-    let local = open(None)?;
-    let target = ApplyTarget::read(&local)?;
-    let (new, status) = (target.new_file(args)?, target.status);
-    let (summary, known) = (local.summarise(&new)?, KnownHosts::read(&local)?);
+fn up_to_date(targets: &[ApplyTarget<'_>], args: &ApplyArgs) -> Result<String, String> {
+    for target in targets.iter().filter(|target| target.status.is_none()) {
+        progress(format_args!("{}: {NOT_RUNNING}", target.machine.name));
+    }
+    let edited = targets[0].edited_path();
+    if args.file.is_none() && targets[0].machine.read(&edited)?.is_some() {
+        return Err(format!(
+            "the file has no changes, but earlier edits were never applied. Run `latido apply \
+             --file {edited}`, or delete that file"
+        ));
+    }
+    Ok("nothing to do: the nodes already have this file".to_owned())
+}
+
+fn open(destination: Option<&Destination>, args: &ApplyArgs) -> Result<AgentSession, String> {
+    let mut machine = AgentSession::open(destination, &[])?;
+    machine.runtime_dir = args.place.runtime_dir.display().to_string();
+    // A daemon may have been started with --node.
+    if let Some(status) = machine.status()? {
+        machine.name = status.node;
+    }
+    Ok(machine)
+}
+
+/// Starts an agent on all other nodes. Returns all nodes, this one first, and their names.
+fn connect(
+    local: AgentSession,
+    summary: &ConfigSummary,
+    args: &ApplyArgs,
+) -> Result<(Vec<AgentSession>, Vec<String>), String> {
+    let (status, known) = (local.status()?, KnownHosts::read(&local)?);
     if let Some(node) = args.without.iter().find(|node| !summary.nodes.contains(node)) {
         return Err(format!("--without {node}: the nodes are {}", summary.nodes.join(", ")));
     }
@@ -173,16 +206,18 @@ fn connect(args: &ApplyArgs) -> Result<(Vec<AgentSession>, Vec<String>), String>
             }
             (None, None) => return Ok((machines, names)),
         };
-        let machine = open(Some(&destination)).map_err(|why| {
+        let machine = open(Some(&destination), args).map_err(|why| {
             format!(
                 "{why}. To use another destination: `latido apply USER@HOST`. To skip a node that \
                  is down: `latido apply --without NODE`"
             )
         })?;
-        let node = machine.summarise(&ApplyTarget::read(&machine)?.draft(&new.file))?.node;
-        if !wanted(&&node) {
-            return Err(format!("{destination} is {node}: name another node's own address"));
-        }
+        let node = latido_config::position_of(&summary.nodes, &machine.name);
+        let node = node.map(|index| &summary.nodes[index]).filter(wanted).cloned();
+        let Some(node) = node else {
+            let name = &machine.name;
+            return Err(format!("{destination} is {name}, which is not another node to update"));
+        };
         machines.push(machine);
         names.push(node);
     }
@@ -194,54 +229,4 @@ fn guess(node: &str, status: Option<&Report>) -> Result<Destination, String> {
     let address = peer.and_then(|peer| peer.address.as_deref());
     let address = address.filter(|_| latido_platform::host_names::resolve(node, 22).is_err());
     Destination::parse(address.unwrap_or(node))
-}
-
-/// Prints each distinct diff once.
-fn show_changes(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<(), String> {
-    let mut diffs: Vec<(String, String)> = Vec::new();
-    for ApplyTarget { machine, path, on_disk, loaded, .. } in targets {
-        let diff = match loaded.is_some() && on_disk.bytes == new.bytes {
-            true => machine.diff(&machine.loaded_path(), new)?,
-            false => machine.diff(path, new)?,
-        };
-        match diffs.iter_mut().find(|(_, known)| *known == diff) {
-            Some((nodes, _)) => *nodes += &format!(", {}", machine.name),
-            None => diffs.push((machine.name.clone(), diff)),
-        }
-    }
-    for (nodes, diff) in diffs.iter().filter(|(_, diff)| !diff.is_empty()) {
-        progress(format_args!("Changes on {nodes}:\n{diff}\n"));
-    }
-    Ok(())
-}
-
-fn check(
-    targets: &[ApplyTarget<'_>],
-    new: &FileContents,
-    summary: &ConfigSummary,
-    force: bool,
-) -> Result<(), String> {
-    let mut problems = 0;
-    let running = targets.iter().any(|target| target.status.is_some());
-    for target in targets {
-        let ApplyTarget { machine, on_disk, loaded, .. } = target;
-        let old = loaded.as_ref().or(Some(on_disk).filter(|old| old.bytes != new.bytes));
-        if let Some(old) = old.and_then(|old| machine.summarise(&target.draft(old)).ok())
-            && old.cluster != summary.cluster
-            && running
-        {
-            return Err(machine.error(&format!(
-                "it belongs to the cluster {}. To rename a cluster, stop Latido on all nodes first",
-                old.cluster
-            )));
-        }
-        match machine.examine(&target.draft(new), old, Scrutiny::Check)? {
-            0 => progress(format_args!("{}: check passed", machine.name)),
-            found => problems += found,
-        }
-    }
-    match problems > 0 && !force {
-        true => Err("fix the problems above, or add --force to ignore them".to_owned()),
-        false => Ok(()),
-    }
 }

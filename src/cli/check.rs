@@ -63,7 +63,7 @@ pub struct CheckArgs {
     /// A Heartbeat directory with ha.cf, haresources and authkeys (repeatable, one per node)
     #[arg(long, value_name = "DIR")]
     pub ha_dir: Vec<PathBuf>,
-    /// Check an incrontab that copies files instead, and show what `[[sync]]` can replace
+    /// Check a file-copying incrontab, and show what `[[sync]]` can replace
     #[arg(long, value_name = "FILE")]
     pub incron: Vec<PathBuf>,
     /// Like --incron, for an lsyncd configuration
@@ -146,7 +146,7 @@ impl ConfigCheck {
             let slow = takeover::slow(config).into_iter().map(|one| one.say(config));
             loaded.diagnostics.extend(slow);
             if let Ok(node) = config.find_node(name) {
-                let (found, notes) = local_machine::look(config, node, AddressProbe::Send);
+                let (found, notes) = local_machine::look(config, node, AddressProbe::UnlessRunning);
                 loaded.diagnostics.extend(found);
                 loaded.diagnostics.extend(super::mon::look_here(config));
                 self.notes.extend(notes);

@@ -62,7 +62,7 @@ Exit codes: 0 the groups are running, 1 refused or failed, 3 no daemon is runnin
 /// The daemon to connect to, and the timeout.
 #[derive(clap::Args, Clone, Debug)]
 pub(super) struct WaitArgs {
-    /// Maximum time to wait for the result [default: 60, extended while files are being copied]
+    /// Maximum time to wait for the result [default: 60s, extended while files are being copied]
     #[arg(long, value_name = "TIME", value_parser = durations::seconds)]
     wait: Option<u32>,
     #[command(flatten)]
@@ -81,10 +81,19 @@ impl WaitArgs {
 
 /// The groups to act on.
 #[derive(clap::Args, Clone, Debug)]
-struct GroupArgs {
-    /// Act on this group only; can be repeated.
+pub(super) struct GroupArgs {
+    /// Act only on these groups.
+    #[arg(value_name = "GROUP")]
+    groups: Vec<String>,
+    /// The same as GROUP; can be repeated.
     #[arg(long = "group", value_name = "NAME")]
     names: Vec<String>,
+}
+
+impl GroupArgs {
+    pub(super) fn names(&self) -> Vec<String> {
+        [&self.groups[..], &self.names[..]].concat()
+    }
 }
 
 macro_rules! moving {
@@ -102,7 +111,7 @@ macro_rules! moving {
         }
 
         pub(super) fn $run(args: &$name) -> ExitCode {
-            let (names, patience) = (&args.groups.names, &args.patience);
+            let (names, patience) = (&args.groups.names(), &args.patience);
             let forced = if args.force { force(names, patience) } else { Ok(()) };
             conclude($order, forced.and_then(|()| move_groups($order, names, patience)))
         }
@@ -122,11 +131,10 @@ pub(super) struct StopArgs {
 }
 
 #[derive(clap::Args, Clone, Debug)]
-#[command(after_help = START)]
+#[command(after_help = START, mut_group("GroupArgs", |group| group.required(true)))]
 pub(super) struct StartArgs {
-    /// Group to start; can be repeated.
-    #[arg(long = "group", value_name = "NAME", required = true)]
-    names: Vec<String>,
+    #[command(flatten)]
+    groups: GroupArgs,
     #[command(flatten)]
     patience: WaitArgs,
 }
@@ -137,11 +145,14 @@ pub(super) fn force(names: &[String], patience: &WaitArgs) -> Result<(), Command
 }
 
 pub(super) fn start(args: &StartArgs) -> ExitCode {
-    conclude(Order::StartGroup, move_groups(Order::StartGroup, &args.names, &args.patience))
+    conclude(
+        Order::StartGroup,
+        move_groups(Order::StartGroup, &args.groups.names(), &args.patience),
+    )
 }
 
 pub(super) fn stop(args: &StopArgs) -> ExitCode {
-    let groups = &args.groups.names;
+    let groups = &args.groups.names();
     if !groups.is_empty() {
         let outcome = move_groups(Order::StopGroup, groups, &args.patience);
         final_copy::report_uncopied(&args.patience.place.runtime_dir, groups);
@@ -513,7 +524,7 @@ fn handed_over(group: &GroupReport, now: &Report, left: &mut bool) -> CommandSta
         }
         Some(_) if *left && group.state == Phase::Running => {
             return CommandState::Failed(format!(
-                "{name} came back to {}: the other node released it; see that node's log",
+                "{name} came back to {}: it failed on the other node, or that node died; see that node's log",
                 now.node
             ));
         }

@@ -52,7 +52,7 @@ fn names(place: &Path) -> Result<Vec<NameReport>, CommandError> {
     let names = names_told(&Client::connect(place)?.desk()?);
     if names.is_empty() {
         let why = "no host name to update; add [[ddns]] to the configuration, then run `latido \
-                   reload` (see docs/ddns.md)";
+                   apply` (see docs/ddns.md)";
         return Err(CommandError::Failed(why.to_owned()));
     }
     Ok(names)

@@ -55,7 +55,7 @@ pub struct DemoArgs {
     /// Protocol of the client's requests.
     #[arg(long, value_enum, default_value_t = ProbeName::Http)]
     probe: ProbeName,
-    /// Duration of the `loss` and `steady` faults, in seconds.
+    /// Duration of the `loss` and `steady` faults.
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     seconds: u32,
 }

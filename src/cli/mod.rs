@@ -127,7 +127,7 @@ enum CliCommand {
     Takeover(command::TakeoverArgs),
     /// End standby and return groups to their preferred nodes.
     Failback(command::FailbackArgs),
-    /// Stop the daemon, or with --group a group on all nodes.
+    /// Stop this daemon, or a group on all nodes.
     Stop(command::StopArgs),
     /// Start a group that was stopped with `stop --group`.
     Start(command::StartArgs),
@@ -173,7 +173,7 @@ enum CliCommand {
     Link(link::LinkArgs),
     /// Write a first latido.toml, for a manual set-up.
     Init(init::InitArgs),
-    /// Find problems of this machine and show how to fix them.
+    /// Check this machine for problems and show the fixes.
     Doctor(doctor::DoctorArgs),
     /// Test links, switchovers and fencing on a running cluster.
     Drill(drill::DrillArgs),

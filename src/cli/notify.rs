@@ -63,7 +63,7 @@ pub(super) fn run(args: &NotifyArgs) -> ExitCode {
 fn known(client: &mut Client) -> Result<DeskReport, CommandError> {
     let known = client.desk()?;
     if known.desk.notify.is_empty() {
-        let why = "no notifications are configured; add a [[notify]], then run `latido reload` \
+        let why = "no notifications are configured; add a [[notify]], then run `latido apply` \
                    (see docs/notifications.md)";
         return Err(CommandError::Failed(why.to_owned()));
     }
@@ -168,7 +168,7 @@ fn test(place: &Path) -> Result<String, CommandError> {
         super::show(&format!("FAILED  {label}: {why}\n"));
     }
     match failed + waiting.len() {
-        0 => Ok(format!("all {all} work; check that the message arrived")),
+        0 => Ok(format!("{all} of {all} sent; check that the message arrived")),
         bad => Err(CommandError::Failed(format!("{bad} of {all} failed; the lines above say why"))),
     }
 }

@@ -99,8 +99,11 @@ fn pair(args: &PairArgs) -> Result<String, String> {
     if args.dry_run {
         return Ok("dry run, nothing was changed".to_owned());
     }
-    if !args.yes && plan.changes_something() {
-        prompt::ask()?;
+    if plan.changes_something() {
+        if !args.yes {
+            prompt::ask()?;
+        }
+        progress(format_args!("Setting up. Ctrl-C undoes all changes."));
     }
     let carry_out = || {
         plan.machines.iter().try_for_each(install::write_files)?;

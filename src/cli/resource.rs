@@ -20,7 +20,8 @@ const LOOK: std::time::Duration = std::time::Duration::from_millis(50);
 
 const AFTER: &str = "\
 A failed resource is restarted on the same node, along with those after it in its group. The group
-moves to another node if that does not help, or after `restarts` restarts within `restart_window`.
+moves to another node if that does not help, or if it restarts too often (see `restarts` and
+`restart_window`).
 
 Examples:
   latido resource list

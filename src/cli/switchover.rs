@@ -1,5 +1,5 @@
 //! `latido switchover`: a planned move of groups, from either node of a pair.
-use super::command::{CommandError, WaitArgs, conclude_as, force, move_groups};
+use super::command::{CommandError, GroupArgs, WaitArgs, conclude_as, force, move_groups};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, Order};
 use std::process::ExitCode;
@@ -18,13 +18,9 @@ Exit codes: 0 moved, 1 refused or failed, 3 no daemon is running";
 #[derive(clap::Args)]
 #[command(after_help = AFTER)]
 pub(super) struct SwitchoverArgs {
-    /// The groups to move
-    #[arg(value_name = "GROUP")]
-    groups: Vec<String>,
-    /// The same as GROUP; may be repeated
-    #[arg(long, value_name = "NAME")]
-    group: Vec<String>,
-    /// Move the groups, by default all, to this node
+    #[command(flatten)]
+    groups: GroupArgs,
+    /// The destination; without GROUP, all groups move there
     #[arg(long, value_name = "NODE")]
     to: Option<String>,
     /// Move the groups even if their newest files cannot be copied first
@@ -40,7 +36,7 @@ pub(super) fn run(args: &SwitchoverArgs) -> ExitCode {
 
 fn switch_over(args: &SwitchoverArgs) -> Result<String, CommandError> {
     let report = Client::connect(&args.patience.place.runtime_dir)?.status()?;
-    let names = [&args.groups[..], &args.group[..]].concat();
+    let names = args.groups.names();
     let to = args.to.as_deref().map(str::to_ascii_lowercase);
     let moves = plan(&report, &names, to.as_deref()).map_err(CommandError::Failed)?;
     let mut done = Vec::new();
@@ -58,7 +54,7 @@ fn switch_over(args: &SwitchoverArgs) -> Result<String, CommandError> {
 /// The groups that leave this node, and those that come here.
 fn plan(report: &Report, names: &[String], to: Option<&str>) -> Result<[Vec<String>; 2], String> {
     if let Some(name) = names.iter().find(|name| report.groups.iter().all(|it| it.name != **name)) {
-        return Err(format!("unknown group {name}: see `latido status`"));
+        return Err(format!("unknown group {name}: see `latido status`; a node goes after --to"));
     }
     if let Some(node) = to.filter(|node| report.nodes.iter().all(|it| it.name != *node)) {
         return Err(format!("unknown node {node}: see `latido status`"));

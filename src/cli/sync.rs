@@ -231,7 +231,7 @@ fn status(runtime_dir: &Path, json: bool) -> CommandResult {
     }
     if report.syncs.is_empty() {
         let why =
-            "file sync is not configured: add a [[sync]] (docs/sync.md), then run `latido reload`";
+            "file sync is not configured: add a [[sync]] (docs/sync.md), then run `latido apply`";
         return Err((super::FAILED, why.to_owned()));
     }
     let mut text = String::new();

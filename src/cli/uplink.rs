@@ -221,7 +221,7 @@ mod tests {
         };
         let text = screen(&report);
         assert!(text.starts_with("using lte for 2 min"), "{text}");
-        assert!(text.contains(&format!("not the best one: fibre: {line}")), "{text}");
+        assert!(text.contains(&format!("not the preferred uplink: fibre: {line}")), "{text}");
         assert!(text.contains("\n  fibre  eth0 via 192.0.2.1, down for 60 s: "), "{text}");
         assert!(text.contains("\n* lte    eth0"), "{text}");
         let lost = UplinksReport { none: Some("fibre: dead".into()), ..report };

@@ -110,6 +110,7 @@ mod tests {
             ("--yes pair status", "pair --yes status"),
             ("sync list", "sync status"),
             ("list", "status"),
+            ("--wait 5 start web", "start --wait 5 web"),
         ] {
             assert_eq!(parse(one), parse(other), "{one}");
         }

@@ -104,7 +104,7 @@ pub(crate) fn host_name() -> String {
 }
 
 /// The index of the node with this name. Either name may have a domain that the other lacks.
-pub(crate) fn position_of(nodes: &[String], name: &str) -> Option<usize> {
+pub fn position_of(nodes: &[String], name: &str) -> Option<usize> {
     let lower = name.trim().to_ascii_lowercase();
     let place = |wanted: &str| nodes.iter().position(|node| node == wanted);
     let short = lower.split('.').next().unwrap_or("");

@@ -68,7 +68,7 @@ pub use fence::{
 pub use health::HealthLimits;
 pub use hooks::EVENTS;
 pub use hooks::Hooks;
-pub use identity::{HA_DIR, LATIDO_TOML};
+pub use identity::{HA_DIR, LATIDO_TOML, position_of};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{desk_key, monitor_key, sync_key};
 pub use latido::per_node::{key_file_of, per_node_value, rename_ports};

@@ -190,7 +190,7 @@ pub fn set_up(
 fn begin(settings: &SyncSettings) -> Result<(), String> {
     if settings.syncs.is_empty() {
         return Err(
-            "the configuration has no [[sync]]: add one, then run `latido reload`".to_owned()
+            "the configuration has no [[sync]]: add one, then run `latido apply`".to_owned()
         );
     }
     if settings.keys.is_empty() {

@@ -1,9 +1,29 @@
 //! The reload of one node after the other, with a rollback on all of them if a group suffers.
-use super::{ApplyArgs, ApplyTarget};
+use super::{ApplyArgs, ApplyTarget, NOT_RUNNING, SKIPPED};
 use crate::cli::remote::{AgentSession, ConfigSummary, FileContents, finish, progress, wait_until};
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, Report};
 use latido_platform::sort::SharedSort;
+
+const STILL_EDITED: &str = "Nothing was applied, but this node reads its file at the next start.";
+
+fn retry_hint(local: &ApplyTarget<'_>) -> String {
+    let edited = local.edited_path();
+    format!(
+        "The old file is restored. Your edits are in {edited}\nTo retry: latido apply --file {edited}"
+    )
+}
+
+/// Restores this node's file after a failed check, or the node might not start after a reboot.
+/// Returns the complete error.
+pub(super) fn reject(local: &ApplyTarget<'_>, why: &str, args: &ApplyArgs) -> String {
+    let restore = || save_edits(std::slice::from_ref(local), &local.on_disk);
+    match args.file {
+        Some(_) => format!("{why}\nNothing was changed."),
+        None if !args.dry_run && restore() == Ok(true) => format!("{why}\n{}", retry_hint(local)),
+        None => format!("{why}\n{STILL_EDITED}"),
+    }
+}
 
 pub(super) fn run(
     targets: &[ApplyTarget<'_>],
@@ -11,12 +31,17 @@ pub(super) fn run(
     summary: &ConfigSummary,
     args: &ApplyArgs,
 ) -> Result<(), String> {
-    let saved = save_edits(targets, new)?;
+    let saved = save_edits(targets, new).map_err(|why| format!("{why}\n{STILL_EDITED}"))?;
+    let (local, edited) = (&targets[0], targets[0].edited_path());
+    if saved {
+        progress(format_args!("Applying. After an interruption, your edits are in {edited}"));
+    }
     // Owners first: they show whether the file works while the standby still has the old one.
     let mut order: Vec<&ApplyTarget<'_>> = targets.iter().collect();
     order.shared_sort_by_key(|target| !target.status.as_ref().is_some_and(owns_a_group));
     let update_all = || {
         for target in &order {
+            keep_records(target, new, &args.without)?;
             update(target, new, args.wait)?;
             let expect =
                 Expectation { checks: &summary.checks, new_groups: false, recovers: false };
@@ -27,7 +52,6 @@ pub(super) fn run(
         order.iter().try_for_each(|target| verify(target, &expect, args.wait))
     };
     let machines: Vec<&AgentSession> = order.iter().map(|target| target.machine).collect();
-    let (local, edited) = (&targets[0], targets[0].edited_path());
     let Err(mut why) = finish(&machines, update_all()) else {
         if local.machine.read(&edited)?.is_some_and(|file| file.bytes == new.bytes) {
             local.machine.run(&["rm", "--", &edited])?;
@@ -42,7 +66,7 @@ pub(super) fn run(
         why += &format!("\nAfter the rollback: {still}. See `latido status`.");
     }
     if saved {
-        why += &format!("\nYour edits are in {edited}. To retry: latido apply --file {edited}");
+        why += &format!("\n{}", retry_hint(local));
     }
     Err(why)
 }
@@ -60,7 +84,7 @@ fn save_edits(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<bool, S
         let is_local = machine.destination.is_none();
         // Without a daemon here, the peer's file is the only record of the old one.
         let peer = targets.get(1).filter(|_| is_local && on_disk.bytes == new.bytes);
-        let old = loaded.as_ref().or(peer.map(|it| it.loaded.as_ref().unwrap_or(&it.on_disk)));
+        let old = loaded.as_ref().or(peer.map(ApplyTarget::old_file));
         if let Some(old) = old.filter(|old| old.bytes != on_disk.bytes) {
             let edited = target.edited_path();
             machine.write(&edited, on_disk)?;
@@ -77,6 +101,22 @@ fn save_edits(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<bool, S
     Ok(saved_here)
 }
 
+/// Keeps the previous file, and the list of nodes that still have an older one.
+fn keep_records(
+    target: &ApplyTarget<'_>,
+    new: &FileContents,
+    skipped: &[String],
+) -> Result<(), String> {
+    let (machine, skipped) = (target.machine, FileContents::new(&skipped.join("\n"), 0o644));
+    if target.old_file().bytes != new.bytes {
+        machine.write(&format!("{}.previous", target.path), target.old_file())?;
+    }
+    if machine.read(SKIPPED)?.unwrap_or_default().bytes != skipped.bytes {
+        machine.write(SKIPPED, &skipped)?;
+    }
+    Ok(())
+}
+
 fn update(target: &ApplyTarget<'_>, new: &FileContents, seconds: u32) -> Result<(), String> {
     let ApplyTarget { machine, path, on_disk, status, .. } = target;
     // The file may contain passwords: the stricter permissions win.
@@ -84,7 +124,7 @@ fn update(target: &ApplyTarget<'_>, new: &FileContents, seconds: u32) -> Result<
     let Some(status) = status else {
         machine.write(path, &file)?;
         machine.run(&["latido", "check", "--config", path])?;
-        progress(format_args!("{}: file written; Latido is not running there", machine.name));
+        progress(format_args!("{}: file written; {NOT_RUNNING}", machine.name));
         return Ok(());
     };
     let (daemon, wait) = (format!("--runtime-dir={}", machine.runtime_dir), seconds.to_string());

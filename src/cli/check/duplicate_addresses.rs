@@ -1,6 +1,6 @@
 //! Duplicate address detection on the LAN for the configured addresses (RFC 5227).
 use super::interfaces::LocalNetwork;
-use super::local_machine::HostFinding;
+use super::local_machine::{AddressProbe, HostFinding};
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
 use latido_platform::neighbour::{self, ARP_SENDER_AT, ETHERTYPE_ARP};
 use latido_platform::{packet, process};
@@ -15,13 +15,20 @@ const QUESTIONS: u32 = 3;
 const PATIENCE: Duration = Duration::from_millis(200);
 const FRAME_MAX: usize = 128;
 
-/// Addresses that another host uses. Skipped while a cluster runs here, since it may own them, and
-/// without permission to open a packet socket.
-pub(super) fn taken(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Vec<HostFinding> {
+/// Floating addresses that another machine uses. Probing needs permission to open a packet socket.
+pub(super) fn taken(
+    config: &NodeConfig,
+    node: usize,
+    here: &LocalNetwork,
+    probe: AddressProbe<'_>,
+) -> Vec<HostFinding> {
     let groups = config.groups.iter().filter(|group| group.prefer.contains(&node));
     let wanted = groups.flat_map(|group| &group.resources).filter_map(|resource| {
         let ResourceSpec::Address(address) = &resource.kind else { return None };
-        place(address, here)
+        match probe {
+            AddressProbe::Except(owned) if owned.contains(&address.address.to_string()) => None,
+            _ => place(address, here),
+        }
     });
     let mut places: Vec<(u32, [u8; 6], Vec<Ipv4Addr>)> = Vec::new();
     for (index, mac, address) in wanted {
@@ -30,7 +37,7 @@ pub(super) fn taken(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Ve
             None => places.push((index, mac, vec![address])),
         }
     }
-    if places.is_empty() || cluster_runs() {
+    if places.is_empty() || matches!(probe, AddressProbe::UnlessRunning) && cluster_runs() {
         return Vec::new();
     }
     let others = other_nodes(config);
@@ -58,7 +65,7 @@ pub(super) fn taken(config: &NodeConfig, node: usize, here: &LocalNetwork) -> Ve
 fn say(address: Ipv4Addr, mac: [u8; 6]) -> HostFinding {
     let mac = neighbour::show(mac);
     let message = format!("{address} is already in use by {mac}");
-    let cure = "choose an unused address, unless that is the other node and it owns the group";
+    let cure = "choose an unused address (ignore this if another node is running the group)";
     HostFinding::warning(&address.to_string(), message, cure)
 }
 

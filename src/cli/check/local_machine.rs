@@ -17,12 +17,13 @@ pub(super) struct HostFinding {
     pub(super) cure: String,
 }
 
-/// Whether to probe the LAN for machines that use a floating address.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::cli) enum AddressProbe {
-    Send,
-    /// Another node may own the addresses.
-    Skip,
+/// The floating addresses for which to search the LAN. One that a node owns is not a conflict.
+#[derive(Clone, Copy)]
+pub(in crate::cli) enum AddressProbe<'a> {
+    /// All, unless a cluster is running here.
+    UnlessRunning,
+    /// All but these.
+    Except(&'a [String]),
 }
 
 impl HostFinding {
@@ -68,7 +69,8 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
             let pair = format!("{key} = \"{name}\"");
             let word = if text.contains(&pair) { pair } else { name };
             let message = format!("group {}: {}", group.name, obstacle.why);
-            let fix = "fix that or correct this entry; otherwise a takeover fails on this node";
+            let fix =
+                "repair this node or correct the entry; otherwise a takeover fails on this node";
             found.push(HostFinding::warning(&word, message, fix));
         }
     }
@@ -80,7 +82,7 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
 pub(in crate::cli) fn look(
     config: &NodeConfig,
     node: usize,
-    probe: AddressProbe,
+    probe: AddressProbe<'_>,
 ) -> (Vec<Diagnostic>, Vec<String>) {
     let mut found = Vec::new();
     let mut notes = Vec::new();
@@ -94,9 +96,7 @@ pub(in crate::cli) fn look(
     if let Some(here) = interfaces::LocalNetwork::look(config) {
         found.extend(interfaces::look(config, &here));
         found.extend(direct_links::look(config, &here));
-        if probe == AddressProbe::Send {
-            found.extend(duplicate_addresses::taken(config, node, &here));
-        }
+        found.extend(duplicate_addresses::taken(config, node, &here, probe));
         found.extend(uplink::look(config, node, &here));
         notes.extend(interfaces::on_loopback(config, &here));
     }

@@ -275,17 +275,23 @@ impl<'a> PairPlan<'a> {
         if witness.config.is_some() && self.source.is_some() {
             return Ok(());
         }
-        let other_key = machine.read(KEYS_FILE)?.is_some_and(|own| own.bytes != key.bytes);
-        if witness.config.is_some() || other_key {
-            return Err(machine
-                .error("it belongs to another cluster. To share a witness, see docs/witness.md"));
-        }
         let text = format!(
             "name = {}\n\n[[cluster]]\nname = {}\nkeys = \"{KEYS_FILE}\"\n\n{link}interface = {}\n",
             toml_string(&machine.name),
             toml_string(&summary.cluster),
             toml_string(&discovery::lan_port(machine, survey, true)?.name),
         );
+        let in_use = match &witness.config {
+            // An interrupted run leaves this very file, and a unit that is not enabled.
+            Some(own) => own.bytes != text.as_bytes() || witness.enabled || witness.running,
+            None => machine.read(KEYS_FILE)?.is_some_and(|own| own.bytes != key.bytes),
+        };
+        if in_use {
+            return Err(machine.error(
+                "/etc/latido has the files of another cluster. Remove them, or see docs/witness.md \
+                 to share a witness",
+            ));
+        }
         witness.needs(KEYS_FILE, key)?;
         witness.needs(WITNESS_TOML, &FileContents::new(&text, 0o644))
     }
@@ -299,7 +305,7 @@ impl<'a> PairPlan<'a> {
     /// A pair that is already in service is not interrupted for a test.
     pub(super) fn tests_switchover(&self) -> bool {
         let in_service = self.source.is_some() && self.machines[..2].iter().any(|it| it.enabled);
-        !in_service && !self.summaries[0].syncs_files
+        !in_service && !self.summaries[0].syncs_files()
     }
 
     pub(super) fn changes_something(&self) -> bool {

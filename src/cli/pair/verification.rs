@@ -1,6 +1,6 @@
 //! The tests of `latido pair`: of the machines before the start, and of the running pair after it.
 use super::plan::PairPlan;
-use crate::cli::remote::{Scrutiny, progress, wait_until};
+use crate::cli::remote::{ConfigSummary, Scrutiny, progress, wait_until};
 use crate::cli::status::health_line;
 use latido_api::health::HealthState;
 use latido_api::report::NodeReport;
@@ -11,11 +11,17 @@ const SERVE_SECONDS: u32 = 90;
 
 /// Runs `check` and `doctor` on the nodes that are to be started.
 pub(super) fn examine(plan: &PairPlan<'_>, force: bool) -> Result<(), String> {
-    let how = if plan.source.is_none() { Scrutiny::NewCluster } else { Scrutiny::NewNode };
+    let ConfigSummary { nodes, addresses, .. } = &plan.summaries[0];
+    let may_serve = nodes.len() > 2 || plan.machines[..2].iter().any(|node| node.running);
+    let how =
+        Scrutiny { doctor: true, owned: if may_serve { addresses.clone() } else { Vec::new() } };
     let mut problems = 0;
     for (index, node) in plan.machines[..2].iter().enumerate().filter(|(_, node)| !node.running) {
-        match node.machine.examine(&plan.draft(index), None, how)? {
-            0 => progress(format_args!("{}: check and doctor passed", node.machine.name)),
+        match node.machine.examine(&plan.draft(index), None, &how)? {
+            0 => progress(format_args!(
+                "{}: `latido check` and `latido doctor` passed",
+                node.machine.name
+            )),
             found => problems += found,
         }
     }
@@ -41,7 +47,7 @@ pub(super) fn verify(plan: &PairPlan<'_>) -> Result<(), String> {
             }))
         })?;
     }
-    if plan.summaries[0].syncs_files
+    if plan.summaries[0].syncs_files()
         && plan.summaries[0].nodes.len() == 2
         && plan.changes_something()
     {
@@ -100,7 +106,7 @@ pub(super) fn summary(plan: &PairPlan<'_>) -> Result<String, String> {
     lines.extend(status.problems.iter().map(|problem| format!("Problem: {problem}")));
     lines.extend(here.page_url.iter().map(|url| format!("Status page: {url}")));
     if here.nodes.len() > 2 {
-        let sync = if here.syncs_files { ", and `latido sync setup` on every node" } else { "" };
+        let sync = if here.syncs_files() { ", and `latido sync setup` on every node" } else { "" };
         lines.push(format!("Next: run `latido apply` here{sync}"));
     } else if plan.source.is_none() {
         lines.push("Next: add a service to /etc/latido/latido.toml and run `latido apply`".into());

@@ -30,7 +30,14 @@ pub(in crate::cli) struct ConfigSummary {
     pub(in crate::cli) checks: Vec<(String, usize)>,
     pub(in crate::cli) key_file: Option<String>,
     pub(in crate::cli) page_url: Option<String>,
-    pub(in crate::cli) syncs_files: bool,
+    /// The groups that have a `[[sync]]`.
+    pub(in crate::cli) synced: Vec<String>,
+}
+
+impl ConfigSummary {
+    pub(in crate::cli) fn syncs_files(&self) -> bool {
+        !self.synced.is_empty()
+    }
 }
 
 /// One node's end of a link.
@@ -45,14 +52,12 @@ pub(in crate::cli) struct LinkEnd {
 }
 
 /// The extent of an examination.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::cli) enum Scrutiny {
-    /// As `latido check`.
-    Check,
-    /// Also as `latido doctor`.
-    NewNode,
-    /// Also whether another machine uses a floating address.
-    NewCluster,
+#[derive(Clone, Serialize, Deserialize)]
+pub(in crate::cli) struct Scrutiny {
+    /// Whether to add the tests of `latido doctor` to those of `latido check`.
+    pub(in crate::cli) doctor: bool,
+    /// The floating addresses that a node may own now. All others must be unused.
+    pub(in crate::cli) owned: Vec<String>,
 }
 
 /// A finding of `check` or `doctor`.
@@ -122,7 +127,7 @@ pub(super) fn summarise(draft: &ConfigDraft) -> Result<ConfigSummary, String> {
         node: config.nodes[node].clone(),
         links: config.links.iter().map(link_end).collect(),
         key_file: key_file.map(|file| directory.join(file).display().to_string()),
-        syncs_files: !config.syncs.is_empty(),
+        synced: config.syncs.iter().map(|sync| sync.group.clone()).collect(),
         cluster: config.cluster.clone(),
         nodes: config.nodes.clone(),
         witnesses: config.witnesses.clone(),
@@ -156,11 +161,10 @@ pub(super) fn examine(draft: &ConfigDraft, how: Scrutiny) -> Result<Vec<Concern>
     for found in warnings {
         add(found.message, found.cure, found.stops_group);
     }
-    let probe = if how == Scrutiny::NewCluster { AddressProbe::Send } else { AddressProbe::Skip };
-    for found in machine_findings(&config, node, probe).0 {
+    for found in machine_findings(&config, node, AddressProbe::Except(&how.owned)).0 {
         add(found.message, found.cure, true);
     }
-    if how != Scrutiny::Check {
+    if how.doctor {
         let root = Path::new("/");
         for found in doctor::look(root, crate::setup::detect(root).1.as_ref(), Some(&config)) {
             if found.level >= FindingLevel::Warning {

@@ -178,7 +178,18 @@ impl AgentSession {
 
     /// The unified diff from the file at `path` to `new`.
     pub(in crate::cli) fn diff(&self, path: &str, new: &FileContents) -> Result<String, String> {
-        let command = owned(&["diff", "-uN", "-L", "old", "-L", "new", "--", path, "-"]);
+        let command = owned(&[
+            "diff",
+            "-uN",
+            "--strip-trailing-cr",
+            "-L",
+            "old",
+            "-L",
+            "new",
+            "--",
+            path,
+            "-",
+        ]);
         let request = AgentRequest::Run(command, new.bytes.clone(), COMMAND_SECONDS);
         Ok(self.call::<CommandOutput>(&request)?.text)
     }
@@ -212,9 +223,9 @@ impl AgentSession {
         &self,
         draft: &ConfigDraft,
         old: Option<&FileContents>,
-        how: Scrutiny,
+        how: &Scrutiny,
     ) -> Result<usize, String> {
-        let examine = |draft| self.call::<Vec<Concern>>(&AgentRequest::Examine(draft, how));
+        let examine = |draft| self.call::<Vec<Concern>>(&AgentRequest::Examine(draft, how.clone()));
         let old = old.map(|old| ConfigDraft { file: old.clone(), ..draft.clone() });
         let known = old.and_then(|old| examine(old).ok()).unwrap_or_default();
         let mut serious = 0;

@@ -29,6 +29,11 @@ fn judge(report: &Report) -> (PluginState, String) {
     let mut texts = report.problems.clone();
     let paused = report.nodes.iter().filter(|node| node.maintenance);
     texts.extend(paused.map(|node| format!("{} is in maintenance", node.name)));
+    // For a while after a start or a reload, a missing peer is not listed as a problem.
+    let absent = report.nodes.iter().chain(&report.witnesses).find(|it| !it.me && !it.is_heard());
+    if let Some(node) = absent.filter(|_| texts.is_empty()) {
+        texts.push(format!("no heartbeats arrive from {}", node.name));
+    }
     let blocked = !report.blocking.is_empty() || !report.rivals.is_empty();
     let state = if blocked || health().any(|it| it.is_alarming()) {
         PluginState::Critical
@@ -46,7 +51,7 @@ fn judge(report: &Report) -> (PluginState, String) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use latido_api::report::GroupReport;
+    use latido_api::report::{GroupReport, NodeReport};
 
     fn check(health: HealthState, problems: &[&str]) -> (u8, String) {
         let mut group = GroupReport { name: "web".into(), ..GroupReport::default() };
@@ -67,6 +72,10 @@ mod tests {
         assert_eq!(check(HealthState::Failing, &[]).0, 2);
         assert_eq!(check(HealthState::Down, &["x"]).0, 2);
         assert_eq!(check(HealthState::Unknown, &["x"]).0, 3);
+        assert_eq!(
+            output(&Ok(Report { nodes: vec![NodeReport::default()], ..Report::default() })).0,
+            1
+        );
         assert_eq!(output(&Err(ClientError::NotRunning("/x".into()))).0, 2);
         assert_eq!(output(&Err(ClientError::NotPermitted("/x".into()))).0, 3);
     }

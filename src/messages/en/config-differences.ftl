@@ -4,7 +4,8 @@ differs-setting = { $what } is { $here } here and { $there } on { $node }
 differs-group-setting = { $setting } of group { $group }
 differs-value-empty = none
 differs-value-missing = not set
-differs-fix-reload = Make both files match, then run `latido reload` on the changed node.
+differs-fix-reload = Run `latido apply` on the node with the right file. Or make both files match,
+    then run `latido reload` on the changed node.
 differs-fix-restart = Make both files match, then restart Latido on the changed node: run `latido stop` and
     start it again (`latido reload` rejects this change).
 differs-nodes = The node lists differ: { $what }.{ $majority ->

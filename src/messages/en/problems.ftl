@@ -2,7 +2,7 @@
 
 problem-sentence = { $text }.
 problem-unfit = { $node } is unhealthy: { $why }. Its groups move to another node if possible.
-problem-standby = { $node } is in standby and accepts no groups that another node can run. On that node, run
+problem-standby = { $node } is in standby and takes groups only as a last resort. On that node, run
     `latido status` to check its health, or leave standby with `latido failback`
 problem-condition-bad = { $name } is bad on { $node }{ $why ->
         [none] {""}

@@ -43,7 +43,7 @@ watchdog-service-line = service manager: { $line }
 watchdog-none = none; this machine reboots itself when a stop hangs, but nothing resets it when Latido itself
     hangs or is killed
 watchdog-service-restarts = the engine is killed and restarted if unresponsive for { $after }; this does not
-    reset the machine, and leases do not rely on it
+    reset the machine, so it does not replace a watchdog
 watchdog-problem-test = the watchdog is being tested: this machine is about to be reset.
 watchdog-problem-keepalive = cannot feed the watchdog ({ $error }): it is about to reset this machine. Check
     its driver.

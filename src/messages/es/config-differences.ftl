@@ -7,7 +7,8 @@ differs-group-setting = { $setting ->
     } del grupo { $group }
 differs-value-empty = ninguno
 differs-value-missing = sin definir
-differs-fix-reload = Iguale los dos archivos y después ejecute `latido reload` donde lo haya cambiado.
+differs-fix-reload = Ejecute `latido apply` en el nodo con el archivo correcto. O iguale los dos archivos
+    y después ejecute `latido reload` donde lo haya cambiado.
 differs-fix-restart = Iguale los dos archivos y reinicie Latido donde lo haya cambiado: allí `latido stop` y
     después arránquelo (`latido reload` no lo acepta).
 differs-nodes = Las listas de nodos difieren: { $what }.{ $majority ->

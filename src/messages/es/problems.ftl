@@ -2,7 +2,7 @@
 
 problem-sentence = { $text }.
 problem-unfit = { $node } no está en condiciones: { $why }. Sus grupos pasan a otro nodo, si alguno puede.
-problem-standby = { $node } está en reserva y no acepta grupos que otro nodo pueda ejecutar. Allí,
+problem-standby = { $node } está en reserva y solo acepta grupos como último recurso. Allí,
     `latido status` dice si está en condiciones; para terminar la reserva, allí: `latido failback`
 problem-condition-bad = { $name } está mal en { $node }{ $why ->
         [none] {""}

@@ -44,7 +44,7 @@ watchdog-service-line = gestor de servicios: { $line }
 watchdog-none = ninguno; esta máquina se reinicia sola cuando una parada se cuelga, pero nada la reinicia si
     el propio Latido se cuelga o lo matan
 watchdog-service-restarts = si el motor no responde durante { $after }, se termina y se reinicia; eso no
-    reinicia la máquina, y ninguna concesión depende de ello
+    reinicia la máquina, así que no sustituye a un watchdog
 watchdog-problem-test = se está probando el watchdog: esta máquina está a punto de reiniciarse.
 watchdog-problem-keepalive = no se pudo alimentar el watchdog ({ $error }): está a punto de reiniciar esta
     máquina. Revise su controlador.

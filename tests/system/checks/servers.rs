@@ -44,7 +44,7 @@ fn chrony_without_a_source_does_not_know_the_time() {
         &(start(123, "") + &start(124, "'local stratum 8'")),
     );
     let unsure = ["BAD", ":123", "server not synchronised"];
-    until_answered(&scene, &[unsure, ["well", ":124", "synchronised (stratum 8)"]]);
+    until_answered(&scene, &[unsure, ["OK", ":124", "synchronised (stratum 8)"]]);
 }
 
 #[test]
@@ -59,5 +59,5 @@ fn postscreen_is_waited_for_and_named() {
         postconf -F '*/*/chroot=n'; postfix start"#;
     let checks = r#"{ smtp = "127.0.0.1" }, { smtp = "10.77.0.1", timeout = "3s" }"#;
     let hasty = ["BAD", "10.77.0.1:25", "postscreen"];
-    until_answered(&scene(checks, POSTFIX), &[["well", "127.0.0.1:25", "mail.test"], hasty]);
+    until_answered(&scene(checks, POSTFIX), &[["OK", "127.0.0.1:25", "mail.test"], hasty]);
 }

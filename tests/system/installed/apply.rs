@@ -1,5 +1,5 @@
 //! `latido apply` over the real ssh, on a pair that serves with nginx.
-use super::lan::{FILE, LAPTOP, Lan, PAIR, PI};
+use super::lan::{FILE, LAPTOP, Lan, NAS, PAIR, PI};
 use super::machine::Machine;
 
 const RETRY: &str = "latido apply --file /etc/latido/latido.toml.edited";
@@ -43,16 +43,25 @@ fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
     let lan = Lan::new();
     let [laptop, pi] = serving_pair(&lan);
     let good = pi.config();
+    let _nas = lan.install(NAS);
     assert!(pi.succeeds("latido apply").contains("nothing to do"));
     for (bad, why) in [
         (good.replace("failback ", "failbak "), "/etc/latido/latido.toml:"),
         (good.replace("\"eth1\"", "\"eth7\""), "pi: problem"),
         (good.replace("\"nginx\"", "\"ngnix\""), "pi: problem"),
+        (good.replace("0.20/24", "0.4/24"), "192.168.0.4 is already in use"),
     ] {
         laptop.write(FILE, &bad);
-        assert!(laptop.fails("latido apply", why).contains("Nothing was changed"));
-        assert_eq!((laptop.config(), pi.config()), (bad, good.clone()));
+        assert!(laptop.fails("latido apply", why).contains(RETRY));
+        assert_eq!(laptop.does(&format!("cat {FILE}.edited")), bad);
+        both_run([&laptop, &pi], &good);
     }
+    laptop.fails("latido apply", RETRY);
+    pi.write(FILE, &format!("{good}# a colleague's edit\n"));
+    laptop.fails("latido apply", "other edits");
+    pi.write(FILE, &good);
+    laptop.write(FILE, &good.replace("laptop-pi", "shop"));
+    laptop.fails("latido apply", "stop Latido on all nodes");
     for (node, bad, why) in [
         (&laptop, good.clone() + group_on_pi(&pi, "false"), "extra"),
         (&pi, good.replace("20/\"", "20/missing\""), "404"),
@@ -63,10 +72,12 @@ fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
         assert_eq!(node.does(&format!("cat {FILE}.edited")), bad);
         both_run([&laptop, &pi], &good);
     }
-    let fixed = good + group_on_pi(&pi, "true");
+    let fixed = good.clone() + group_on_pi(&pi, "true");
     laptop.succeeds(RETRY);
     both_run([&laptop, &pi], &fixed);
-    assert_eq!(laptop.does("ls /etc/latido"), "keys\nlatido.toml\n");
+    assert_eq!(laptop.does("ls /etc/latido"), "keys\nlatido.toml\nlatido.toml.previous\n");
+    pi.succeeds(&format!("latido apply --file {FILE}.previous"));
+    both_run([&laptop, &pi], &good);
 }
 
 #[test]
@@ -88,6 +99,7 @@ fn a_lost_connection_restores_the_old_file_and_a_dead_node_catches_up() {
     laptop.fails("latido apply", "--without");
     laptop.succeeds("latido apply --without pi");
     let pi = lan.power_on(PI, disk);
+    pi.fails("latido apply", "updated while this node was down");
     laptop.succeeds("latido apply");
     both_run([&laptop, &pi], &new);
 }

@@ -135,7 +135,9 @@ impl Lan {
 
     /// Returns the machine's disk.
     pub(super) fn cut_power(&self, model: Model, machine: Machine) -> Arc<TempDir> {
-        // Its network goes first, so that it sends nothing while its processes are killed.
+        // Frozen first: it must neither notice the lost carrier nor close its connections.
+        let group = machine.control_group().expect("a control group");
+        std::fs::write(group.join("cgroup.freeze"), "1").expect("frozen");
         self.inside(&format!("ip link delete group {}", model.number));
         Arc::clone(&machine.dir)
     }

@@ -211,7 +211,7 @@ impl Drop for Machine {
 
 impl Machine {
     /// The control group that the script created.
-    fn control_group(&self) -> Option<PathBuf> {
+    pub(super) fn control_group(&self) -> Option<PathBuf> {
         let mounts = fs::read_to_string("/proc/mounts").ok()?;
         let mut mounts = mounts.lines().map(|line| line.split(' ').collect::<Vec<_>>());
         let root = mounts.find(|words| words.get(2) == Some(&"cgroup2"))?.get(1)?.to_string();

@@ -103,6 +103,8 @@ fn uploads_survive_a_switchover_and_a_replaced_node() {
     assert!(said.contains("moved to pi") && said.ends_with("\nhello\n"), "{said}");
 
     lan.cut_power(PI, pi);
+    laptop.write("/tmp/renamed", &laptop.config().replace("\"web\"", "\"shop\""));
+    laptop.fails("latido apply --file /tmp/renamed --without pi", "outdated files");
     let pi = lan.install(PI);
     pi.succeeds(recipe.split("```").nth(1).and_then(|it| it.strip_prefix("sh")).expect("a block"));
     follow(&page("replace-node.md"), &[&laptop, &pi]);

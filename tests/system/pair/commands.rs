@@ -144,7 +144,7 @@ fn refused_commands_say_why_and_change_nothing() {
     done(&scene, "laptop", &["stop"], "laptop has stopped");
     assert_eq!(now(&scene, "pi", "mail"), runs_on("pi"), "stop waited for the handover");
     refused(&scene, "pi", &["standby"], &["no other node can take", "must be alive"]);
-    refused(&scene, "pi", &["standby", "--group", "mail"], &["no other node can take mail"]);
+    refused(&scene, "pi", &["standby", "--group", "mail"], &["no other node can take over mail"]);
     refused(&scene, "pi", &["failback", "--group", "mail"], &["mail", "latido status"]);
     assert_eq!(now(&scene, "pi", "web"), runs_on("pi"));
     assert_eq!(now(&scene, "pi", "mail"), runs_on("pi"));
@@ -167,8 +167,8 @@ fn nothing_is_handed_to_a_node_that_has_just_fallen_silent() {
     scene.wait_status("pi", "laptop is late", |status| {
         (node_of(status, "laptop")?["state"] == "late").then_some(())
     });
-    refused(&scene, "pi", &["standby"], &["no other node can take web", "not late"]);
-    refused(&scene, "pi", &["standby", "--group", "web"], &["no other node can take web"]);
+    refused(&scene, "pi", &["standby"], &["no other node can take over web", "not late"]);
+    refused(&scene, "pi", &["standby", "--group", "web"], &["no other node can take over web"]);
     assert_eq!(node_of(&scene.status("pi"), "laptop").expect("it")["state"], "late", "not dead");
     // The same applies long after it has been declared dead.
     scene.settled("mail", "pi");
@@ -289,7 +289,7 @@ fn what_people_say_holds_until_they_say_otherwise() {
     reboot(&scene);
     scene.settled("mail", "pi");
     let (_, text) = scene.latido("pi", &["status"]);
-    assert!(text.contains("accepts no groups that another node can run"), "{text}");
+    assert!(text.contains("takes groups only as a last resort"), "{text}");
     done(&scene, "laptop", &["failback"], "mail runs on laptop");
     stays("after a reboot");
     // The other node is down, and learns of the change when it returns.

@@ -65,7 +65,7 @@ fn a_takeover_is_explained_and_replayed_to_the_same_decisions() {
     let (code, text, _) = explain(&scene, "laptop", &["--all"]);
     assert_eq!(code, 0, "{text}");
     println!("{text}");
-    assert!(text.contains("<- heartbeats of pi on ") && text.contains(": start web"), "{text}");
+    assert!(text.contains("<- heartbeats from pi on ") && text.contains(": start web"), "{text}");
 
     let event = scene.wait("the takeover in the history", || {
         let places = history::places(&state(&scene, "laptop"));
@@ -110,6 +110,9 @@ fn an_exported_record_replays_from_the_file_alone_and_has_no_key_in_it() {
     assert!(text.contains("the same decisions"), "{text}");
 
     let mut other = Dump::decode(&bytes).expect("a record");
+    other.head.version = "0.1.0".into();
+    fs::write(&file, other.encode()).expect("written");
+    assert_eq!(run(&["explain", "--record", &path]).0, 0, "the last release has the same format");
     other.head.version = "0.0.9".into();
     fs::write(&file, other.encode()).expect("written");
     let (code, _, errors) = run(&["explain", "--record", &path]);

@@ -34,7 +34,8 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
     let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
     assert_eq!(code, 0, "{text}");
     let why = "not the preferred uplink: fibre: its router responds, but no host beyond it does";
-    assert!(text.starts_with("using lte for ") && text.contains(why), "{text}");
+    let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(text.starts_with("using lte for ") && words.contains(why), "{text}");
     let own = "default via 192.168.1.1 dev eth0 \n";
     assert!(office.routing("pi").contains(own), "the machine's own route stays");
 

@@ -119,6 +119,6 @@ fn mail_goes_out_when_the_name_server_has_died_with_its_router() {
     office.leaves_by("pi", "lte");
     office.scene.wait("a mail to be taken", || {
         let (code, said) = office.scene.latido("pi", &["notify", "test"]);
-        (code == 0 && said.contains("all 1 work")).then_some(())
+        (code == 0 && said.contains("1 of 1 sent")).then_some(())
     });
 }
