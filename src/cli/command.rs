@@ -524,7 +524,7 @@ fn handed_over(group: &GroupReport, now: &Report, left: &mut bool) -> CommandSta
         }
         Some(_) if *left && group.state == Phase::Running => {
             return CommandState::Failed(format!(
-                "{name} came back to {}: it failed on the other node, or that node died; see that node's log",
+                "{name} came back to {}: the other node failed to run it, or died; see its log",
                 now.node
             ));
         }

@@ -14,6 +14,7 @@ use latido_lab::error::{ErrorContext, LabResult};
 use latido_lab::pair::{Pair, PairLink, PairSettings, StepResult};
 use latido_lab::{Switch, heartbeat, permission, process, wait};
 use latido_platform::signal::{self, Signals};
+use latido_platform::sort::CollectTree;
 use std::collections::BTreeMap;
 use std::io::{Write, stderr, stdout};
 use std::path::{Path, PathBuf};
@@ -340,5 +341,5 @@ fn used_since(
         let cpu = cpu.saturating_sub(before.get(name)?.0);
         Some((name.clone(), DaemonUsage { cpu, during, pss_kib: *pss_kib }))
     };
-    after.iter().filter_map(used).collect()
+    after.iter().filter_map(used).collect_tree()
 }

@@ -103,7 +103,7 @@ fn status(json: bool, place: &DaemonArgs) -> ExitCode {
     })
 }
 
-/// For `latido status`: which uplink is used, and why not the preferred uplink; nothing without uplinks.
+/// For `latido status`: which uplink is used, and why; nothing without uplinks.
 pub(super) fn line(report: &Report) -> String {
     let Some(uplinks) = &report.uplinks else { return String::new() };
     format!("\nINTERNET\n{}", summary(uplinks, &report.messages, Language::of_locale()))
@@ -225,6 +225,6 @@ mod tests {
         assert!(text.contains("\n  fibre  eth0 via 192.0.2.1, down for 60 s: "), "{text}");
         assert!(text.contains("\n* lte    eth0"), "{text}");
         let lost = UplinksReport { none: Some("fibre: dead".into()), ..report };
-        assert!(screen(&lost).starts_with("no uplink works: fibre: dead"));
+        assert!(screen(&lost).starts_with("all uplinks are down: fibre: dead"));
     }
 }

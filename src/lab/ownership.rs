@@ -142,7 +142,7 @@ fn held(holdings: &[Holding], from: Instant, to: Instant) -> HoldingStats {
             .filter(|one| one.from <= start && one.until.is_none_or(|until| until > start))
             .map(|one| one.node.as_str())
             .collect();
-        nodes.sort_unstable();
+        nodes.shared_sort();
         nodes.dedup();
         match nodes.len() {
             0 => held.nobody += length,

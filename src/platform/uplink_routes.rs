@@ -10,6 +10,7 @@
 //! already, so that a VPN's come first. Rules and routes bear this program's number
 //! (`ip rule show protocol 76`), and outlive it: whoever comes next finds them by it.
 use super::netlink::{NetlinkResult, NetlinkSocket, RoutingRule, TableRoute};
+use crate::sort::SharedSort;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// The table with the default route in use.
@@ -120,7 +121,7 @@ pub fn set_family_rules(
     // The new ones stand behind the old ones, and count as soon as those go: no packet finds none.
     wanted.iter().try_for_each(|rule| socket.add_rule(rule))?;
     // Those for all packets first, and last those that keep this machine's networks from the rest.
-    found.sort_by_key(|rule| (rule.longer_than.is_some(), rule.table != USED));
+    found.shared_sort_by_key(|rule| (rule.longer_than.is_some(), rule.table != USED));
     found.iter().try_for_each(|rule| socket.delete_rule(rule).map(drop))
 }
 

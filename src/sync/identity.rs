@@ -16,6 +16,7 @@ use super::{known_versions, programs};
 use latido_api::SyncSettings;
 use latido_config::{Durability, NewFile, SYNC_PORT, directory};
 use latido_messages::{Message, msg};
+use latido_platform::sort::SharedSort;
 use latido_platform::thread::lock;
 use std::fs;
 use std::io::ErrorKind;
@@ -60,7 +61,7 @@ pub(super) fn others(settings: &SyncSettings) -> Vec<&str> {
     let own = settings.members.iter().filter(|nodes| nodes.contains(&settings.node));
     let mut others: Vec<&str> =
         own.flatten().map(String::as_str).filter(|node| *node != settings.node).collect();
-    others.sort_unstable();
+    others.shared_sort();
     others.dedup();
     others
 }

@@ -5,6 +5,7 @@ use latido_messages::{Message, msg};
 use latido_platform::netlink::{
     Flags, IfAddress, Interface, Lifetime, NetlinkResult, NetlinkSocket, Scope, TableRoute,
 };
+use latido_platform::sort::SharedSort;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// The beginning of a way out.
@@ -124,7 +125,7 @@ impl NetSnapshot {
                 IpAddr::V4(_) => None,
             })
             .collect();
-        networks.sort_unstable();
+        networks.shared_sort();
         networks.dedup();
         Some(NextHop6 { route, networks })
     }

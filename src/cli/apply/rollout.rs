@@ -10,7 +10,8 @@ const STILL_EDITED: &str = "Nothing was applied, but this node reads its file at
 fn retry_hint(local: &ApplyTarget<'_>) -> String {
     let edited = local.edited_path();
     format!(
-        "The old file is restored. Your edits are in {edited}\nTo retry: latido apply --file {edited}"
+        "The old file is restored. Your edits are in {edited}\n\
+         To retry: latido apply --file {edited}"
     )
 }
 

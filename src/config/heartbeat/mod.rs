@@ -21,6 +21,7 @@ use super::keys::unauthenticated;
 use super::raw::{Raw, RawTiming};
 use super::watchdog::RawWatchdog;
 use super::{ConfigSource, KeyRing, Panel, Rule, WatchdogConfig, files};
+use latido_platform::sort::SharedSort;
 use std::time::Duration;
 
 pub(super) use hacf::HaCf;
@@ -116,7 +117,7 @@ fn watchdog(hacf: &HaCf, dead: Duration) -> Option<RawWatchdog> {
 /// Heartbeat clusters have no name, so one is derived from the node names.
 fn cluster_name(nodes: &[Located<String>]) -> String {
     let mut names: Vec<&str> = nodes.iter().map(|node| node.value.as_str()).collect();
-    names.sort_unstable();
+    names.shared_sort();
     format!("heartbeat:{}", names.join(","))
 }
 

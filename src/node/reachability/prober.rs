@@ -14,6 +14,7 @@ use latido_messages::{Message, msg};
 use latido_platform::neighbour::{AddressHolder, show};
 use latido_platform::netlink::{NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;
+use latido_platform::sort::SharedSort;
 use latido_platform::{clock, local_addresses, packet};
 use log::{debug, warn};
 use std::io;
@@ -298,7 +299,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             // What was just found out needs no questions of its own.
             self.shared.pinger.set();
         }
-        warnings.sort_unstable_by(|one, other| one.as_str().cmp(other));
+        warnings.shared_sort_by(|one, other| one.as_str().cmp(other));
         warnings.dedup();
         for warning in self.whereabouts.warn(warnings) {
             warn!(target: "reference", "{warning}");

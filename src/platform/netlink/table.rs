@@ -7,6 +7,7 @@ use super::route::{
     RTNEXTHOP, family,
 };
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NetlinkResult, NetlinkSocket};
+use crate::sort::SharedSort;
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -213,7 +214,7 @@ impl TableRoute {
         self.attributes.retain(|(known, _)| *known != kind);
         self.attributes.extend(value.map(|value| (kind, value)));
         // The kernel takes any order; so two that say the same are equal.
-        self.attributes.sort();
+        self.attributes.shared_sort();
     }
 
     fn set_ip(&mut self, kind: u16, address: Option<IpAddr>) {

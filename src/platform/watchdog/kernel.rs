@@ -1,6 +1,7 @@
 //! The kernel's watchdog devices: `ioctl(2)`, and what sysfs tells without opening one.
 use super::quirks::DriverQuirk;
 use super::{Driver, SOFTDOG, Support, WatchdogError, holder};
+use crate::sort::SharedSort;
 use latido_messages::msg;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
@@ -193,7 +194,7 @@ pub fn software() -> Option<PathBuf> {
     };
     let devices = std::fs::read_dir(CLASS).ok()?.flatten();
     let mut names: Vec<_> = devices.map(|entry| entry.file_name()).collect();
-    names.sort();
+    names.shared_sort();
     names
         .into_iter()
         .map(|name| (Path::new("/dev").join(&name), name))

@@ -1,6 +1,7 @@
 //! The meaning of each kind of event for notifications. Outages have a file of their own.
 use super::incident::{EventClass, EventWeight, IncidentEvent};
 use latido_api::history::Record;
+use latido_platform::sort::SharedSort;
 
 /// What an event does to the incidents.
 #[derive(Clone, Debug, PartialEq)]
@@ -111,7 +112,7 @@ fn data(record: &Record) -> Option<IncidentEvent> {
 /// A link is one thing, from whichever end it is seen; what is lost on one node is that node's.
 fn link(record: &Record) -> String {
     let mut ends = [record.node.as_str(), record.peer.as_deref().unwrap_or_default()];
-    ends.sort_unstable();
+    ends.shared_sort();
     let ends = ends.join(" ");
     format!("link:{}/{}", ends.trim(), record.link.as_deref().unwrap_or_default())
 }

@@ -6,6 +6,7 @@ use super::pending::IncidentUpdate;
 use super::snapshot::ServingSnapshot;
 use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
+use latido_platform::sort::SharedSort;
 
 /// The line, and how much it matters.
 pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance, Message) {
@@ -126,7 +127,7 @@ fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
     let mut owners: Vec<&str> = moved.iter().filter_map(|one| one.server()).collect();
     // It has served them between this death and an earlier one.
     owners.retain(|owner| *owner != node || incident.ended.is_some());
-    owners.sort_unstable();
+    owners.shared_sort();
     owners.dedup();
     let runs = owners.iter().map(|node| {
         let its = moved.iter().filter(|one| one.server() == Some(node));

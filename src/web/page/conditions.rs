@@ -5,6 +5,7 @@ use crate::view::View;
 use latido_api::report::Report;
 use latido_api::{ConditionReport, Quality};
 use latido_messages::{Language, msg};
+use latido_platform::sort::SharedSort;
 use maud::{Markup, html};
 
 pub(super) fn section(view: &View, language: Language) -> Markup {
@@ -14,7 +15,7 @@ pub(super) fn section(view: &View, language: Language) -> Markup {
         })
     };
     let mut names: Vec<&str> = said().map(|(_, condition)| condition.name.as_str()).collect();
-    names.sort_unstable();
+    names.shared_sort();
     names.dedup();
     html! { @if !names.is_empty() { section.conditions {
         h2 { (say!(language, page_conditions)) }

@@ -151,7 +151,8 @@ fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
     let Some(mut back) = again.config else {
         panic!("what was written is refused: {:?}\n{written}", again.diagnostics);
     };
-    back.source = config.source.clone();
+    // The written file has only one node's values. The engine stores these two beside it.
+    (back.source, back.shared_digest) = (config.source.clone(), config.shared_digest);
     assert_eq!(&back, config, "{written}");
     said
 }

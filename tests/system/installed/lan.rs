@@ -20,6 +20,7 @@ pub(super) const FILE: &str = "/etc/latido/latido.toml";
 const HOSTS: &str =
     "127.0.0.1 localhost\n192.168.0.2 laptop\n192.168.0.3 pi\n192.168.0.4 nas ntfy.sh\n";
 const FIRST_BOOT: &str = "set -e
+    rm -rf /etc/latido /var/lib/latido /usr/bin/latido
     useradd -m -s /bin/bash ana; echo 'ana:it is $ecret' | chpasswd
     install -d -o ana -m 700 ~ana/.ssh
     install -o ana -m 600 /opt/id ~ana/.ssh/id_ed25519

@@ -6,11 +6,10 @@ use serde_json::Value;
 
 /// Everything of Latido on a machine: files, processes, addresses, and the interfaces that are up.
 fn traces(machine: &Machine) -> String {
-    let places = "/etc /usr/bin /var/tmp /var/lib/latido";
-    machine.does(&format!(
-        "find {places} -path '*latido*' -o -path '/var/tmp/tmp.*' 2>/dev/null | sort
-         pgrep -c latido; ip -br -4 address | cut -c32-; ip -o link show up | cut -d: -f2"
-    ))
+    machine.does(
+        "find /etc /usr/bin /var/lib/latido -path '*latido*' 2>/dev/null | sort; echo /var/tmp/tmp.*
+         pgrep -a latido; ip -br -4 address | cut -c32-; ip -o link show up | cut -d: -f2",
+    )
 }
 
 fn status(machine: &Machine) -> Value {
@@ -84,7 +83,13 @@ fn a_failed_or_interrupted_run_leaves_nothing_and_can_be_repeated() {
         pi.write("/run/systemd/system/latido.service.d/test.conf", &text);
     };
     let before = [&laptop, &pi].map(traces);
-    let unchanged = || laptop.until("rolled back", || [&laptop, &pi].map(traces) == before);
+    let unchanged = || {
+        laptop.until("rolled back", || {
+            let now = [&laptop, &pi].map(traces);
+            println!("{now:?}");
+            now == before
+        })
+    };
     laptop.fails("latido pair pi", "--address");
     laptop.fails("latido pair laptop --address 192.168.0.20", "called laptop");
     laptop.fails("latido pair pi --address 192.168.0.3/24", "in use");
