@@ -1,4 +1,4 @@
-//! The health of a group in a report. Every view shows this one; the core computes it.
+//! The health of a group in a report. The core computes it, and every view shows the same value.
 use super::report::{GroupReport, Report};
 use super::states::StateWord;
 use super::{Names, span_message};
@@ -9,47 +9,47 @@ use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
-/// Whether a group's clients are served. Nodes that hear each other report the same.
+/// Whether a group's clients are served. Connected nodes report the same health.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct HealthReport {
-    /// serving, starting, failing, down, stopped or unknown. Earlier releases say nothing.
+    /// serving, starting, failing, down, stopped or unknown. Earlier releases omit it.
     pub state: StateWord<HealthState>,
     /// Why it is not serving, in one word: docs/health.md.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reason: String,
-    /// The same in a few words, without the group's name: `nginx fails its check on pi`.
+    /// The reason as a phrase, without the group's name: `nginx fails its check on pi`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub why: String,
-    /// Seconds since the outage began, or since the group has been serving.
+    /// Seconds since the outage began, or since the group started serving.
     pub since_s: u64,
-    /// The outage was asked for: a switchover, a stop, a restart by hand.
+    /// The outage is planned: a switchover, a stop or a manual restart.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub planned: bool,
 }
 
 impl HealthReport {
-    /// Whether an earlier release has made the report.
+    /// Whether the report comes from an earlier release, which omits the state.
     pub fn is_unsaid(&self) -> bool {
         self.state.is_unsaid()
     }
 
-    /// Whether clients are without service, and nobody has stopped the group on purpose.
+    /// Whether clients are without service although the group was not stopped on purpose.
     pub fn is_outage(&self) -> bool {
         use HealthState::{Down, Failing, Starting};
         matches!(self.state.known(), Some(Starting | Failing | Down))
     }
 
-    /// Whether that needs attention: it is no switchover or restart of a few seconds.
+    /// Whether there is an outage that needs attention, unlike a brief switchover or restart.
     pub fn is_alarming(&self) -> bool {
         self.is_outage() && (!self.planned || self.since_s >= PLANNED_GRACE_S)
     }
 }
 
-/// A planned outage that takes so many seconds is a problem and an incident like any other.
+/// After this many seconds, a planned outage counts as a problem and an incident.
 pub const PLANNED_GRACE_S: u64 = 10;
 
-/// The word of a reason in reports and events.
+/// The keyword for a reason in reports and events.
 pub fn reason_word(reason: HealthReason) -> &'static str {
     match reason {
         HealthReason::Check(_) => "check",
@@ -75,13 +75,13 @@ pub fn reason_word(reason: HealthReason) -> &'static str {
     }
 }
 
-/// Whether an outage that has this word as its cause was asked for.
+/// Whether an outage with this cause is planned.
 pub fn is_planned(cause: &str) -> bool {
     ["starting", "restart", "hand-over", "connected", "shutdown", "by-hand", "boot"]
         .contains(&cause)
 }
 
-/// A reason in a few words.
+/// A short description of a reason.
 pub fn reason_message(
     reason: HealthReason,
     (group, owner): (GroupId, Option<NodeId>),
@@ -90,7 +90,7 @@ pub fn reason_message(
     let node = owner.map(|node| names.node(node));
     let name = |place: u16| {
         let resources = names.resources.get(group.index());
-        // The owner may already have a newer file with more resources.
+        // The owner may already have a newer configuration with more resources.
         let number = || format!("#{}", usize::from(place) + 1);
         resources.and_then(|all| all.get(usize::from(place))).cloned().unwrap_or_else(number)
     };

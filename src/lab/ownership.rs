@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// An address at a node for a while.
+/// A period during which a node held an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holding {
     /// The node.
@@ -19,11 +19,11 @@ pub struct Holding {
     pub address: IpAddr,
     /// The index of its interface.
     pub interface: u32,
-    /// The length of its prefix: one address may stand there with two, while that is changed.
+    /// The prefix length. While it is being changed, the address may be assigned with both lengths.
     pub prefix: u8,
-    /// Since when.
+    /// The start of the period.
     pub from: Instant,
-    /// Until when; `None`: still.
+    /// The end of the period, or `None` if the address is still held.
     pub until: Option<Instant>,
 }
 
@@ -33,19 +33,19 @@ pub struct Ownership {
     holdings: Arc<Mutex<Vec<Holding>>>,
 }
 
-/// How an address was held in some period.
+/// Ownership statistics of an address over a period.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct HoldingStats {
-    /// For how long two or more nodes had it, in all.
+    /// The total time during which two or more nodes held it.
     pub both: Duration,
-    /// For how long no node had it, in all.
+    /// The total time during which no node held it.
     pub nobody: Duration,
-    /// How often a node that had it not got it.
+    /// How many times a node acquired it.
     pub arrivals: usize,
 }
 
 impl Ownership {
-    /// Every holding of an address, in the order of their beginnings.
+    /// Every period during which an address was held, ordered by start time.
     pub fn of(&self, address: IpAddr) -> Vec<Holding> {
         self.lock().iter().filter(|holding| holding.address == address).cloned().collect()
     }
@@ -56,12 +56,12 @@ impl Ownership {
         self.lock().iter().filter(open).map(|holding| holding.node.clone()).collect()
     }
 
-    /// How an address was held from `from` until `to`.
+    /// The ownership statistics of an address between `from` and `to`.
     pub fn held(&self, address: IpAddr, from: Instant, to: Instant) -> HoldingStats {
         held(&self.of(address), from, to)
     }
 
-    /// Listens in a node's namespace, which must have no addresses yet.
+    /// Monitors address changes in a node's namespace, which must have no addresses yet.
     pub(super) fn watch(&self, node: &str, namespace: &Namespace) -> LabResult<AddressWatcher> {
         let stop = rustix::event::eventfd(0, EventfdFlags::CLOEXEC).doing("watching addresses")?;
         let stop = Arc::new(stop);
@@ -116,7 +116,7 @@ impl Ownership {
                 holdings.push(Holding { node, address, interface, prefix, from: now, until: None });
             }
             (Some(open), false) => open.until = Some(now),
-            // A refreshed lifetime, or the end of something that began before us.
+            // A refreshed lifetime, or the removal of an address added before monitoring began.
             _ => {}
         }
     }
@@ -127,7 +127,7 @@ impl Ownership {
 }
 
 fn held(holdings: &[Holding], from: Instant, to: Instant) -> HoldingStats {
-    // Every moment at which something changes, and the period's ends.
+    // The time of every change, plus the start and end of the period.
     let mut moments = vec![from, to];
     for holding in holdings {
         moments.extend([Some(holding.from), holding.until].into_iter().flatten());
@@ -154,7 +154,7 @@ fn held(holdings: &[Holding], from: Instant, to: Instant) -> HoldingStats {
     held
 }
 
-/// The listening in one boot of a node.
+/// The address monitor for one boot of a node.
 #[derive(Debug)]
 pub(super) struct AddressWatcher {
     history: Ownership,
@@ -164,12 +164,12 @@ pub(super) struct AddressWatcher {
 }
 
 impl AddressWatcher {
-    /// The node is off since `at`: it has no addresses any more.
+    /// Records that the node lost power, and with it all addresses, at `at`.
     pub(super) fn power_off(mut self, at: Instant) {
         self.end();
         let mut holdings = self.history.lock();
         for holding in holdings.iter_mut().filter(|holding| holding.node == self.node) {
-            // What was noted after the cut never reached the cable.
+            // Changes recorded after the power cut were never visible on the network.
             holding.until = Some(holding.until.map_or(at, |until| until.min(at)).max(holding.from));
         }
     }

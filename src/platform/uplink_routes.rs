@@ -1,52 +1,52 @@
 //! Routing of this machine's Internet traffic through one of several routers, without changing the
 //! existing routes.
 //!
-//! As wg-quick(8) does it: rules before that of the main table look there for everything but the
-//! default route, and then into a table that has nothing else. To change the way is to replace that
-//! one route, which the kernel does at once. Each way has a table of its own, too: for packets with
-//! its marks, and for those that come from an address in its network.
+//! As in wg-quick(8), rules ahead of the main table's rule first consult the main table, ignoring
+//! its default route, and then a table with only a default route. Switching uplinks replaces that
+//! one route, which is atomic. Each uplink also has its own table, for packets with its marks or
+//! with a source address in its network.
 //!
-//! The rules have the priority right before the main table's and stand behind those that have it
-//! already, so that a VPN's come first. Rules and routes bear this program's number
-//! (`ip rule show protocol 76`), and outlive it: whoever comes next finds them by it.
+//! The rules use the priority just before the main table's and follow existing rules of that
+//! priority, so that a VPN's rules come first. Rules and routes outlive the process. They carry
+//! this program's protocol number (`ip rule show protocol 76`), so the next process can find them.
 use super::netlink::{NetlinkResult, NetlinkSocket, RoutingRule, TableRoute};
 use crate::sort::SharedSort;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// The table with the default route in use.
 pub const USED: u32 = 7600;
-/// More ways than these have no table.
+/// The maximum number of uplinks that get a table.
 pub const WAYS_MAX: usize = 8;
-/// Right before the main table's rule, which has 32766.
+/// Just before the main table's rule, which has priority 32766.
 const PRIORITY: u32 = 32765;
-/// The mark of the first way's forwarded replies.
+/// The mark of the first uplink's forwarded replies.
 const REPLIES: u32 = 7611;
 
-/// What a way needs of the rules.
+/// The routing rules that an uplink needs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UplinkRules {
-    /// What comes from this network (address, prefix length) leaves by this way.
+    /// Traffic from this network (address, prefix length) uses this uplink.
     pub network: Option<(Ipv4Addr, u8)>,
-    /// But only if it goes to one of these; empty: wherever it goes.
+    /// Limits the `network` rule to these destinations; empty means any destination.
     pub only_to: Vec<Ipv4Addr>,
-    /// What comes from these IPv6 networks leaves by this way.
+    /// Traffic from these IPv6 networks uses this uplink.
     pub networks6: Vec<(Ipv6Addr, u8)>,
-    /// The replies of forwarded connections that have its [`reply_mark`] leave by this way.
+    /// Whether replies on forwarded connections with its [`reply_mark`] use this uplink.
     pub forwards: bool,
 }
 
-/// The table of the way with this number, from 0; it is the mark of its probes, too.
+/// The table of the uplink with this zero-based index, which is also the mark of its probes.
 pub fn table(way: usize) -> u32 {
-    // There are no more than a handful.
+    // The cast is safe: there are only a few uplinks.
     USED + 1 + way as u32
 }
 
-/// The mark of the forwarded connections that came in by the way with this number.
+/// The mark of forwarded connections that arrived on the uplink with this index.
 pub fn reply_mark(way: usize) -> u32 {
     REPLIES + way as u32
 }
 
-/// The rules for these ways, in the order in which they count.
+/// The rules for these uplinks, in evaluation order.
 fn rules(ways: &[UplinkRules], ipv4: bool, steers: bool) -> Vec<RoutingRule> {
     let to_table = |table| RoutingRule { ipv6: !ipv4, ..RoutingRule::new(PRIORITY, table) };
     let marked = |mark, way| RoutingRule { mark: Some(mark), ..to_table(table(way)) };
@@ -54,7 +54,8 @@ fn rules(ways: &[UplinkRules], ipv4: bool, steers: bool) -> Vec<RoutingRule> {
     if ipv4 {
         rules.extend((0..ways.len()).map(|way| marked(table(way), way)));
     }
-    // `wg-quick down` removes each rule like this one that is "from all". No packet has this mark.
+    // `wg-quick down` removes every such rule that is "from all", so match all packets by negating
+    // a mark that none has.
     let all = RoutingRule { mark: Some(USED), inverted: true, ..to_table(TableRoute::MAIN) };
     rules.push(RoutingRule { longer_than: Some(0), ..all });
     let forwarding = ways.iter().enumerate().filter(|(_, way)| way.forwards);
@@ -78,8 +79,8 @@ fn rules(ways: &[UplinkRules], ipv4: bool, steers: bool) -> Vec<RoutingRule> {
     rules
 }
 
-/// Rules for packets that somebody else's rule sends to the main table by their mark, as Tailscale
-/// does with its own. They would never reach our rules, and stay on a dead line.
+/// Rules for marked packets that another program's rule sends to the main table, as Tailscale does
+/// with its own. They would otherwise bypass our rules and stay on a failed uplink.
 fn for_marked(others: &[RoutingRule]) -> Vec<RoutingRule> {
     let skips_ours = |rule: &&RoutingRule| {
         let whole = rule.table == TableRoute::MAIN && rule.longer_than.is_none();
@@ -92,19 +93,19 @@ fn for_marked(others: &[RoutingRule]) -> Vec<RoutingRule> {
     others.iter().filter(skips_ours).flat_map(pair).collect()
 }
 
-/// Has the IPv4 rules for these ways, and no others. What is there already stays.
+/// Replaces our IPv4 rules with those for these uplinks. Does nothing if they already match.
 ///
 /// # Errors
-/// The kernel's.
+/// Any error from the kernel.
 pub fn set_rules(socket: &mut NetlinkSocket, ways: &[UplinkRules]) -> NetlinkResult<()> {
     set_family_rules(socket, ways, true, true)
 }
 
-/// The same for either address family. `steers`: the table [`USED`] decides instead of the main
-/// table's default route.
+/// Like [`set_rules`], for either address family. If `steers` is set, the table [`USED`] overrides
+/// the main table's default route.
 ///
 /// # Errors
-/// The kernel's.
+/// Any error from the kernel.
 pub fn set_family_rules(
     socket: &mut NetlinkSocket,
     ways: &[UplinkRules],
@@ -118,33 +119,33 @@ pub fn set_family_rules(
     if wanted == found {
         return Ok(());
     }
-    // The new ones stand behind the old ones, and count as soon as those go: no packet finds none.
+    // The new rules follow the old ones and take effect once those are deleted, leaving no gap.
     wanted.iter().try_for_each(|rule| socket.add_rule(rule))?;
-    // Those for all packets first, and last those that keep this machine's networks from the rest.
+    // Delete the catch-all rules first, and those that exempt the local networks last.
     found.shared_sort_by_key(|rule| (rule.longer_than.is_some(), rule.table != USED));
     found.iter().try_for_each(|rule| socket.delete_rule(rule).map(drop))
 }
 
-/// The IPv4 route of the way that is used; `None`: none was chosen.
+/// The IPv4 route of the active uplink, or `None` if none has been selected.
 ///
 /// # Errors
-/// The kernel's.
+/// Any error from the kernel.
 pub fn used(socket: &mut NetlinkSocket) -> NetlinkResult<Option<TableRoute>> {
     Ok(socket.routes(true)?.into_iter().find(|route| route.is_ours() && route.table() == USED))
 }
 
-/// Has packets leave by this default route from now on.
+/// Makes this the active default route.
 ///
 /// # Errors
-/// The kernel's: `NETUNREACH` for a gateway that is on no network of its interface.
+/// Any error from the kernel: `NETUNREACH` if the gateway is outside its interface's subnets.
 pub fn use_route(socket: &mut NetlinkSocket, route: &TableRoute) -> NetlinkResult<()> {
     socket.replace_route(&route.moved(USED))
 }
 
-/// Gives a way its default route; `None`: it has none in either address family.
+/// Sets an uplink's default route. `None` removes it in both address families.
 ///
 /// # Errors
-/// As [`use_route`].
+/// The same as for [`use_route`].
 pub fn set_route(
     socket: &mut NetlinkSocket,
     way: usize,
@@ -156,7 +157,7 @@ pub fn set_route(
     }
 }
 
-/// Removes our routes in these tables. True: there were some.
+/// Removes our routes from these tables. Returns true if there were any.
 fn clear(socket: &mut NetlinkSocket, tables: std::ops::RangeInclusive<u32>) -> NetlinkResult<bool> {
     let mut routes = socket.routes(true)?;
     routes.extend(socket.routes(false)?);
@@ -165,12 +166,12 @@ fn clear(socket: &mut NetlinkSocket, tables: std::ops::RangeInclusive<u32>) -> N
     Ok(!routes.is_empty())
 }
 
-/// Removes everything: the machine's own routes decide again. True: there was something.
+/// Removes all our routes and rules, restoring the system's routing. Returns true if any existed.
 ///
 /// # Errors
-/// The kernel's.
+/// Any error from the kernel.
 pub fn remove(socket: &mut NetlinkSocket) -> NetlinkResult<bool> {
-    // The routes first: without them no rule has any effect.
+    // Remove the routes first: without them the rules have no effect.
     let routes = clear(socket, USED..=table(WAYS_MAX))?;
     let marks = super::uplink_replies::remove(socket);
     let mut rules = socket.rules(true)?.0;

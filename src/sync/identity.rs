@@ -1,16 +1,16 @@
 //! A node's identity for file sync: one key pair, and the public keys of the other nodes.
 //!
-//! The same key is the node's host key and its own when it is a client, so that both ends of a
-//! connection are pinned: nobody else is let in, and nobody else is believed. All of it stands in a
-//! directory that is root's ([`SyncSettings::place`]):
+//! The same key serves as the node's host key and client key, so both ends of a connection are
+//! pinned: no other client is accepted and no other server is trusted. All files are stored in a
+//! directory owned by root ([`SyncSettings::place`]):
 //!
 //! ```text
 //! key/id, key/id.pub      this node's key pair
 //! known/NODE              the public key of each other node
-//! sshd_config, authorized_keys, ssh_config, known_hosts, paths      made from these
+//! sshd_config, authorized_keys, ssh_config, known_hosts, paths      generated from these
 //! ```
 //!
-//! Nothing of the machine's own ssh is read or changed: neither /etc/ssh nor ~/.ssh.
+//! The system's ssh configuration (/etc/ssh and ~/.ssh) is never read or changed.
 use super::protocol::WirePath;
 use super::{known_versions, programs};
 use latido_api::SyncSettings;
@@ -25,15 +25,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Mutex;
 
-/// The kind of all keys.
+/// The type of all keys.
 const KIND: &str = "ssh-ed25519";
-/// How each of them begins, and how many letters it has (RFC 8709, section 4).
+/// The prefix and length of every base64-encoded key (RFC 8709, section 4).
 const BEGINS: &str = "AAAAC3NzaC1lZDI1NTE5AAAAI";
 const LETTERS: usize = 68;
-/// A path of a Unix socket has at most so many bytes (unix(7)); ssh puts so many behind its own
-/// while it makes it.
+/// The maximum length of a Unix socket path in bytes (unix(7)), minus the temporary suffix that ssh
+/// appends while creating its socket.
 const SOCKET_PATH_MAX: usize = 107 - 17;
-/// Several connections may begin at once, and each sees to the files first.
+/// Serialises writes: several connections may start at once, and each updates the files first.
 static WRITING: Mutex<()> = Mutex::new(());
 
 /// The public key of a node, as ssh writes it: `ssh-ed25519 AAAA…`.
@@ -41,7 +41,7 @@ static WRITING: Mutex<()> = Mutex::new(());
 pub(super) struct PublicKey(String);
 
 impl PublicKey {
-    /// Reads one; `None`: it is none. What follows it is a remark.
+    /// Parses a key, ignoring any trailing comment. Returns `None` if it is invalid.
     pub(super) fn parse(text: &str) -> Option<PublicKey> {
         let mut words = text.split_ascii_whitespace();
         let (kind, body) = (words.next()?, words.next()?);
@@ -50,13 +50,13 @@ impl PublicKey {
         (sound && body.bytes().all(plain)).then(|| PublicKey(format!("{KIND} {body}")))
     }
 
-    /// The whole of it.
+    /// The key as text, including its type.
     pub(super) fn as_str(&self) -> &str {
         &self.0
     }
 }
 
-/// The other nodes that take part in what this one copies.
+/// The peers that this node syncs files with.
 pub(super) fn others(settings: &SyncSettings) -> Vec<&str> {
     let own = settings.members.iter().filter(|nodes| nodes.contains(&settings.node));
     let mut others: Vec<&str> =
@@ -66,7 +66,7 @@ pub(super) fn others(settings: &SyncSettings) -> Vec<&str> {
     others
 }
 
-/// The public key of this node. Its key pair is made if there is none.
+/// The public key of this node. Generates the key pair if it does not exist.
 pub(super) fn own_key(settings: &SyncSettings) -> Result<PublicKey, Message> {
     let file = settings.place.join("key/id.pub");
     if !file.exists() {
@@ -78,17 +78,17 @@ pub(super) fn own_key(settings: &SyncSettings) -> Result<PublicKey, Message> {
     })
 }
 
-/// The public key of another node, if the two were set up.
+/// The public key of a peer, if sync with it has been set up.
 pub(super) fn key_of(settings: &SyncSettings, node: &str) -> Option<PublicKey> {
     read_key(&settings.place.join("known").join(node))
 }
 
-/// Believes from now on that this is the key of another node. Whether it is a new one.
+/// Stores a peer's key as trusted. Returns true if the key is new.
 pub(super) fn learn(settings: &SyncSettings, node: &str, key: &PublicKey) -> Result<bool, Message> {
     if key_of(settings, node).as_ref() == Some(key) {
         return Ok(false);
     }
-    // It was installed anew: what its disk had before is there no longer.
+    // The peer was reinstalled, so it no longer has the file versions recorded for it.
     for sync in &settings.syncs {
         let had = known_versions::place_of(&settings.place, sync, node);
         if let Err(error) = fs::remove_dir_all(&had)
@@ -104,7 +104,7 @@ pub(super) fn learn(settings: &SyncSettings, node: &str, key: &PublicKey) -> Res
     Ok(true)
 }
 
-/// How people compare a key: `SHA256:…`, as `ssh-keygen -l` prints it.
+/// The fingerprint of a node's key: `SHA256:…`, as `ssh-keygen -l` prints it.
 pub(super) fn fingerprint(settings: &SyncSettings, node: &str) -> String {
     let file = match node == settings.node {
         true => settings.place.join("key/id.pub"),
@@ -116,7 +116,7 @@ pub(super) fn fingerprint(settings: &SyncSettings, node: &str) -> String {
     said.split_ascii_whitespace().nth(1).unwrap_or("(no fingerprint)").to_owned()
 }
 
-/// Writes what sshd and ssh read, where it is not so already.
+/// Writes the files that sshd and ssh read, unless they are up to date.
 pub(super) fn lay_out(settings: &SyncSettings) -> Result<(), Message> {
     let place = &settings.place;
     let known: Vec<(&str, PublicKey)> = others(settings)
@@ -136,7 +136,7 @@ pub(super) fn lay_out(settings: &SyncSettings) -> Result<(), Message> {
     let _alone = lock(&WRITING);
     for (name, text) in files {
         let path = place.join(name);
-        // It is made anew whenever it is not so: nothing is lost by a power cut.
+        // The file is regenerated whenever it differs, so it need not survive a power cut.
         if fs::read(&path).ok().as_deref() != Some(text.as_bytes()) {
             write(&path, &text, Durability::Process)?;
         }
@@ -144,7 +144,7 @@ pub(super) fn lay_out(settings: &SyncSettings) -> Result<(), Message> {
     Ok(())
 }
 
-/// Nobody gets a shell, a terminal or a way through; the rest says authorized_keys.
+/// Allows no shell, terminal or forwarding; authorized_keys sets the remaining restrictions.
 const SERVER: &str = "\
 AllowUsers root
 AuthenticationMethods publickey
@@ -175,16 +175,16 @@ LogLevel INFO
 ";
 
 fn server_config(place: &Path) -> Result<String, Message> {
-    // The file is in a directory that is root's alone: whose the ones above it are is not asked,
-    // as nobody who could change them needs ssh. Without PAM a locked account is refused; with it
-    // each connection is a session of systemd's.
+    // StrictModes is off: only root can access the directory, and anyone who can modify its parents
+    // has no need of ssh. PAM is used only for a locked account, which sshd otherwise refuses,
+    // because it creates a systemd session for each connection.
     let pam = if is_locked(&fs::read_to_string("/etc/shadow").unwrap_or_default()) {
         "yes"
     } else {
         "no"
     };
-    // A shell reads its files for those who come by ssh, and what these print would stand between
-    // the files: bash reads them in the outermost shell only, zsh in this directory.
+    // Shells run their startup files for ssh logins, and any output would corrupt the transfer.
+    // Prevent that: bash reads them only in the outermost shell, zsh only from ZDOTDIR.
     let shells = "SetEnv SHLVL=2 ZDOTDIR=/nonexistent\n";
     let (key, keys) = (quoted(&place.join("key/id"))?, quoted(&place.join("authorized_keys"))?);
     Ok(format!(
@@ -216,8 +216,8 @@ fn authorized_keys(
     known.iter().map(line).collect()
 }
 
-/// The file of this program. When a package was upgraded meanwhile, the one that is there now; when
-/// it was removed or its mount has gone, the one that runs.
+/// The path of this executable. After a package upgrade, this is the new file. If the file was
+/// removed or unmounted, it is the running executable in /proc.
 fn own_program(link: &Path) -> PathBuf {
     let text = link.to_string_lossy();
     let file = text.strip_suffix(" (deleted)").map_or_else(|| link.to_owned(), PathBuf::from);
@@ -248,8 +248,8 @@ ServerAliveCountMax 2
 LogLevel ERROR
 ";
 
-/// The first ssh that reaches a node carries those that follow, as long as it lives: a batch of
-/// files is not to wait for a new login.
+/// The ssh client configuration. Later sessions reuse the first connection to a node while it is
+/// open, so that a batch of files does not wait for a new login.
 fn client_config(settings: &SyncSettings) -> Result<String, Message> {
     let place = &settings.place;
     let (key, hosts) = (quoted(&place.join("key/id"))?, quoted(&place.join("known_hosts"))?);
@@ -264,15 +264,14 @@ fn client_config(settings: &SyncSettings) -> Result<String, Message> {
     Ok(format!("{text}Port {SYNC_PORT}\nIdentityFile {key}\nUserKnownHostsFile {hosts}\n"))
 }
 
-/// The socket of the ssh that carries the others to a node; `None`: the runtime directory's path
-/// is too long for one.
+/// The control socket of the shared ssh connection to a node, or `None` if the runtime directory's
+/// path is too long.
 pub(super) fn shared_socket(settings: &SyncSettings, node: &str) -> Option<PathBuf> {
     let path = settings.runtime.join(format!("ssh-{node}"));
     (path.as_os_str().len() <= SOCKET_PATH_MAX).then_some(path)
 }
 
-/// A path as sshd and ssh read it. Of several characters they make something else, in some places
-/// and some releases.
+/// Quotes a path for sshd and ssh. Rejects characters that are special in some options or versions.
 fn quoted(path: &Path) -> Result<String, Message> {
     let odd = |c: char| matches!(c, '"' | '\'' | '\\' | '%' | '$') || c.is_control();
     match path.to_str() {
@@ -281,7 +280,7 @@ fn quoted(path: &Path) -> Result<String, Message> {
     }
 }
 
-/// A path as every shell reads it, within the quotes of authorized_keys.
+/// Quotes a path for any shell, for use inside the double quotes of authorized_keys.
 fn shell_word(path: &Path) -> Result<String, Message> {
     Ok(quoted(path)?.replace('"', "'"))
 }
@@ -290,7 +289,7 @@ fn read_key(path: &Path) -> Option<PublicKey> {
     PublicKey::parse(&fs::read_to_string(path).ok()?)
 }
 
-/// Makes the key pair, both files at once: nobody sees the one without the other.
+/// Generates the key pair. Both files appear in one atomic step.
 fn make(settings: &SyncSettings) -> Result<(), Message> {
     let place = &settings.place;
     make_dir(place)?;
@@ -307,7 +306,7 @@ fn make(settings: &SyncSettings) -> Result<(), Message> {
         let outcome = files.iter().try_for_each(|path| sync(path));
         let outcome = outcome.and_then(|()| fs::rename(&new, place.join("key")));
         match outcome.and_then(|()| sync(place)) {
-            // Another process was quicker: its key is this node's.
+            // Another process created the key pair first; use that one.
             Err(error) if is_taken(&error) => Ok(()),
             other => other.map_err(|error| trouble(place, &error)),
         }
@@ -320,14 +319,14 @@ fn is_taken(error: &std::io::Error) -> bool {
     matches!(error.kind(), ErrorKind::DirectoryNotEmpty | ErrorKind::AlreadyExists)
 }
 
-/// A directory that is root's alone, whoever made it.
+/// Creates a directory and restricts it to root, even if it already exists.
 fn make_dir(path: &Path) -> Result<(), Message> {
     let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(path);
     made.and_then(|()| fs::set_permissions(path, fs::Permissions::from_mode(0o700)))
         .map_err(|error| trouble(path, &error))
 }
 
-/// A file that is root's alone: the whole of it, or the old one stays.
+/// Atomically writes a file that only root can access.
 pub(super) fn write(path: &Path, text: &str, outlives: Durability) -> Result<(), Message> {
     NewFile::write(path, text.as_bytes(), 0o600)
         .and_then(|new| new.replace(outlives))

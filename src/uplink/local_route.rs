@@ -1,5 +1,5 @@
-//! The local end of an uplink: its interface, its router, and the network between them, as this
-//! machine has them just now.
+//! The current state of an uplink's local end: its interface, its router and the network between
+//! them.
 use latido_config::Uplink;
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{
@@ -8,35 +8,35 @@ use latido_platform::netlink::{
 use latido_platform::sort::SharedSort;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// The beginning of a way out.
+/// The IPv4 next hop of an uplink.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct NextHop {
     /// The index of its interface.
     pub(super) index: u32,
-    /// The default route by this way.
+    /// The default route through this uplink.
     pub(super) route: TableRoute,
-    /// Its router; `None`: a point-to-point line has none.
+    /// Its router, or `None` on a point-to-point link.
     pub(super) gateway: Option<Ipv4Addr>,
-    /// Where its router finds this machine.
+    /// The local address at which the router reaches this machine.
     pub(super) own: Ipv4Addr,
-    /// The network of that address: its first one, and how many bits of it count.
+    /// The subnet of that address: network address and prefix length.
     pub(super) network: (Ipv4Addr, u8),
-    /// The interface's own Ethernet address, if routers are found by ARP there.
+    /// The interface's MAC address, if it uses ARP.
     pub(super) mac: Option<[u8; 6]>,
 }
 
-/// The beginning of an uplink for IPv6.
+/// The IPv6 next hop of an uplink.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct NextHop6 {
-    /// The default route by this uplink.
+    /// The default route through this uplink.
     pub(super) route: TableRoute,
-    /// The networks whose addresses its router expects as senders.
+    /// The source networks that its router expects.
     pub(super) networks: Vec<(Ipv6Addr, u8)>,
 }
 
-/// Routes and addresses of this machine at one moment.
+/// A snapshot of this machine's routes and addresses.
 pub(super) struct NetSnapshot {
-    /// Of both address families, each in the order in which they count.
+    /// The routes of both address families, each in order of precedence.
     pub(super) routes: Vec<TableRoute>,
     addresses: Vec<IfAddress>,
 }
@@ -48,7 +48,7 @@ impl NetSnapshot {
         Ok(NetSnapshot { routes, addresses: socket.addresses()? })
     }
 
-    /// Where a way begins, or what is missing, in words.
+    /// The IPv4 next hop of an uplink, or a message that explains what is missing.
     pub(super) fn place(
         &self,
         socket: &mut NetlinkSocket,
@@ -76,15 +76,15 @@ impl NetSnapshot {
         };
         let near =
             networks.iter().find(|network| gateway.is_some_and(|it| contains(**network, it)));
-        // A line with two ends, or a router on no network of this machine.
+        // Use /32 for a point-to-point link or a router outside the local subnets.
         let (own, bits) = near.copied().unwrap_or((first.0, 32));
         let network = (masked(own, bits), bits);
         let mac = link.mac.filter(|_| !link.no_arp);
         Ok(NextHop { index: link.index, route, gateway, own, network, mac })
     }
 
-    /// Where an uplink begins for IPv6; `None`: it has none. `shared`: another uplink has the same
-    /// interface, so that nothing but `gateway6` tells their routers apart.
+    /// The IPv6 next hop of an uplink, if any. `shared` means that another uplink uses the same
+    /// interface, so only `gateway6` distinguishes their routers.
     pub(super) fn place6(
         &self,
         link: &Interface,
@@ -117,7 +117,7 @@ impl NetSnapshot {
             });
             route.set_source(usable.map(|own| own.address));
         }
-        // DHCPv6 gives single addresses.
+        // DHCPv6 assigns single addresses, so widen the prefix to /64.
         let networks = own.iter().map(|own| network(own.address, own.prefix.min(64)));
         let mut networks: Vec<(Ipv6Addr, u8)> = networks
             .filter_map(|(address, bits)| match address {
@@ -145,15 +145,15 @@ impl NetSnapshot {
         all.find(|it| it.is_ours() && it.table() == table && it.to().0.is_ipv4() == ipv4)
     }
 
-    /// The networks that the main table reaches by an interface without a default route.
+    /// The networks that the main table routes through an interface, excluding default routes.
     pub(super) fn near(&self, index: u32) -> Vec<(IpAddr, u8)> {
         let main = self.routes.iter().filter(|route| route.table() == TableRoute::MAIN);
         let by_it = main.filter(|route| route.index() == Some(index) && route.to().1 > 0);
         by_it.map(TableRoute::to).collect()
     }
 
-    /// Whether a route says that a machine is right at an interface, as hosting companies have it
-    /// for routers outside of a server's network.
+    /// Whether a host has an on-link route on an interface. Hosting providers use these for routers
+    /// outside a server's subnet.
     fn is_at(&self, link: &Interface, machine: Ipv4Addr) -> bool {
         self.routes.iter().any(|route| {
             let direct = route.index() == Some(link.index) && route.gateway().is_none();
@@ -161,7 +161,7 @@ impl NetSnapshot {
         })
     }
 
-    /// The default route of the machine or a group by an interface, and by this router if given.
+    /// The system's or a group's default route through an interface, and via `router` if given.
     pub(super) fn own_default(
         &self,
         index: u32,
@@ -176,9 +176,9 @@ impl NetSnapshot {
         let own = own.filter(|route| route.index() == Some(index));
         let own = own.filter(|route| router.is_none() || route.gateway() == router);
         let best = own.min_by_key(|route| (route.table() != TableRoute::MAIN, route.metric()))?;
-        // Without its metric and its lifetime, which counts down.
+        // Drop the metric and the lifetime, which counts down.
         let mut route = best.moved(TableRoute::MAIN);
-        // Outside of the main table a route outlives its source, and then nothing can use it.
+        // Outside the main table, a route outlives its source address and becomes unusable.
         let stays = |source: &IpAddr| {
             let mut all = self.addresses.iter();
             all.any(|own| own.address == *source && own.lifetime == Lifetime::FOREVER)
@@ -187,8 +187,8 @@ impl NetSnapshot {
         Some(route)
     }
 
-    /// The default route by this interface: by the router that is written, or the one that its
-    /// network configuration (DHCP, say) has set.
+    /// The default route through this interface: via the configured router, or the one set by the
+    /// network configuration (such as DHCP).
     fn route(
         &self,
         uplink: &Uplink,
@@ -205,7 +205,7 @@ impl NetSnapshot {
                     && !self.is_at(link, gateway) =>
             {
                 match link.no_arp && link.mac.is_none() {
-                    // The other end of a point-to-point line may change with each call.
+                    // The remote address of a point-to-point link may change on every reconnect.
                     true => Ok(direct()),
                     false => Err(msg!(uplink_gateway_elsewhere, name = link.name, gateway)),
                 }
@@ -224,8 +224,8 @@ fn default_route(any: IpAddr, index: u32, router: Option<IpAddr>) -> TableRoute 
 }
 
 impl NextHop {
-    /// Whether the kernel drops what machines out there answer by this way: with a strict rp_filter
-    /// it does so where a packet to them would leave by another interface, such as a VPN's.
+    /// Whether the kernel drops replies from `to` on this uplink. A strict rp_filter does so if the
+    /// route to that host uses another interface, such as a VPN's.
     pub(super) fn is_deaf(
         &self,
         socket: &mut NetlinkSocket,
@@ -240,13 +240,14 @@ impl NextHop {
     }
 }
 
-/// Whether the kernel drops what comes in by this interface and would be answered by another one.
+/// Whether rp_filter is strict: incoming packets are dropped if the return route uses another
+/// interface.
 pub(super) fn is_strict(interface: &str) -> bool {
     let setting = |name: &str| {
         let text = std::fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}/rp_filter"));
         text.ok().and_then(|text| text.trim().parse::<u8>().ok()).unwrap_or(0)
     };
-    // The larger one of the two counts.
+    // The kernel uses the larger of the two values.
     setting("all").max(setting(interface)) == 1
 }
 

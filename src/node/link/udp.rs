@@ -14,11 +14,11 @@ use socket2::{Domain, InterfaceIndexOrAddress, Protocol, Socket, Type};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6};
 
-/// Bytes that may wait in the kernel while the engine is held up: hundreds of heartbeats.
+/// Bytes that the kernel may queue while the engine is stalled: hundreds of heartbeats.
 pub(super) const RECEIVE_BUFFER: usize = 1 << 20;
-/// DSCP CS6, network control (RFC 4594 §3.2); Wi-Fi makes its best access category of it.
+/// DSCP CS6, network control (RFC 4594 §3.2); Wi-Fi maps it to its highest access category.
 const TRAFFIC_CLASS: u32 = 0xC0;
-/// `SO_PRIORITY` of the queue on our own interface; 7 would need CAP_NET_ADMIN.
+/// `SO_PRIORITY` for the local interface's queue; 7 would need CAP_NET_ADMIN.
 pub(super) const PRIORITY: u32 = 6;
 
 /// An open UDP link.
@@ -27,27 +27,27 @@ pub(super) struct Udp {
     socket: Socket,
     interface: String,
     index: u32,
-    /// Where every frame goes.
+    /// The destinations of every frame.
     to: Vec<SocketAddr>,
-    /// Where the last one came from.
+    /// The source of the last frame received.
     from: Option<SocketAddr>,
 }
 
-/// What the names of a unicast link's peers stand for.
+/// The resolved addresses of a unicast link's peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Resolved {
-    /// Addresses of peers, this machine's own left out.
+    /// Peer addresses, excluding this machine's own.
     pub(super) peers: Vec<IpAddr>,
-    /// Names without an address at the moment.
+    /// Names that currently do not resolve.
     pub(super) unknown: Vec<String>,
-    /// Some address of the list, perhaps our own, is IPv4.
+    /// The list contains an IPv4 address, possibly our own.
     v4: bool,
-    /// Some address of the list, perhaps our own, is IPv6.
+    /// The list contains an IPv6 address, possibly our own.
     v6: bool,
 }
 
 impl Resolved {
-    /// What the peers of `link` stand for now; empty unless it is a unicast link.
+    /// Resolves the peers of `link`. The result is empty unless it is a unicast link.
     pub(super) fn of(link: &latido_config::Link) -> Self {
         match &link.medium {
             Medium::Unicast { interface, peers, .. } => resolve(interface, peers),
@@ -58,8 +58,8 @@ impl Resolved {
         }
     }
 
-    /// While a name is unknown, what stood for it `before` goes on counting: a name server that is
-    /// down must not take a link with it.
+    /// Keeps the addresses from `before` while any name does not resolve: a DNS outage must not
+    /// take a link down.
     pub(super) fn keep_known(&mut self, before: &Self) {
         if self.unknown.is_empty() {
             return;
@@ -75,12 +75,12 @@ impl Resolved {
     }
 }
 
-/// Looks `peers` up. Blocks for seconds when a name server does not answer.
+/// Resolves `peers`. Blocks for seconds if a name server does not respond.
 ///
-/// Of a name with addresses of both families, IPv4 counts, as in Heartbeat. `interface` decides
-/// whether a loopback address is this machine's own.
+/// If a name has addresses of both families, IPv4 is used, as in Heartbeat. `interface` determines
+/// whether a loopback address counts as this machine's own.
 fn resolve(interface: &str, peers: &[String]) -> Resolved {
-    // Without the list no address is skipped; frames to ourselves are harmless.
+    // If listing local addresses fails, none is skipped; frames to ourselves are harmless.
     let own = local_addresses::addresses().unwrap_or_default();
     let mut resolved = Resolved::default();
     for peer in peers {
@@ -102,8 +102,8 @@ fn resolve(interface: &str, peers: &[String]) -> Resolved {
     resolved
 }
 
-/// The addresses of `peer`: an address, one with a zone (`fe80::1%eth0`; the zone is the link's
-/// interface anyway), or a name.
+/// Resolves `peer`, which is a host name, an address, or an address with a zone (`fe80::1%eth0`).
+/// The zone is ignored in favour of the link's interface.
 fn lookup(peer: &str) -> Vec<IpAddr> {
     let plain = peer.split('%').next().unwrap_or(peer);
     match plain.parse() {
@@ -116,8 +116,8 @@ fn lookup(peer: &str) -> Vec<IpAddr> {
 }
 
 impl Udp {
-    /// To everybody on the interface's network. Bound to 255.255.255.255 and not to the network's
-    /// own broadcast address, so that it works whatever the interface's addresses are.
+    /// Opens a broadcast link. It binds to 255.255.255.255 rather than the subnet's broadcast
+    /// address, so that it works regardless of the interface's addresses.
     pub(super) fn broadcast(
         interface: &str,
         port: u16,
@@ -134,7 +134,7 @@ impl Udp {
         Ok(udp)
     }
 
-    /// To a multicast group. Bound to the group, so that it sees nothing else.
+    /// Opens a multicast link. It binds to the group address to receive no other traffic.
     pub(super) fn multicast(
         interface: &str,
         port: u16,
@@ -169,7 +169,7 @@ impl Udp {
         Ok(udp)
     }
 
-    /// To some peers. It hears everybody who addresses this machine alone.
+    /// Opens a unicast link to the given peers. It receives unicast frames from any sender.
     pub(super) fn unicast(
         interface: &str,
         port: u16,
@@ -188,7 +188,7 @@ impl Udp {
         let mut udp = Self::begin(interface, domain, vec![])?;
         for peer in peers {
             let to = match *peer {
-                // Peers of both families share a socket that speaks both.
+                // IPv4 and IPv6 peers share a dual-stack socket.
                 IpAddr::V4(peer) if v6 => udp.socket_address(peer.to_ipv6_mapped().into(), port),
                 IpAddr::V4(_) | IpAddr::V6(_) => udp.socket_address(*peer, port),
             };
@@ -214,8 +214,8 @@ impl Udp {
         Ok(udp)
     }
 
-    /// A socket on `interface`, not bound to an address yet: nothing arrives before the filter is
-    /// in place.
+    /// Creates a socket on `interface` without binding it to an address, so that nothing arrives
+    /// before the filter is attached.
     fn begin(interface: &str, domain: Domain, to: Vec<SocketAddr>) -> Result<Self, OpenFailure> {
         let socket = Socket::new(domain, Type::DGRAM.nonblocking().cloexec(), Some(Protocol::UDP))
             .map_err(|error| {
@@ -243,16 +243,16 @@ impl Udp {
         } else {
             socket.set_tos_v4(TRAFFIC_CLASS)?;
         }
-        // After the type of service, which sets a priority of its own.
+        // Must follow setting the type of service, which overwrites the priority.
         socket.set_priority(PRIORITY)?;
         if sockopt::set_socket_recv_buffer_size_force(socket, RECEIVE_BUFFER).is_err() {
-            // Without CAP_NET_ADMIN as much as net.core.rmem_max allows.
+            // Without CAP_NET_ADMIN, the size is limited by net.core.rmem_max.
             socket.set_recv_buffer_size(RECEIVE_BUFFER)?;
         }
         Ok(())
     }
 
-    /// `address`, with the interface where the address alone is ambiguous.
+    /// The socket address for `address`, scoped to the interface if it is otherwise ambiguous.
     fn socket_address(&self, address: IpAddr, port: u16) -> SocketAddr {
         match address {
             IpAddr::V4(v4) => SocketAddr::from((v4, port)),
@@ -266,7 +266,7 @@ impl Udp {
         }
     }
 
-    /// What an error while opening means.
+    /// Converts an error from opening the link into a message and a suggested fix.
     fn obstacle(&self, error: &io::Error, port: u16) -> OpenFailure {
         let interface = &self.interface;
         match error.raw_os_error().map(Errno::from_raw_os_error) {
@@ -303,13 +303,13 @@ impl Udp {
         buffer: &mut [u8; FRAME_MAX],
         tally: &mut PortCounters,
     ) -> Received {
-        // With TRUNC the length is the datagram's own, however small the buffer.
+        // TRUNC returns the datagram's full length, even if the buffer is smaller.
         match rustix::net::recvfrom(&self.socket, &mut buffer[..], RecvFlags::TRUNC) {
             Ok((_, len, from)) if (1..=FRAME_MAX).contains(&len) => {
                 self.from = from.and_then(|from| SocketAddr::try_from(from).ok());
                 Received::Frame(len)
             }
-            // The filter lets none of these through.
+            // The socket filter should already have dropped these.
             Ok(_) => {
                 tally.damaged += 1;
                 Received::Nothing
@@ -342,7 +342,7 @@ impl Udp {
             tally.sent += 1;
             Sent::Done
         } else if !self.still_valid() {
-            // IPv6 calls a vanished interface "network unreachable".
+            // IPv6 reports a removed interface as "network unreachable".
             Sent::Lost(LossCause::Interface)
         } else {
             tally.busy += 1;
@@ -355,8 +355,9 @@ impl Udp {
     }
 }
 
-/// What an error on an open socket says of the link: only a vanished interface ends it. A peer
-/// that is down, a missing route, a firewall or a full queue may pass.
+/// Whether an error on an open socket means that the link is lost: only if the interface or the
+/// socket is unusable. A peer that is down, a missing route, a firewall block or a full queue may
+/// be temporary.
 fn loss(error: Errno) -> Option<LossCause> {
     match error {
         Errno::NODEV | Errno::NETDOWN | Errno::NXIO => Some(LossCause::Interface),

@@ -1,11 +1,11 @@
-//! Probing of the LAN for a group's addresses while its owner is late.
+//! LAN probes for a group's addresses while its owner's heartbeats are overdue.
 //!
-//! Sockets, frames and kernel filters are made at the start and whenever an interface changes, so
-//! that between the core's wish and the first probe on the wire lie a wake-up and a `sendto`.
+//! Sockets, frames and kernel filters are prepared at startup and whenever an interface changes, so
+//! the first probe after the core's request costs only a wake-up and a `sendto`.
 //!
-//! While all is well it also asks now and then. It learns which Ethernet addresses the other node
-//! has, and which machines answer for addresses that are not their own: an answer of such a machine
-//! does not hold back a takeover.
+//! During normal operation, a periodic survey learns the peer's MAC addresses and detects proxies:
+//! machines that reply for addresses that are not their own. A proxy's reply does not hold back a
+//! takeover.
 use super::peer_identity::{AddressRole, Neighbourhood, PeerAddresses, SeenClaim};
 use super::probe_sockets::{AddressProbe, Planner, ProbeSettings, ProbeSocket};
 use super::{GuardFinding, GuardsShared, ReferenceStatus, peer_identity};
@@ -24,17 +24,17 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-/// Frames taken before the next probes are due.
+/// The maximum number of frames read between two rounds of probes.
 const FRAMES_PER_TURN: usize = 256;
 const FRAME_MAX: usize = 128;
-/// Between two such surveys while all is well, in microseconds; and the time after which one begins
-/// at the start, or when something new was heard of the other node.
+/// The interval between surveys, and the delay before a survey after startup or after new
+/// information about the peer, in microseconds.
 const SURVEY_EVERY: u64 = 60_000_000;
 const SURVEY_SOON: u64 = 1_000_000;
-/// How long answers are collected, and between two questions meanwhile.
+/// How long a survey collects replies, and the interval between its probes.
 const SURVEY_LASTS: u64 = 400_000;
 const SURVEY_AGAIN: u64 = 150_000;
-/// So many times in each asking it is found out who answers for everybody.
+/// How many rounds at the start of probing include the control probes that detect proxies.
 const CONTROLS: u32 = 4;
 
 pub(super) struct Prober<T> {
@@ -43,30 +43,30 @@ pub(super) struct Prober<T> {
     planner: Planner,
     monitor: NetlinkMonitor,
     places: Vec<ProbeSocket>,
-    /// Groups that are asked for now: one bit each.
+    /// Bit mask of the groups being probed.
     asked: u32,
-    /// How often since somebody wants to know.
+    /// Rounds sent since probing was requested.
     round: u32,
     survey: SurveyState,
-    /// What was known of the other node when the questions were made.
+    /// The version of the peer information from which the probes were built.
     version: u64,
-    /// The silence after which the other node is late, in microseconds.
+    /// The time without heartbeats after which the peer is overdue, in microseconds.
     warn: u64,
     tell: T,
 }
 
-/// Looking round while all is well.
+/// The state of the periodic survey during normal operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum SurveyState {
-    /// The next one begins then.
+    /// Idle, with the start time of the next survey.
     At(u64),
-    /// Began then; the next questions are due then.
+    /// Running, with its start time and the time at which the next probes are due.
     Since(u64, u64),
 }
 
 impl<T: Fn(GuardFinding)> Prober<T> {
     /// # Errors
-    /// No netlink or packet socket is to be had.
+    /// A netlink or packet socket cannot be opened.
     pub(super) fn new(
         settings: ProbeSettings,
         shared: Arc<GuardsShared>,
@@ -78,8 +78,8 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             whereabouts: board.whereabouts.clone(),
             warn: settings.warn,
             planner: Planner::new(settings, board)?,
-            // What an address without an interface goes by may change with any other address, but
-            // our own addresses change several times a second: those are looked up when needed.
+            // Any address change may affect the interface of an address configured without one. But
+            // our own addresses change several times a second, so they are looked up on demand.
             monitor: NetlinkMonitor::links_only()?,
             places: Vec::new(),
             asked: 0,
@@ -88,7 +88,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             version: 0,
             tell,
         };
-        // What is refused at the start will always be refused.
+        // Fail early: a packet socket that is denied at startup will always be denied.
         drop(packet::PacketSocket::sender()?);
         prober.plan();
         Ok(prober)
@@ -127,16 +127,16 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         }
     }
 
-    /// Takes over what is asked for; true: something new is.
+    /// Reads which groups to probe. Returns true if a group was added.
     fn heed(&mut self) -> bool {
         let asked = self.shared.asked();
         let asked = if asked.on { asked.groups } else { 0 };
         let before = std::mem::replace(&mut self.asked, asked);
         if before == 0 && asked != 0 {
             self.round = 0;
-            // A node that is late may not answer as it does when it is well.
+            // Postpone the survey: an overdue node may not reply as it does when healthy.
             self.survey = SurveyState::At(clock::now().micros() + SURVEY_SOON);
-            // An address that was ours until now is found by another way.
+            // The interface of an address that was ours until now must be looked up again.
             if self.planner.lacks() || self.version != self.whereabouts.version() {
                 self.plan();
             }
@@ -148,7 +148,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
     fn asks_for(&self, question: &AddressProbe) -> bool {
         match question.group {
             Some(group) => self.asked >> group.index() & 1 != 0,
-            // Who answers for everybody is asked first: then it is known when the others answer.
+            // Probe for proxies first, so that they are known when the other replies arrive.
             None => match question.role {
                 AddressRole::Own | AddressRole::Free => self.round < CONTROLS,
                 AddressRole::Peer => true,
@@ -157,7 +157,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         }
     }
 
-    /// Sends a probe for each address that is asked for; false: an interface has changed.
+    /// Sends a probe for each requested address. Returns false if an interface has changed.
     fn send(&mut self) -> bool {
         let mut good = true;
         for place in &self.places {
@@ -168,7 +168,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         good
     }
 
-    /// Throws away what was heard before anybody asked: it may be minutes old.
+    /// Discards replies received before probing began: they may be minutes old.
     fn forget(&mut self) {
         let mut buffer = [0; FRAME_MAX];
         for place in &mut self.places {
@@ -203,8 +203,8 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         }
     }
 
-    /// What has come in at a place: who says to have which group's address. What is learned by it
-    /// of the other machines there is noted first.
+    /// Reads the replies on a socket and returns which machine claims which group's address. First
+    /// records any proxies and peer MAC addresses that they reveal.
     fn hear(&mut self, at: usize) -> Vec<(AddressHolder, Option<GroupId>)> {
         let place = &mut self.places[at];
         let news = place.hear(&self.planner.macs);
@@ -218,7 +218,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
                 known.proxies.push(mac);
             }
         }
-        // It may have another card than it had.
+        // The peer's network card may have changed.
         for mac in peer_identity::claimants(&place.claims, AddressRole::Peer, &known.proxies) {
             if !known.peer.contains(&mac) {
                 known.peer.push(mac);
@@ -231,7 +231,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         news
     }
 
-    /// Asks who is who while nobody is late.
+    /// Runs the survey that identifies the peer and proxies while no node is overdue.
     fn look_round(&mut self, now: u64) {
         match self.survey {
             SurveyState::At(at) if now < at => {
@@ -266,14 +266,14 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         }
     }
 
-    /// Learns from the answers that came while all was well.
+    /// Evaluates the replies to a survey.
     fn conclude(&mut self, began: u64) {
         let own = local_addresses::addresses().unwrap_or_default();
-        // What the other node answers says how it looks, if it was there.
+        // The replies identify the peer only if it was alive during the survey.
         let there = self.whereabouts.heard_at() + self.warn > began;
         let (mut warnings, mut found) = (Vec::new(), Vec::new());
         for place in &mut self.places {
-            // A rival for an address of ours is told of by whoever holds it.
+            // A conflict over one of our addresses is reported by the code that holds the address.
             place
                 .claims
                 .retain(|one| one.role != AddressRole::Group || !own.contains(&one.address));
@@ -296,7 +296,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             found.sort_unstable();
             found.dedup();
             self.whereabouts.note_found(found);
-            // What was just found out needs no questions of its own.
+            // Wake the pinger: what the survey just found needs no separate probes.
             self.shared.pinger.set();
         }
         warnings.shared_sort_by(|one, other| one.as_str().cmp(other));
@@ -332,7 +332,7 @@ impl SurveyState {
     }
 }
 
-/// References for which the other node's machine answers.
+/// Reference host addresses for which the peer replies.
 fn references_of(claims: &[SeenClaim], known: &Neighbourhood) -> Vec<IpAddr> {
     let all = claims.iter().filter(|one| one.role == AddressRole::Reference);
     all.filter(|one| known.peer.contains(&one.mac)).map(|one| one.address).collect()

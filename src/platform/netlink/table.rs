@@ -1,5 +1,5 @@
-//! The routing table as it is: each route with everything that is said of it, so that one can be
-//! given back to the kernel with a single thing changed.
+//! Routing table entries with all their attributes, so that a route can be written back to the
+//! kernel with a single attribute changed.
 use super::address::ip;
 use super::codec::{NetlinkRequest, attributes, u16_at, u32_at};
 use super::route::{
@@ -19,20 +19,20 @@ const RTA_TABLE: u16 = 15;
 const RTA_VIA: u16 = 18;
 const RTA_EXPIRES: u16 = 23;
 const RTA_NH_ID: u16 = 30;
-/// Who has set a route stands in it: a number that /etc/iproute2/rt_protos gives to nobody.
+/// The protocol number that marks our routes. It is unassigned in /etc/iproute2/rt_protos.
 pub(super) const RTPROT_LATIDO: u8 = 76;
-/// The same for the copy of a default route that has another source.
+/// The protocol number for a copy of a default route with a different source address.
 const RTPROT_SOURCE: u8 = 77;
-/// A route that the kernel has made up for one destination.
+/// A route that the kernel has cloned for one destination.
 const RTM_F_CLONED: u32 = 0x200;
-/// The only flag of a route that may be given back; the others tell how it is.
+/// The only route flag that may be written back; the others report status.
 const RTNH_F_ONLINK: u8 = 4;
-/// Where `struct rta_cacheinfo` has the time that is left, in hundredths of a second.
+/// The offset in `struct rta_cacheinfo` of the remaining lifetime (in hundredths of a second).
 const CACHEINFO_EXPIRES: usize = 8;
-/// What the kernel takes for an IPv6 route without a metric.
+/// The kernel's default metric for IPv6 routes.
 const IPV6_METRIC: u32 = 1024;
 
-/// A route of the routing table.
+/// A routing table entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TableRoute {
     header: [u8; RTMSG],
@@ -43,12 +43,12 @@ impl TableRoute {
     /// The main table.
     pub const MAIN: u32 = libc::RT_TABLE_MAIN as u32;
 
-    /// To a network (address, prefix length), in the main table.
+    /// Creates a route to a network (address, prefix length) in the main table.
     pub fn new(network: IpAddr, prefix: u8) -> TableRoute {
         let mut header = [0; RTMSG];
         (header[0], header[1]) = (family(network), prefix);
         (header[4], header[5]) = (libc::RT_TABLE_MAIN, RTPROT_LATIDO);
-        // That of a route without a gateway; IPv6 does not ask.
+        // The scope of a route without a gateway; IPv6 ignores the scope.
         header[6] = if network.is_ipv4() { libc::RT_SCOPE_LINK } else { libc::RT_SCOPE_UNIVERSE };
         header[7] = libc::RTN_UNICAST;
         let mut route = TableRoute { header, attributes: Vec::new() };
@@ -58,7 +58,7 @@ impl TableRoute {
         route
     }
 
-    /// The network that it leads to, and its prefix length.
+    /// The destination network and its prefix length.
     pub fn to(&self) -> (IpAddr, u8) {
         let any = match i32::from(self.header[0]) {
             libc::AF_INET6 => IpAddr::V6(Ipv6Addr::UNSPECIFIED),
@@ -67,19 +67,19 @@ impl TableRoute {
         (self.ip(RTA_DST).unwrap_or(any), self.header[1])
     }
 
-    /// Whether it was made by [`TableRoute::new`]; else it is the machine's own.
+    /// Whether it was created by [`TableRoute::new`] rather than by the system.
     pub fn is_ours(&self) -> bool {
         self.header[5] == RTPROT_LATIDO
     }
 
-    /// The same as a route of this program's own, in this table, which has no other like it.
+    /// A copy marked as ours, for a table that has no other route to this destination.
     #[must_use]
     pub fn moved(&self, table: u32) -> TableRoute {
         let mut route = self.clone();
         route.header[5] = RTPROT_LATIDO;
-        // A lease ends in the table that it was told for.
+        // A lease's expiry applies only to the original table.
         [RTA_PRIORITY, RTA_EXPIRES].iter().for_each(|kind| route.set(*kind, None));
-        // A copy says itself where it leads: the nexthop object is somebody else's.
+        // The copy lists its own next hops: the nexthop object belongs to another program.
         if route.index().is_some() || route.get(RTA_MULTIPATH).is_some() {
             route.set(RTA_NH_ID, None);
         }
@@ -97,12 +97,12 @@ impl TableRoute {
         route
     }
 
-    /// Whether it was made by [`TableRoute::source_copy`].
+    /// Whether it was created by [`TableRoute::source_copy`].
     pub fn is_source_copy(&self) -> bool {
         self.header[5] == RTPROT_SOURCE
     }
 
-    /// An IPv6 default route of ours on which connections fail at once.
+    /// An `unreachable` IPv6 default route, marked as ours, that makes connections fail at once.
     pub fn unreachable6() -> TableRoute {
         let mut route = TableRoute::new(Ipv6Addr::UNSPECIFIED.into(), 0);
         route.header[7] = libc::RTN_UNREACHABLE;
@@ -111,14 +111,14 @@ impl TableRoute {
         route
     }
 
-    /// The same, ending after so many seconds. Only IPv6 routes can.
+    /// Makes the route expire after `seconds`. Only IPv6 routes can expire.
     #[must_use]
     pub fn expiring(mut self, seconds: u32) -> TableRoute {
         self.set(RTA_EXPIRES, Some(seconds.to_ne_bytes().to_vec()));
         self
     }
 
-    /// When it ends; `None`: never.
+    /// The remaining lifetime, or `None` if the route never expires.
     pub fn seconds_left(&self) -> Option<u32> {
         self.number(RTA_EXPIRES)
     }
@@ -139,33 +139,33 @@ impl TableRoute {
         self.leads_like(other) && self.source() == other.source() && self.tuning() == other.tuning()
     }
 
-    /// The next machine on the way.
+    /// The address of the next hop.
     pub fn gateway(&self) -> Option<IpAddr> {
         self.ip(RTA_GATEWAY)
     }
 
-    /// The number of the interface; `None`: it has several.
+    /// The interface index, or `None` if the route has several interfaces.
     pub fn index(&self) -> Option<u32> {
         self.number(RTA_OIF)
     }
 
-    /// The address that packets on it come from, unless their sender says so.
+    /// The preferred source address, used unless the sender chooses one.
     pub fn source(&self) -> Option<IpAddr> {
         self.ip(RTA_PREFSRC)
     }
 
-    /// Its MTU and the like, as the kernel tells them.
+    /// The MTU and similar parameters, as the kernel reports them.
     pub fn tuning(&self) -> Option<&[u8]> {
         self.get(RTA_METRICS)
     }
 
-    /// Of several routes to one network the one with the lowest metric counts.
+    /// The metric. Among routes to the same network, the lowest metric wins.
     pub fn metric(&self) -> u32 {
         let usual = if self.to().0.is_ipv4() { 0 } else { IPV6_METRIC };
         self.number(RTA_PRIORITY).unwrap_or(usual)
     }
 
-    /// The table that it stands in.
+    /// The table that contains the route.
     pub fn table(&self) -> u32 {
         self.number(RTA_TABLE).unwrap_or(u32::from(self.header[4]))
     }
@@ -193,7 +193,7 @@ impl TableRoute {
 
     /// Sets [`table`](Self::table).
     pub fn set_table(&mut self, table: u32) {
-        // The attribute has room for all.
+        // Unlike the header field, the attribute can hold any table number.
         self.header[4] = libc::RT_TABLE_UNSPEC;
         self.set(RTA_TABLE, Some(table.to_ne_bytes().to_vec()));
     }
@@ -213,7 +213,7 @@ impl TableRoute {
     fn set(&mut self, kind: u16, value: Option<Vec<u8>>) {
         self.attributes.retain(|(known, _)| *known != kind);
         self.attributes.extend(value.map(|value| (kind, value)));
-        // The kernel takes any order; so two that say the same are equal.
+        // The kernel accepts any order; sorting makes equivalent routes compare equal.
         self.attributes.shared_sort();
     }
 
@@ -236,10 +236,10 @@ impl TableRoute {
         let attributes = attributes(payload.get(RTMSG..)?);
         let attributes = attributes.map(|(kind, value)| (kind, value.to_vec())).collect();
         let mut route = TableRoute { header, attributes };
-        // The time that is left is told in one attribute and taken in another.
+        // The kernel reports the remaining lifetime in one attribute but accepts it in another.
         let left = route.get(RTA_CACHEINFO).and_then(|info| u32_at(info, CACHEINFO_EXPIRES));
         route.set(RTA_CACHEINFO, None);
-        // What has ended is listed for a while, with a negative time.
+        // An expired route stays listed for a while, with a negative lifetime.
         let left = left.filter(|left| *left != 0).map(|left| (left as i32 / 100).max(1) as u32);
         let left = left.filter(|left| *left < 1 << 24);
         route.set(RTA_EXPIRES, left.map(|left| left.to_ne_bytes().to_vec()));
@@ -254,7 +254,7 @@ impl TableRoute {
     fn request(&self, kind: u16, flags: u16) -> NetlinkRequest {
         let mut request = NetlinkRequest::new(kind, NLM_F_ACK | flags);
         request.put(&self.header);
-        // A nexthop object says where it leads, and nothing else may.
+        // A nexthop object cannot be combined with other next-hop attributes.
         let hops = [RTA_OIF, RTA_GATEWAY, RTA_VIA, RTA_MULTIPATH];
         let has_object = self.get(RTA_NH_ID).is_some();
         let given = self.attributes.iter().filter(|(kind, _)| !has_object || !hops.contains(kind));
@@ -270,7 +270,7 @@ impl TableRoute {
     }
 }
 
-/// Takes from each `struct rtnexthop` what only tells how it is.
+/// Clears the status flags in each `struct rtnexthop`.
 fn keep_given_flags(ways: &mut [u8]) {
     let mut at = 0;
     while let Some(length) = u16_at(ways, at).map(usize::from)
@@ -302,53 +302,52 @@ impl NetlinkSocket {
     /// All routes of one address family to other machines, in all tables.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn routes(&mut self, ipv4: bool) -> NetlinkResult<Vec<TableRoute>> {
         let mut header = [0; RTMSG];
         header[0] = if ipv4 { libc::AF_INET } else { libc::AF_INET6 } as u8;
         let routes = self.dump(RTM_GETROUTE, &header, "list the routes", TableRoute::parse)?;
-        // A kernel without IPv6 answers with all that it has.
+        // A kernel without IPv6 replies with the routes of all families.
         Ok(routes.into_iter().filter(|route| route.header[0] == header[0]).collect())
     }
 
     /// Adds a route.
     ///
     /// # Errors
-    /// The kernel's: `EXIST` if there is one to the same network with the same metric.
+    /// Any error from the kernel: `EXIST` if a route has the same destination and metric.
     pub fn add_table_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
         let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL);
         self.command(request, || format!("add {}", route.title()))
     }
 
-    /// Adds an IPv4 route in front of those to the same network with the same metric. IPv6 has no
-    /// such order: there the metric must be free.
+    /// Adds an IPv4 route ahead of those with the same destination and metric. IPv6 has no such
+    /// ordering, so an IPv6 route needs an unused metric.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn prepend_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
         let flags = if route.to().0.is_ipv4() { 0 } else { NLM_F_EXCL };
         let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | flags);
         self.command(request, || format!("add {}", route.title()))
     }
 
-    /// Puts a route in the place of the one to the same network with the same metric, if there is
-    /// one.
+    /// Adds a route, replacing any with the same destination and metric.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn replace_route(&mut self, route: &TableRoute) -> NetlinkResult<()> {
         let request = route.request(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE);
         match self.command(request, || format!("change {}", route.title())) {
-            // It is there, just so.
+            // An identical route already exists.
             Err(error) if error.errno() == Errno::EXIST => Ok(()),
             result => result,
         }
     }
 
-    /// Removes a route. False: it was not there any more.
+    /// Removes a route. Returns false if it no longer existed.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn delete_route(&mut self, route: &TableRoute) -> NetlinkResult<bool> {
         match self.command(route.request(RTM_DELROUTE, 0), || format!("remove {}", route.title())) {
             Ok(()) => Ok(true),

@@ -1,4 +1,4 @@
-//! The kernel's watchdog devices: `ioctl(2)`, and what sysfs tells without opening one.
+//! Kernel watchdog devices: `ioctl(2)` calls, and sysfs queries that do not open the device.
 use super::quirks::DriverQuirk;
 use super::{Driver, SOFTDOG, Support, WatchdogError, holder};
 use crate::sort::SharedSort;
@@ -45,7 +45,7 @@ impl AsFd for Kernel {
 }
 
 impl Kernel {
-    /// Opens it, which starts it.
+    /// Opens the device, which arms the watchdog.
     pub(super) fn open(device: &Path) -> Result<Kernel, WatchdogError> {
         let error = match rustix::fs::open(device, OFlags::WRONLY | OFlags::CLOEXEC, Mode::empty())
         {
@@ -83,8 +83,8 @@ impl Kernel {
     #[allow(unsafe_code)]
     fn set<const OPCODE: Opcode>(&self, seconds: u32) -> io::Result<()> {
         let mut seconds = i32::try_from(seconds).unwrap_or(i32::MAX);
-        // SAFETY: every OPCODE that this is called with makes the kernel read one int, and write
-        // what came of it back into the same place, which is this call's own.
+        // SAFETY: every OPCODE that this is called with makes the kernel read one int and write the
+        // result back to the same variable, which is local to this call.
         Ok(unsafe { ioctl(&self.0, Updater::<OPCODE, i32>::new(&mut seconds)) }?)
     }
 }
@@ -128,32 +128,32 @@ impl Driver for Kernel {
     }
 }
 
-/// What is known of a device without opening it.
+/// Device properties that can be read without opening the device.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SysfsInfo {
-    /// How it calls itself.
+    /// The name that the driver reports.
     pub identity: Option<String>,
-    /// Its timeout, in seconds, as it is now.
+    /// The current timeout, in seconds.
     pub timeout: Option<u32>,
-    /// Closing it does not stop it.
+    /// Whether the watchdog keeps running after the device is closed.
     pub nowayout: Option<bool>,
 }
 
 impl SysfsInfo {
-    /// The longest time from the last pet to the reset, if its timeout is known.
+    /// The maximum time from last feeding the watchdog to the reset, if the timeout is known.
     pub fn bound(&self) -> Option<Duration> {
         let habit = DriverQuirk::of(self.identity.as_deref().unwrap_or_default());
         Some(habit.bound(Duration::from_secs(self.timeout?.into())))
     }
 }
 
-/// How long a device may take that is asked for this timeout, by what is known of its driver.
+/// The maximum time to a reset if this timeout is requested, given the driver's known quirks.
 pub fn expected(device: &Path, timeout: Duration) -> Duration {
     let habit = DriverQuirk::of(known(device).identity.as_deref().unwrap_or_default());
     habit.bound(timeout.min(Duration::from_secs(habit.longest.into())))
 }
 
-/// What sysfs tells of a device.
+/// Reads a device's properties from sysfs.
 pub fn known(device: &Path) -> SysfsInfo {
     let Some(name) = sysfs_name(device) else { return SysfsInfo::default() };
     let read = |file: &str| {
@@ -184,10 +184,10 @@ fn sysfs_name(device: &Path) -> Option<String> {
         .find_map(|entry| entry.file_name().into_string().ok())
 }
 
-/// The kernel's own timer (`softdog`), if it is loaded.
+/// The kernel's software watchdog (`softdog`), if it is loaded.
 pub fn software() -> Option<PathBuf> {
     let loaded = Path::new("/sys/module/softdog").exists();
-    // Kernels without CONFIG_WATCHDOG_SYSFS name no identity; a timer has no hardware below it.
+    // Kernels without CONFIG_WATCHDOG_SYSFS report no identity, so look for a virtual device.
     let virtually = |name: &std::ffi::OsStr| {
         let at = std::fs::canonicalize(Path::new(CLASS).join(name)).unwrap_or_default();
         loaded && at.starts_with("/sys/devices/virtual")

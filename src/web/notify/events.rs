@@ -1,26 +1,26 @@
-//! The meaning of each kind of event for notifications. Outages have a file of their own.
+//! The effect of each kind of event on notifications. Outages are handled in a separate module.
 use super::incident::{EventClass, EventWeight, IncidentEvent};
 use latido_api::history::Record;
 use latido_platform::sort::SharedSort;
 
-/// What an event does to the incidents.
+/// The effect of an event on the incidents.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Effect {
-    /// Something has begun, or has become worse.
+    /// Opens or escalates an incident.
     Open(String, IncidentEvent),
-    /// Something has happened that has no end.
+    /// Records a one-off event that has no duration.
     Moment(String, IncidentEvent),
-    /// It is over.
+    /// Closes the incident.
     End(String),
-    /// It belongs to the open incident of this subject.
+    /// Adds detail to this subject's open incident.
     Explain(String),
-    /// It belongs to the outage of this subject, if there is one.
+    /// Adds detail to this subject's outage, if there is one.
     ExplainOutage(String),
-    /// Somebody takes care of it.
+    /// An administrator has acknowledged the incident.
     Acknowledged(String, String),
 }
 
-/// What a record does.
+/// The effects of a history record.
 pub(super) fn effects(record: &Record) -> Vec<Effect> {
     use Effect::{Acknowledged, End, Explain, ExplainOutage, Moment, Open};
     use EventClass::{Fence, Group, Link, Node, Switchover, Takeover, Watch};
@@ -59,7 +59,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
             let key = format!("switchover:{}", term());
             vec![Moment(subject(), of_group(key, Switchover, Asked))]
         }
-        // It may still run there, whoever serves it.
+        // The group may still be running on that node, even if another node serves it.
         "group-failed" if cause != "start" => {
             vec![Moment(subject(), of_group(format!("{cause}:{}", record.node), Group, Serious))]
         }
@@ -80,7 +80,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         "notified" if cause == "certificate" => {
             vec![Moment(format!("certificate:{}", record.node), event(&own(), Node, Serious))]
         }
-        // Its period has decided that it is worth telling, and says when it is again.
+        // The watch's alert period has already decided to notify, and also controls repeats.
         "watch" => {
             let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());
             let point = event(&format!("{cause}:{}", own()), Watch, Serious);
@@ -98,7 +98,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
     }
 }
 
-/// Conflict copies are told each time, a switchover that fails again and again once.
+/// Conflict copies are reported every time; a switchover that keeps failing is reported once.
 fn data(record: &Record) -> Option<IncidentEvent> {
     let (node, number) = (&record.node, record.number);
     let (key, weight) = match record.cause.as_deref()? {
@@ -109,7 +109,7 @@ fn data(record: &Record) -> Option<IncidentEvent> {
     Some(IncidentEvent::new(key, EventClass::Group, weight).of(&record.group))
 }
 
-/// A link is one thing, from whichever end it is seen; what is lost on one node is that node's.
+/// The subject for a link, identical at both ends. A local failure names only the affected node.
 fn link(record: &Record) -> String {
     let mut ends = [record.node.as_str(), record.peer.as_deref().unwrap_or_default()];
     ends.shared_sort();
@@ -117,7 +117,7 @@ fn link(record: &Record) -> String {
     format!("link:{}/{}", ends.trim(), record.link.as_deref().unwrap_or_default())
 }
 
-/// The last words of a resource, or what a fence device has come to.
+/// The effect of a resource's last output or of a fence device's result.
 fn line(record: &Record) -> Effect {
     let label = record.resource.as_ref().or(record.group.as_ref()).unwrap_or(&record.node);
     let own = format!("{}/{}", record.node, record.number);
@@ -127,7 +127,7 @@ fn line(record: &Record) -> Effect {
         return Effect::Moment(format!("resource:{label}"), point);
     }
     let (key, weight) = match record.level.as_str() {
-        // A device that is tested every hour says the same every hour.
+        // Key by node: a device that is tested hourly reports the same error every hour.
         "error" => (record.node.clone(), EventWeight::Serious),
         _ => (own, EventWeight::Asked),
     };

@@ -1,4 +1,4 @@
-//! The first line about an incident, from how everything is at the moment of sending.
+//! The headline of an incident notification, based on the state at the time of sending.
 use super::incident::Incident;
 use super::message::{Importance, seconds};
 use super::outage::OutageFacts;
@@ -8,7 +8,7 @@ use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
 use latido_platform::sort::SharedSort;
 
-/// The line, and how much it matters.
+/// The headline and its importance.
 pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance, Message) {
     let incident = &part.incident;
     let (kind, name) = incident.kind();
@@ -42,7 +42,7 @@ pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance,
     (importance, if part.again { msg!(notify_still, text) } else { text })
 }
 
-/// The node that a group has left because it failed there: it is not fixed yet.
+/// The node that a group moved away from after failing there, and that still needs fixing.
 pub(super) fn failed_node<'a>(incident: &'a Incident, scene: &ServingSnapshot) -> Option<&'a str> {
     let has_failed =
         |it: &&OutageFacts| ["check", "resource", "start-failed"].contains(&&*it.cause);
@@ -65,7 +65,7 @@ fn outage(part: &IncidentUpdate, facts: &OutageFacts, scene: &ServingSnapshot) -
         None => why.clone(),
     };
     if incident.ended.is_none() {
-        // While it is being started, the failure that has brought it down says more.
+        // While the group is starting, the failure that caused the outage is more informative.
         let is_telling = |it: &&super::snapshot::GroupService| {
             matches!(it.health, HealthState::Failing | HealthState::Down) && !it.planned
                 || it.health == HealthState::Starting && is_planned(&facts.cause)
@@ -121,11 +121,11 @@ fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
             (false, false) => msg!(notify_not_taken_over, groups, why),
         };
     }
-    // Most often they all go to the same node.
+    // Usually all groups move to the same node.
     let taken = |group: &str| incident.points.iter().any(|point| point.taken() == Some(group));
     let moved: Vec<_> = all.iter().filter(|one| taken(&one.name)).collect();
     let mut owners: Vec<&str> = moved.iter().filter_map(|one| one.server()).collect();
-    // It has served them between this death and an earlier one.
+    // Skip the dead node: it served these groups between an earlier failure and this one.
     owners.retain(|owner| *owner != node || incident.ended.is_some());
     owners.shared_sort();
     owners.dedup();
@@ -137,13 +137,13 @@ fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
     if runs.is_empty() { why } else { msg!(labelled, label = runs, text = why) }
 }
 
-/// What has happened to a group besides an outage.
+/// The headline for a group incident other than an outage.
 fn group(incident: &Incident, group: &str, scene: &ServingSnapshot) -> Message {
     let has = |prefix: &str| incident.points.iter().any(|point| point.key.starts_with(prefix));
     match scene.group(group).and_then(|it| it.server()) {
         node if has("two:") => msg!(notify_two_owners, group, node),
         Some(node) if has("switchover:") => msg!(notify_runs_now, groups = vec![group], node),
-        // An earlier release has opened it.
+        // The incident was opened by an earlier release.
         Some(node) if incident.ended > Some(incident.began) => msg!(notify_served, group, node),
         _ => last_line(incident),
     }

@@ -1,4 +1,4 @@
-//! The conditions that groups need, as they are on each node.
+//! The conditions that groups need, with their state on each node.
 use super::html::daemon;
 use super::serving::reports;
 use crate::view::View;

@@ -1,4 +1,4 @@
-//! The readers of configuration files, fed with files: that is how the bytes come in.
+//! Fuzz targets for the configuration parsers. Input is passed in files, as in production.
 use latido_config::{
     ConfigSource, Copier, Loaded, differences, load, migrate_with_keys, monitor, read_copier,
 };
@@ -16,47 +16,47 @@ const AUTHKEYS: &[u8] = b"auth 1\n1 sha1 a-secret-of-some-length\n";
 const KEYS: &[u8] = b"use 1\n\
     1 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\n";
 const TOML: &[u8] = include_bytes!("latido.toml");
-/// Words of secret files that are at least so long stand in no complaint. (Shorter ones may be
-/// words of the complaint itself.)
+/// Words of at least this length from a secret file must not appear in diagnostics. (Shorter ones
+/// may be part of the message itself.)
 const SECRET_MIN: usize = 16;
 
-/// Any bytes as `latido.toml`.
+/// Parses arbitrary bytes as `latido.toml`.
 pub(crate) fn latido_toml(data: &[u8]) {
     latido(data, KEYS);
 }
 
-/// Any bytes as the key file.
+/// Parses arbitrary bytes as the key file.
 pub(crate) fn key_file(data: &[u8]) {
     keeps_secret(data, |keys| latido(TOML, keys));
 }
 
-/// Any bytes as `ha.cf`.
+/// Parses arbitrary bytes as `ha.cf`.
 pub(crate) fn ha_cf(data: &[u8]) {
     heartbeat(data, HARESOURCES, AUTHKEYS);
 }
 
-/// Any bytes as `haresources`.
+/// Parses arbitrary bytes as `haresources`.
 pub(crate) fn haresources(data: &[u8]) {
     heartbeat(HA_CF, data, AUTHKEYS);
 }
 
-/// Any bytes as `authkeys`.
+/// Parses arbitrary bytes as `authkeys`.
 pub(crate) fn authkeys(data: &[u8]) {
     keeps_secret(data, |authkeys| heartbeat(HA_CF, HARESOURCES, authkeys));
 }
 
-/// Any bytes as an incrontab.
+/// Parses arbitrary bytes as an incrontab.
 pub(crate) fn incron(data: &[u8]) {
     copier(Copier::Incron, data);
 }
 
-/// Any bytes as lsyncd's configuration.
+/// Parses arbitrary bytes as lsyncd's configuration.
 pub(crate) fn lsyncd(data: &[u8]) {
     copier(Copier::Lsyncd, data);
 }
 
-/// Any bytes as mon's `mon.cf`, and as its `auth.cf`. Whatever can be used of them is the same plan
-/// when it was written as TOML: that is how the companion's two processes pass it on.
+/// Parses arbitrary bytes as mon's `mon.cf` and `auth.cf`. The resulting plan must survive a round
+/// trip through TOML, the format in which the companion's two processes exchange it.
 pub(crate) fn mon_cf(data: &[u8]) {
     with_scratch(|dir| {
         let (plan, mut found) = monitor::read_mon_cf(&dir.write("mon.cf", data));
@@ -68,7 +68,7 @@ pub(crate) fn mon_cf(data: &[u8]) {
     });
 }
 
-/// What is made of it can be written into a configuration.
+/// Checks that the imported settings can be written to a configuration file and read back.
 fn copier(copier: Copier, data: &[u8]) {
     with_scratch(|dir| {
         let copied = read_copier(copier, &dir.write("copier", data));
@@ -88,18 +88,18 @@ fn copier(copier: Copier, data: &[u8]) {
     });
 }
 
-/// No word of a secret file stands in what is said of it. `read` returns that.
+/// Checks that no word of a secret file appears in the diagnostics that `read` returns.
 fn keeps_secret(file: &[u8], read: impl Fn(&[u8]) -> String) {
     let said = read(file);
     let words = file.split(u8::is_ascii_whitespace).filter(|word| word.len() >= SECRET_MIN);
-    // Secrets are shown as stars, underlined with carets: one that consists of these looks the
-    // same, and JSON puts a quote before them.
+    // Secrets are masked with asterisks and underlined with carets, and JSON adds a leading quote.
+    // A word made of only these characters would look like a leak.
     let is_mark = |byte: &u8| matches!(byte, b'*' | b'^' | b'"');
     let words = words.filter(|word| !word.iter().all(is_mark));
     let words = words.filter_map(|word| std::str::from_utf8(word).ok());
     for secret in words.filter(|word| said.contains(word)) {
-        // A long line is cut with dots, so `.****` is said of many a file. A word is told only if
-        // it is not said of a file that has another one in its place.
+        // Long lines are truncated with dots, so `.****` appears for many files. A word has leaked
+        // only if replacing it in the file removes it from the diagnostics.
         let letter = (b'g'..=b'z').find(|letter| !secret.as_bytes().contains(letter));
         let mut other = file.to_vec();
         while let Some(letter) = letter
@@ -129,7 +129,7 @@ fn heartbeat(ha_cf: &[u8], haresources: &[u8], authkeys: &[u8]) -> String {
     })
 }
 
-/// Returns all that is said of the files, in every form.
+/// Returns all diagnostics for the files, in every output format.
 fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
     let errors = loaded.diagnostics.iter().any(|one| one.is_error());
     assert_eq!(loaded.config.is_none(), errors, "{:?}", loaded.diagnostics);
@@ -141,7 +141,7 @@ fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
     let Some(config) = &loaded.config else { return said };
     assert_eq!(differences(config, config), [""; 0]);
     for me in 0..config.nodes.len() {
-        // The core has its own opinion of what is right: it must not be the first to say no.
+        // The core does its own validation, and must accept whatever the parser accepts.
         let core = latido_config::core_config(config, me);
         assert!(core.is_ok(), "the core refuses: {:?}\n{config:?}", core.err());
     }
@@ -157,10 +157,10 @@ fn look(dir: &mut Scratch, loaded: &Loaded) -> String {
     said
 }
 
-/// A thread's directory, kept from run to run, for most of a run would go into making it.
+/// A per-thread directory, reused because creating it would take most of each run.
 struct Scratch {
     path: TempDir,
-    /// What stands in the files.
+    /// The current contents of the files.
     written: BTreeMap<&'static str, Vec<u8>>,
 }
 

@@ -1,11 +1,10 @@
-//! Tests that a dynamic DNS name follows the uplink: whoever looks for it outside finds the office
-//! again.
+//! Tests that a dynamic DNS name follows the active uplink, so that the office stays reachable from
+//! outside.
 use super::scene::{ASKED, Office};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 
-/// The page that tells who asks under which address it is seen: each router's line has a public
-/// one.
+/// The web page that returns the client's public address. Each uplink has its own public address.
 const PAGE: &str = "198.51.100.80:8091";
 const PUBLIC: [(&str, &str); 2] = [("100.64.1.2", "203.0.113.1"), ("100.64.2.2", "203.0.113.2")];
 
@@ -24,7 +23,7 @@ ask = ["http://www.example.com:8091/ip"]
 every = "10s"
 "#;
 
-/// Answers until the test ends.
+/// Serves that page until the test ends.
 fn tell_addresses(office: &Office) {
     let listen = || TcpListener::bind(PAGE);
     let world = office.scene.lab.node("world");
@@ -42,7 +41,7 @@ fn tell_addresses(office: &Office) {
     });
 }
 
-/// Two ways out and these tables; no daemon runs yet.
+/// An office with two uplinks and these configuration tables. No daemon is running yet.
 fn office(tables: &str) -> Office {
     let way = |name: &str, interface: &str, router: &str| {
         format!(
@@ -52,7 +51,7 @@ fn office(tables: &str) -> Office {
     };
     let ways = way("fibre", "eth0", "192.168.1.1") + &way("lte", "eth1", "192.168.8.1");
     let office = Office::new(&format!("{ways}{tables}"));
-    // As DHCP has it, the machine knows no other name server than its first router.
+    // As is usual with DHCP, the machine's only name server is its first router.
     let passes = "ip daddr 192.168.1.1 udp dport 53 dnat to 198.51.100.53";
     office.sh("router-a", &format!("nft add rule ip nat in {passes}"));
     office.scene.write("pi", "resolv", "nameserver 192.168.1.1\n");
@@ -83,7 +82,7 @@ fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
     found("203.0.113.1");
 }
 
-/// Takes every mail until the test ends.
+/// Accepts all mail until the test ends.
 fn take_mail(office: &Office) {
     let world = office.scene.lab.node("world");
     let listen = || TcpListener::bind("198.51.100.80:25");
