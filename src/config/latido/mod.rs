@@ -52,9 +52,8 @@ pub(super) fn load(
 ) -> Option<NodeConfig> {
     let cure = "create it (see docs/configuration.md), or pass its path with --config";
     let (file, text) = files::text(report, path, Syntax::Toml, cure)?;
-    let document = syntax::parse(&text, file, report)?;
     let load_for = |node: Option<&str>, ring, report: &mut Diagnostics| {
-        let mut document = document.get_ref().clone();
+        let mut document = syntax::parse(&text, file, report)?.into_inner();
         let varies = per_node::select(&mut document, node, file, report);
         let raw = read(TomlTable::document(&document, file), path, ring, report);
         super::check::check(raw, report).map(|config| (config, varies))

@@ -36,16 +36,22 @@ fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
 
 type ValueVisitor<'v, 'i> = dyn FnMut(&str, &mut Spanned<DeValue<'i>>) + 'v;
 
-/// Visits each value that may differ between nodes.
-fn walk<'i>(name: &str, table: &mut DeTable<'i>, visit: &mut ValueVisitor<'_, 'i>) {
+/// Visits each value that may differ between nodes and is `wanted`. That test comes first, because
+/// an engine reads its configuration while no heartbeats are sent.
+fn walk<'i>(
+    name: &str,
+    table: &mut DeTable<'i>,
+    wanted: fn(&DeValue<'i>) -> bool,
+    visit: &mut ValueVisitor<'_, 'i>,
+) {
     let local = local_keys(name, table);
     for (key, value) in table.iter_mut() {
         let key: &str = key.get_ref();
+        if wanted(value.get_ref()) && local.split(' ').any(|local| local == key || local == "*") {
+            visit(key, value);
+            continue;
+        }
         let inner = match (name, key) {
-            _ if local.split(' ').any(|local| local == key || local == "*") => {
-                visit(key, value);
-                continue;
-            }
             ("", _) => key,
             ("group", "resources") => "group.resources",
             _ => continue,
@@ -56,7 +62,7 @@ fn walk<'i>(name: &str, table: &mut DeTable<'i>, visit: &mut ValueVisitor<'_, 'i
         };
         for item in items {
             if let DeValue::Table(table) = item.get_mut() {
-                walk(inner, table, visit);
+                walk(inner, table, wanted, visit);
             }
         }
     }
@@ -93,7 +99,7 @@ pub(super) fn select(
     let names: Vec<&str> = nodes.iter().map(String::as_str).collect();
     let at = |span: std::ops::Range<usize>| At::span(file, span.start, span.end);
     let mut found = false;
-    walk("", document, &mut |key, value| {
+    walk("", document, DeValue::is_table, &mut |key, value| {
         let DeValue::Table(values) = value.get_ref() else { return };
         found = true;
         let errors = report.errors();
@@ -157,7 +163,7 @@ pub fn rename_ports(text: &str, node: &str, names: &[(String, String)]) -> Strin
     let plain = characters::plain(text, Syntax::Toml).text;
     let mut document = DeTable::parse_recoverable(&plain).0.into_inner();
     let (nodes, mut edits) = (node_names(&document), Vec::new());
-    walk("", &mut document, &mut |key, value| {
+    walk("", &mut document, |_| true, &mut |key, value| {
         let Some(me) = position_of(&nodes, node) else { return };
         let own = value.get_ref().as_table().and_then(|all| value_for(all, &nodes, me).next());
         let Some(old) = own.unwrap_or(value).get_ref().as_str() else { return };
