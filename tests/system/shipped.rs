@@ -33,7 +33,7 @@ resources = [
 );
 
 /// A copy of the program for one node: nodes that shared a file would each count half of it.
-fn program(scene: &Scene, node: &str) -> PathBuf {
+pub(crate) fn program(scene: &Scene, node: &str) -> PathBuf {
     let target = format!("{}-unknown-linux-musl", std::env::consts::ARCH);
     let shipped = latido_testing::repository(&format!("target/{target}/release/latido"));
     let copy = scene.lab.node(node).dir().join("latido");

@@ -233,33 +233,43 @@ fn a_running_group_changes_in_place() {
     assert_eq!((held.nobody, held.arrivals), (Duration::ZERO, 0), "{held:?}");
 }
 
-/// With hundreds of addresses, a new engine takes longer to start than the old one's last renewal
-/// was due to last. The other node is off, so nothing else can interrupt the service.
-#[test]
-fn with_short_times_and_many_addresses_a_reload_interrupts_nothing() {
-    let scene = Scene::pair();
-    let many: String = (1..=250)
-        .map(|last| format!("{{ address = \"10.79.0.{last}/24\", interface = \"eth0\" }},\n"))
-        .collect();
-    let text = config("30ms")
-        .replace("\"50ms\"", "\"10ms\"")
-        .replace("\"500ms\"", "\"20ms\"")
-        .replace("\"30s\"", "\"1s\"")
-        .replace("  { service", &format!("{many}  {{ service"));
-    scene.toml(&text);
-    scene.recorder("init.d", "httpd");
-    scene.start("pi");
-    scene.settled("web", "pi");
-    let calls = scene.calls().len();
-    for delay in ["300ms", "400ms", "500ms"] {
-        scene.write("pi", "latido.toml", &text.replace("\"200ms\"", &format!("\"{delay}\"")));
-        let (code, said) = scene.latido("pi", &["reload"]);
-        assert_eq!(code, 0, "{said}");
+/// Tests with the shipped program. An unoptimised engine needs about as long to start as a reload
+/// allows, so the result would depend on the machine's speed.
+mod shipped {
+    use super::*;
+
+    /// With hundreds of addresses, a new engine takes longer to start than the old one's last
+    /// renewal was due to last. The other node is off, so nothing else can interrupt the service.
+    #[test]
+    fn with_short_times_and_many_addresses_a_reload_interrupts_nothing() {
+        let scene = Scene::pair();
+        let many: String = (1..=250)
+            .map(|last| format!("{{ address = \"10.79.0.{last}/24\", interface = \"eth0\" }},\n"))
+            .collect();
+        let text = config("30ms")
+            .replace("\"50ms\"", "\"10ms\"")
+            .replace("\"500ms\"", "\"20ms\"")
+            .replace("\"30s\"", "\"1s\"")
+            .replace("  { service", &format!("{many}  {{ service"));
+        scene.toml(&text);
+        scene.recorder("init.d", "httpd");
+        scene.start_program("pi", &crate::shipped::program(&scene, "pi").display().to_string());
+        scene.settled("web", "pi");
+        let calls = scene.calls().len();
+        for delay in ["300ms", "400ms", "500ms"] {
+            scene.write("pi", "latido.toml", &text.replace("\"200ms\"", &format!("\"{delay}\"")));
+            let (code, said) = scene.latido("pi", &["reload"]);
+            assert_eq!(code, 0, "{said}");
+        }
+        scene.settled("web", "pi");
+        let touched: Vec<_> = scene
+            .calls()
+            .into_iter()
+            .skip(calls)
+            .filter(|call| call.action() != "status")
+            .collect();
+        assert_eq!(touched, [], "the service goes on");
     }
-    scene.settled("web", "pi");
-    let touched: Vec<_> =
-        scene.calls().into_iter().skip(calls).filter(|call| call.action() != "status").collect();
-    assert_eq!(touched, [], "the service goes on");
 }
 
 /// The new file is applied, but the group that it adds does not start. That must be reported.
