@@ -191,7 +191,7 @@ fn agents_start_fail_start_again_and_move() {
 fn an_agent_that_cannot_tell_keeps_its_group_from_the_other_node() {
     let scene = Scene::pair();
     let (config, _) = CONFIG.split_once("[[group]]\nname = \"Filesystem").expect("the first group");
-    let config = config.replace("nic = \"eth0\"", "nic = \"eth0\", stop_timeout = \"2s\"");
+    let config = config.replace("nic = \"eth0\"", "nic = \"eth0\", stop_timeout = \"20s\"");
     scene.toml(&config.replace("[quorum]", "[quorum]\nstop_failure = \"block\""));
     let address = "10.77.0.100".parse().expect("an address");
     scene.start_all();

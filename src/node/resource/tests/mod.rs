@@ -45,6 +45,18 @@ fn resource(name: &str, kind: ResourceSpec, timeout: Duration) -> Resource {
     Resource { name: name.into(), start_timeout, stop_timeout, ..Resource::new(kind) }
 }
 
+/// Brings both ends of a cable up. The kernel completes that in a worker thread: until then the
+/// cable drops frames and lacks its link-local route.
+fn plug_in(socket: &mut NetlinkSocket, ends: [u32; 2]) {
+    ends.iter().for_each(|end| socket.set_up(*end, true).expect("switched on"));
+    for end in ends {
+        wait_until("the cable is up", || {
+            let link = socket.link_by_index(end).expect("asked").expect("there");
+            link.oper_state == netlink::OperState::Up
+        });
+    }
+}
+
 impl Lab {
     /// For groups without addresses, which need neither root nor a namespace. No interface has the
     /// index 0.
@@ -61,9 +73,7 @@ impl Lab {
         let kind = LinkKind::Veth { peer: "peer0", peer_namespace: None };
         let veth = socket.add_link("veth0", kind).expect("a cable");
         let peer = socket.link("peer0").expect("asked").expect("there").index;
-        for index in [veth, peer] {
-            socket.set_up(index, true).expect("switched on");
-        }
+        plug_in(&mut socket, [veth, peer]);
         let base = netlink::IfAddress::new(veth, ip("192.168.7.1"), 24);
         socket.add_address(&base).expect("added");
         let mut base = netlink::IfAddress::new(veth, ip("fd00:7::1"), 64);

@@ -385,6 +385,15 @@ fn source_to(towards: &str) -> IpAddr {
     socket.local_addr().expect("bound").ip()
 }
 
+/// The routes of an address family, without the table `local`: the kernel adds each IPv6 address
+/// there later, after duplicate address detection.
+fn routes_to_others(lab: &mut Lab, family: IpAddr) -> Vec<netlink::TableRoute> {
+    const LOCAL: u32 = 255;
+    let mut routes = lab.socket.routes(family.is_ipv4()).expect("a list");
+    routes.retain(|route| route.table() != LOCAL);
+    routes
+}
+
 #[test]
 fn connections_come_from_the_groups_address_while_the_group_is_here() {
     let mut lab = Lab::new();
@@ -403,7 +412,7 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         address.flags = netlink::Flags::NODAD;
         lab.socket.add_address(&address).expect("added");
         let usual = source_to(towards);
-        let before = lab.socket.routes(it.is_ipv4()).expect("a list");
+        let before = routes_to_others(&mut lab, it);
 
         source::start(it).expect("set");
         source::start(it).expect("twice is no error");
@@ -411,7 +420,7 @@ fn connections_come_from_the_groups_address_while_the_group_is_here() {
         source::stop(it).expect("put back");
         source::stop(it).expect("twice is no error");
         assert_eq!((source::status(it), source_to(towards)), (Ok(NativeState::Stopped), usual));
-        assert_eq!(lab.socket.routes(it.is_ipv4()).expect("a list"), before, "all as it was");
+        assert_eq!(routes_to_others(&mut lab, it), before, "all as it was");
 
         // A DHCP client sets its route again: the status must not be falsely healthy.
         source::start(it).expect("set");

@@ -102,9 +102,7 @@ fn exchange(lab: &mut Lab, pause: Duration) {
     lab.socket.add_link("other0", other).expect("a cable");
     lab.veth = lab.socket.add_link("veth0", kind).expect("a cable");
     lab.peer = lab.socket.link("peer0").expect("asked").expect("there").index;
-    for index in [lab.veth, lab.peer] {
-        lab.socket.set_up(index, true).expect("switched on");
-    }
+    plug_in(&mut lab.socket, [lab.veth, lab.peer]);
 }
 
 fn on_veth0(mut wanted: Resource, virtual_mac: Option<[u8; 6]>) -> Resource {

@@ -1,6 +1,6 @@
 //! The gate on interfaces, with a neighbour who asks; by both ways of attaching.
 use super::*;
-use crate::netlink::{Flags, Hook, IfAddress, LinkKind, NamespaceRef};
+use crate::netlink::{Flags, Hook, IfAddress, LinkKind, NamespaceRef, OperState};
 use crate::packet;
 use latido_testing::{TempDir, wait_until};
 use rustix::process::{WaitId, WaitIdOptions, waitid};
@@ -162,6 +162,12 @@ fn cable(one: &Place, other: &Place, near: &str, far: &str) -> (u32, u32) {
     let mut socket = other.socket();
     let far = socket.link(far).expect("asked").expect("there").index;
     socket.set_up(far, true).expect("on");
+    // The cable drops frames until a worker thread of the kernel has noticed the carrier.
+    for (mut socket, end) in [(one.socket(), near), (socket, far)] {
+        wait_until("the cable is up", || {
+            socket.link_by_index(end).expect("asked").expect("there").oper_state == OperState::Up
+        });
+    }
     (near, far)
 }
 
