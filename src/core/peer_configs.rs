@@ -328,6 +328,15 @@ impl Cluster {
         !self.shows_another(node) || self.peer_configs.theirs[node.index()].lists.contains(group)
     }
 
+    /// Whether the file of `node` has this group, and the same voters and rule as ours.
+    pub(super) fn agrees_on(&self, group: GroupId, node: NodeId) -> bool {
+        let theirs = &self.peer_configs.theirs[node.index()];
+        !self.differs(node)
+            || theirs.lists.contains(group)
+                && theirs.rule == self.config.rule.number()
+                && self.peers[node.index()].body.voters == self.config.voters_digest
+    }
+
     /// Whether a living node has this group, and who may own it or what it consists of is not the
     /// same there. Then the first node in the list is preferred, and nothing returns on its own.
     pub(super) fn varies(&self, group: GroupId) -> bool {

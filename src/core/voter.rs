@@ -94,7 +94,7 @@ impl Cluster {
 
     /// The frame's sender neither runs nor claims `id`: a vote that it had from us is free again.
     fn free(&mut self, id: GroupId, header: &Header) {
-        let anew = self.has_begun_anew(header.node);
+        let anew = self.has_begun_anew(id, header.node);
         let group = &mut self.groups[id.index()];
         let held = |grant: &Grant| {
             grant.node == header.node && (grant.incarnation == header.incarnation || anew)
@@ -106,15 +106,15 @@ impl Cluster {
         }
     }
 
-    /// Under `fencing`: whether what `node` says of its groups counts for its earlier incarnations,
+    /// Under `fencing`: whether what `node` says of `id` counts for its earlier incarnations,
     /// too, whose memory it may not have. It has looked at what runs on its machine, and another
     /// one of its name would have been heard by now.
-    fn has_begun_anew(&self, node: NodeId) -> bool {
-        let settled = |at: Instant| self.now.since(at) > self.config.dead.times(2);
+    fn has_begun_anew(&self, id: GroupId, node: NodeId) -> bool {
+        let settled = |at: Instant| self.now.since(at) > self.dead(node).times(2);
         !self.config.rule.votes_expire()
             && self.peers[node.index()].renewed_at.is_some_and(settled)
             && !self.is_disputed(node)
-            && !self.differs(node)
+            && self.agrees_on(id, node)
     }
 
     /// Grants or renews what the last frame of `node` claims, from its receipt on.

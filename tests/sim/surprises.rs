@@ -4,7 +4,7 @@ use crate::scene::{MS, SECOND, ask, cut, groups, node, run, told, when};
 use latido_core::io::{Command, Event, Refusal};
 use latido_core::{Rule, StopFailure};
 use latido_sim::machine::ScriptBehaviour;
-use latido_sim::{Fault, Setup, SimFenceDevice, World};
+use latido_sim::{ConfigSkew, Fault, Setup, SimFenceDevice, World};
 
 /// All machines on, and whoever votes may.
 fn started(setup: Setup) -> World {
@@ -75,8 +75,15 @@ fn who_was_restarted_while_its_peer_was_stopped_is_not_shot_when_that_one_starts
 
 #[test]
 fn two_that_have_both_been_away_share_the_groups_and_shoot_nobody() {
+    both_return(fencing());
+    // Only the digests differ, as with another interface name in one file.
+    both_return(Setup { files: ConfigSkew { faster: 1, ..ConfigSkew::default() }, ..fencing() });
+    both_return(Setup { files: ConfigSkew { more: true, ..ConfigSkew::default() }, ..fencing() });
+}
+
+fn both_return(setup: Setup) {
     // Without a device that works it would be dark for good.
-    let mut world = started(fencing());
+    let mut world = started(setup);
     break_devices(&mut world);
     for machine in [1, 0, 0] {
         assert_eq!(ask(&mut world, machine, Command::Shutdown), Ok(()));
