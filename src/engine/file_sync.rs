@@ -126,6 +126,19 @@ impl LocalCopies {
             let sync = config.syncs.iter().find(|sync| sync.group == group.name);
             let Some(sync) = sync.filter(|_| group.prefer.contains(&me)) else { continue };
             let record = Arc::new(RecordFile::new(sync, &place, runtime));
+            let name = &group.name;
+            match record.follow_rename(&config.syncs) {
+                Ok(None) => {}
+                Ok(Some(old)) => {
+                    log::info!(target: "sync", "{name}: file sync: renamed from {old}")
+                }
+                Err(error) => log::warn!(
+                    target: "sync",
+                    "{name}: file sync: cannot rename the group's state in {}: {error}; check \
+                     `latido sync status` before a switchover",
+                    place.display()
+                ),
+            }
             let mut others = members(config, &sync.group);
             others.retain(|node| *node != config.nodes[me]);
             if first || !record.refresh() {

@@ -3,6 +3,7 @@
 //! The engine reads it before its first heartbeat; the companion `sync` changes it. What it means
 //! for placement is decided in the core ([`Replica`]).
 mod file_time;
+mod renaming;
 mod sample;
 mod slots;
 
@@ -14,6 +15,7 @@ use latido_core::generation::Generation;
 use latido_core::replica::{Integrity, Replica};
 use latido_platform::seal::random;
 use latido_platform::thread::lock;
+use renaming::stored_name;
 use serde::{Deserialize, Serialize};
 use slots::SlotFile;
 use std::path::{Path, PathBuf};
@@ -23,6 +25,8 @@ use std::sync::Mutex;
 const BEFORE_RECORDS: u32 = 1;
 /// A [`ChangeLog`] names at most so many paths.
 const LOG_MAX: usize = 512;
+/// A record's file name is this and the group's name.
+const RECORD_PREFIX: &str = "generation-";
 
 /// The record.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -173,7 +177,7 @@ pub struct RecordFile {
 impl RecordFile {
     /// That of a group; `place` is the directory of the companion `sync`. Nothing is read yet.
     pub fn new(sync: &FileSync, place: &Path, runtime: &Path) -> RecordFile {
-        let name = format!("generation-{}", sync.group.replace('/', "_"));
+        let name = format!("{RECORD_PREFIX}{}", stored_name(sync));
         RecordFile {
             live: SlotFile::new(runtime.join(&name)),
             disk: SlotFile::new(place.join(&name)),
@@ -256,7 +260,7 @@ impl RecordFile {
     /// The record of a node that has none. A release without records has left signs of whether it
     /// sent the files or received them.
     fn first(&self) -> ReplicaRecord {
-        let group = format!("{}-", self.sync.group.replace('/', "_"));
+        let group = format!("{}-", stored_name(&self.sync));
         let mut had = std::fs::read_dir(self.place.join("had")).into_iter().flatten().flatten();
         let copied = had.any(|entry| entry.file_name().to_string_lossy().starts_with(&group));
         let mut record = ReplicaRecord::default();

@@ -86,3 +86,18 @@ fn after_a_power_cut_the_log_of_an_owner_is_not_taken_for_complete() {
     node.boot().update(ReplicaRecord::altered);
     assert!(node.boot().with(|record| record.log.void && !record.log.overflowed));
 }
+
+#[test]
+fn a_record_goes_only_to_a_group_that_replaces_its_own() {
+    let node = Node::new();
+    node.boot().update(|record| record.paths = vec![node.0.path("www")]);
+    let sync = |name: &str, dir| FileSync { group: name.into(), ..FileSync::of(node.0.path(dir)) };
+    let former = |configured: &[FileSync]| {
+        let file = RecordFile::new(&configured[0], &node.0.path("state"), &node.0.path("run"));
+        file.follow_rename(configured).expect("renamed")
+    };
+    assert_eq!(former(&[sync("mail", "spool")]), None, "other files");
+    assert_eq!(former(&[sync("shop", "www"), sync("web", "site")]), None, "still in use");
+    assert_eq!(former(&[sync("shop", "www")]).as_deref(), Some("web"));
+    assert_eq!(former(&[sync("shop", "www")]), None);
+}
