@@ -116,7 +116,6 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     if !is_saved && !known.iter().any(|known| known.0 == path) {
         return Err(format!("no [[sync]] on this node lists {}", path.display()));
     }
-    may(node, &path, runtime)?;
     let program = programs::find("rsync").ok_or("rsync is missing: install it")?;
     let mut command = Command::new(program);
     // The trailing slash selects the directory's contents.
@@ -124,7 +123,9 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     command.args(options).arg(".").arg(OsString::from_vec(contents));
     command.env_clear().env("PATH", "/usr/bin:/bin").current_dir("/");
     latido_platform::permissions::admit(&mut command).map_err(|error| error.to_string())?;
+    // In this order, rsync cannot read a directory that replaces the approved one.
     confine(&path)?;
+    may(node, &path, runtime)?;
     Ok(command.exec())
 }
 

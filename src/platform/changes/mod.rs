@@ -118,6 +118,7 @@ trait FsBackend: Send {
 }
 
 /// A directory by its name, and which one that was when it was looked at last.
+#[derive(Clone)]
 struct Root {
     path: PathBuf,
     identity: Option<(u64, u64)>,
@@ -129,6 +130,28 @@ impl Root {
         let found = std::fs::metadata(&self.path).ok().filter(std::fs::Metadata::is_dir)?;
         Some((found.dev(), found.ino()))
     }
+
+    fn is_replaced(&self) -> bool {
+        self.look() != self.identity
+    }
+}
+
+/// The directories and mounts that a watcher knew at one moment.
+#[derive(Clone, Default)]
+pub struct WatchedDirs {
+    roots: Vec<Root>,
+    mounted: BTreeSet<PathBuf>,
+}
+
+impl WatchedDirs {
+    /// Whether nothing has been replaced, mounted or unmounted since.
+    pub fn is_current(&self) -> bool {
+        !self.roots.iter().any(Root::is_replaced) && mounts_below(&self.roots) == self.mounted
+    }
+}
+
+fn mounts_below(roots: &[Root]) -> BTreeSet<PathBuf> {
+    mounts::below(roots.iter().map(|root| root.path.as_path()))
 }
 
 /// Notices changes.
@@ -177,7 +200,7 @@ impl FsWatcher {
 
     /// Watches everything that is there.
     fn begin(&mut self) -> io::Result<()> {
-        self.mounted = self.mounts.below(self.roots.iter().map(|root| root.path.as_path()));
+        self.mounted = mounts_below(&self.roots);
         for root in &mut self.roots {
             root.identity = root.look();
             if root.identity.is_some() {
@@ -201,19 +224,21 @@ impl FsWatcher {
         let mut end = Instant::now().checked_add(limit);
         let mut seen = FsChanges::default();
         loop {
-            if is_readable(self.wake.as_fd(), Duration::ZERO) {
+            let woken = is_readable(self.wake.as_fd(), Duration::ZERO);
+            if woken {
                 self.wake.clear();
                 end = Some(Instant::now());
-                self.next_look = Instant::now();
             }
             // First, so that what a directory reports that was replaced is told before.
             self.watcher.read(&mut seen)?;
-            // What fills another directory in the same place must not pass for ordinary changes.
-            let is_other = |root: &Root| root.look() != root.identity;
+            // A replaced directory must pass neither for ordinary changes nor for no change.
+            // Renaming its parent moves a mount without an event, so a wake-up checks mounts too.
+            let remounted = self.mounts.changed() || woken;
             if Instant::now() >= self.next_look
-                || !seen.is_empty() && self.roots.iter().any(is_other)
+                || remounted
+                || self.roots.iter().any(Root::is_replaced)
             {
-                self.look(&mut seen)?;
+                self.look(&mut seen, remounted)?;
                 self.next_look = Instant::now() + LOOK;
             }
             let now = Instant::now();
@@ -230,14 +255,19 @@ impl FsWatcher {
         }
     }
 
+    /// The directories as of the last [`read`](Self::read).
+    pub fn dirs(&self) -> WatchedDirs {
+        WatchedDirs { roots: self.roots.clone(), mounted: self.mounted.clone() }
+    }
+
     /// What is watched.
     pub fn coverage(&self) -> Coverage {
         self.watcher.coverage()
     }
 
     /// Whether the directories are those that are watched, and what is mounted below them.
-    fn look(&mut self, seen: &mut FsChanges) -> io::Result<()> {
-        let result = self.look_at_roots(seen);
+    fn look(&mut self, seen: &mut FsChanges, remounted: bool) -> io::Result<()> {
+        let result = self.look_at_roots(seen, remounted);
         if result.is_err() && self.coverage().means == Means::Fanotify {
             // A file system that has come refuses it.
             self.watcher = Box::new(inotify::Inotify::new()?);
@@ -248,8 +278,7 @@ impl FsWatcher {
         result
     }
 
-    fn look_at_roots(&mut self, seen: &mut FsChanges) -> io::Result<()> {
-        let changed = self.mounts.changed();
+    fn look_at_roots(&mut self, seen: &mut FsChanges, remounted: bool) -> io::Result<()> {
         let blind = self.watcher.blind();
         for root in &mut self.roots {
             let now = root.look();
@@ -266,10 +295,10 @@ impl FsWatcher {
                 seen.push(root.path.clone(), FsChangeKind::Entry);
             }
         }
-        if !changed && blind.is_empty() {
+        if !remounted && !seen.replaced && blind.is_empty() {
             return Ok(());
         }
-        let mounted = self.mounts.below(self.roots.iter().map(|root| root.path.as_path()));
+        let mounted = mounts_below(&self.roots);
         for place in self.mounted.union(&mounted) {
             let (before, now) = (self.mounted.contains(place), mounted.contains(place));
             if before && now && !blind.contains(place) {

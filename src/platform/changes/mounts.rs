@@ -21,18 +21,18 @@ impl Mounts {
     pub(super) fn changed(&mut self) -> bool {
         self.0.as_ref().is_some_and(|table| has(table.as_fd(), PollFlags::PRI, Duration::ZERO))
     }
+}
 
-    /// Where something is mounted below these directories, by their names.
-    pub(super) fn below<'a>(&self, roots: impl Iterator<Item = &'a Path>) -> BTreeSet<PathBuf> {
-        let points = points();
-        let mut found = BTreeSet::new();
-        for root in roots {
-            let Ok(real) = std::fs::canonicalize(root) else { continue };
-            let inside = points.iter().filter_map(|point| point.strip_prefix(&real).ok());
-            found.extend(inside.filter(|rest| !rest.as_os_str().is_empty()).map(|p| root.join(p)));
-        }
-        found
+/// Where something is mounted below these directories, by their names.
+pub(super) fn below<'a>(roots: impl Iterator<Item = &'a Path>) -> BTreeSet<PathBuf> {
+    let points = points();
+    let mut found = BTreeSet::new();
+    for root in roots {
+        let Ok(real) = std::fs::canonicalize(root) else { continue };
+        let inside = points.iter().filter_map(|point| point.strip_prefix(&real).ok());
+        found.extend(inside.filter(|rest| !rest.as_os_str().is_empty()).map(|p| root.join(p)));
     }
+    found
 }
 
 /// On which mount a path lies, or would lie if it were there; `None`: nobody can tell.

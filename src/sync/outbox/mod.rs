@@ -25,7 +25,9 @@ use latido_config::FileSync;
 use latido_core::generation::Generation;
 use latido_core::replica::{Integrity, Replica};
 use latido_messages::{Message, msg};
-use latido_platform::changes::{Coverage, FsChange, FsChangeKind, FsChanges, FsWatcher};
+use latido_platform::changes::{
+    Coverage, FsChange, FsChangeKind, FsChanges, FsWatcher, WatchedDirs,
+};
 use latido_platform::process::Wake;
 use latido_platform::sort::CollectTree;
 use latido_platform::thread::{self, lock};
@@ -76,6 +78,8 @@ struct OutboxState {
     /// Wakes the watcher thread; `None` until it is watching.
     waker: Option<Arc<Wake>>,
     coverage: Option<Coverage>,
+    /// The directories that the watcher thread has evaluated. Any other may be an old backup.
+    evaluated: WatchedDirs,
     /// Why the watch failed.
     trouble: Option<Message>,
     /// Sequence number of the latest change.
@@ -195,12 +199,24 @@ impl SyncOutbox {
     /// Why receivers must not fetch now; `None` if all source files are present. Blocks for the few
     /// seconds during which this is unknown.
     pub(super) fn unfit(&self) -> Option<Message> {
+        while self.is_replaced() {
+            let state = self.lock();
+            let Some(waker) = &state.waker else { break };
+            waker.set();
+            drop(self.wait(state, LOOK));
+        }
         let mut state = self.lock();
         while state.filling && !state.closed {
             state = self.wait(state, LOOK);
         }
         drop(state);
         self.known_unfit()
+    }
+
+    /// Whether a directory was replaced, and the watcher thread has yet to evaluate the new one.
+    fn is_replaced(&self) -> bool {
+        let evaluated = self.lock().evaluated.clone();
+        !evaluated.is_current()
     }
 
     fn known_unfit(&self) -> Option<Message> {
@@ -335,7 +351,7 @@ impl SyncOutbox {
     /// Records changes until the outbox is closed.
     fn follow(&self, mut changes: FsWatcher) -> io::Result<()> {
         let mut state = self.lock();
-        state.waker = Some(changes.waker());
+        (state.waker, state.evaluated) = (Some(changes.waker()), changes.dirs());
         state.trouble = None;
         // Receivers that connected earlier have missed changes.
         state.lose();
@@ -362,6 +378,7 @@ impl SyncOutbox {
             let seen = changes.read(twins.wait().unwrap_or(limit).min(limit))?;
             let is_quiet = seen.changes.is_empty();
             self.note(&seen, &mut twins, &mut unrecorded);
+            self.lock().evaluated = changes.dirs();
             if is_urgent || twins.wait() == Some(Duration::ZERO) {
                 self.note_twins(&mut twins);
             }
@@ -410,6 +427,7 @@ impl SyncOutbox {
         if replaced || was_suspect || found.is_empty() && !seen.lost {
             return;
         }
+        self.sample_writes(unrecorded, &found);
         self.recorder.with(|record| unrecorded.add(&found, record));
         let mut state = self.lock();
         state.marks.changed();

@@ -600,6 +600,32 @@ mod as_root {
     }
 
     #[test]
+    fn an_old_backup_is_recognised_while_a_write_is_still_to_be_recorded() {
+        for (mount_point, fetched) in [("", false), ("site", false), ("", true), ("site", true)] {
+            latido_testing::with_own_mounts(|| {
+                let ground = Ground::new();
+                let (page, backup) = (ground.www("site/page"), ground.path("copy"));
+                for dir in [ground.www("site"), backup.join("site")] {
+                    fs::create_dir(dir).expect("created");
+                }
+                let outbox = ground.open_for(vec!["pi".into()], &[]);
+                outbox.recorder.update(|record| record.serve(FileTime::now()));
+                until(|| !outbox.peers().is_empty() && !outbox.lock().surveying);
+                fs::write(&page, "new").expect("written");
+                until(|| outbox.recorder.with(|record| record.sample.concerns(&page)));
+                fs::hard_link(&page, backup.join("site/page")).expect("backed up");
+                // The second write of a burst is recorded after a pause.
+                fs::write(ground.www("site/order"), "17").expect("written");
+                until(|| outbox.peers()[0].files == 2);
+                let (from, to) = (backup.join(mount_point), ground.www(mount_point));
+                rustix::mount::mount_bind(from, to).expect("mounted");
+                assert!(!fetched || outbox.unfit().is_some(), "a receiver may fetch the backup");
+                until(|| outbox.recorder.replica().integrity == Integrity::Altered);
+            });
+        }
+    }
+
+    #[test]
     fn a_disk_that_is_unmounted_further_down_has_no_files_removed() {
         latido_testing::with_own_mounts(|| {
             let ground = Ground::new();

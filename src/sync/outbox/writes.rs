@@ -2,9 +2,12 @@
 //! without anybody having removed them.
 use super::super::protocol::EXACT_MAX;
 use super::backlog::NoticedChange;
-use super::{SyncOutbox, rested};
+use super::marks::GenerationMarks;
+use super::{OutboxPeer, SyncOutbox, rested};
 use latido_api::replica::{ChangeLog, FileTime, ReplicaRecord, Sample, SampleResult, new_epoch};
+use latido_core::generation::Generation;
 use latido_core::replica::Integrity;
+use latido_platform::changes::WatchedDirs;
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
@@ -27,11 +30,15 @@ pub(super) const LOOK: Duration = Duration::from_millis(250);
 const TICK: Duration = Duration::from_millis(10);
 /// So many changed paths are gathered, and so many files of a new directory are looked at.
 const GATHERED_MAX: usize = 1024;
+/// The last files of each batch of changes that are sampled immediately.
+const SAMPLED_AT_ONCE: usize = 8;
 
 /// The changes that the record does not have yet.
 pub(super) struct Unrecorded {
     /// Each with whether it stands for all that is below it.
     paths: BTreeMap<Arc<Path>, bool>,
+    /// The latest files as they were written: an old backup may lack nothing else.
+    written: Sample,
     /// There were others, of which nothing is known.
     more: bool,
     /// One of them has taken a file of the sample away.
@@ -49,10 +56,20 @@ pub(super) struct Unrecorded {
 impl Unrecorded {
     pub(super) fn new() -> Unrecorded {
         let now = Instant::now();
-        let (paths, more, urgent) = (BTreeMap::new(), false, false);
+        let (paths, written, more, urgent) = (BTreeMap::new(), Sample::default(), false, false);
         let (record_at, refill_at, verify_at) = (now, now, now);
         let (filled_at, replaced_at) = (None, FileTime::default());
-        Unrecorded { paths, more, urgent, record_at, refill_at, verify_at, filled_at, replaced_at }
+        Unrecorded {
+            paths,
+            written,
+            more,
+            urgent,
+            record_at,
+            refill_at,
+            verify_at,
+            filled_at,
+            replaced_at,
+        }
     }
 
     pub(super) fn add(&mut self, found: &[NoticedChange], record: &ReplicaRecord) {
@@ -103,7 +120,8 @@ impl SyncOutbox {
         let pause = if raise { LOOK } else { LATER };
         (changes.urgent, changes.record_at) = (false, Instant::now() + pause);
         let (sample, logged) = self.examine(&paths);
-        let roots = &self.sync.paths;
+        let has_roots = self.sync.paths.iter().all(|root| root.is_dir());
+        let evaluated = self.lock().evaluated.clone();
         self.recorder.update(|record| {
             if all_level && record.unseen_by.is_empty() {
                 record.log = ChangeLog::since(present);
@@ -113,9 +131,8 @@ impl SyncOutbox {
             if raise {
                 record.change(|replica| replica.write(epoch));
             }
-            if sound && roots.iter().all(|root| root.is_dir()) {
-                record.sample.renew(roots);
-                record.sample.merge(roots, sample);
+            if sound && has_roots {
+                self.renew_sample(&mut record.sample, sample, &evaluated);
             }
             if let Some(until) = record.live.watched_until.as_mut().filter(|_| surveyed) {
                 *until = watched;
@@ -131,6 +148,28 @@ impl SyncOutbox {
             self.survey(None);
             changes.refill_at = rested(began);
         }
+    }
+
+    /// Updates the sample and adds `found`, unless a directory was replaced meanwhile: only the old
+    /// sample can show whether the new directory is an old backup.
+    fn renew_sample(&self, sample: &mut Sample, found: Sample, evaluated: &WatchedDirs) {
+        let mut renewed = sample.clone();
+        renewed.renew(&self.sync.paths);
+        renewed.merge(&self.sync.paths, found);
+        if evaluated.is_current() {
+            *sample = renewed;
+        }
+    }
+
+    /// Samples changed files before a receiver can have them; the record follows seconds later.
+    pub(super) fn sample_writes(&self, changes: &mut Unrecorded, found: &[NoticedChange]) {
+        let (mut sample, evaluated) = (Sample::default(), self.lock().evaluated.clone());
+        for NoticedChange { path, .. } in found.iter().rev().take(SAMPLED_AT_ONCE) {
+            if let Ok(meta) = fs::symlink_metadata(path) {
+                sample.written(&self.sync.paths, path, &meta);
+            }
+        }
+        self.renew_sample(&mut changes.written, sample, &evaluated);
     }
 
     /// The files at changed paths, and those of the paths that explain a difference.
@@ -189,13 +228,13 @@ impl SyncOutbox {
             state.marks.changed();
         }
         let sound = state.suspect_since.is_none() && !state.closed;
+        let evaluated = state.evaluated.clone();
         drop(state);
         if sound {
             self.recorder.update(|record| {
                 changed.iter().flatten().for_each(|path| record.log.add(path));
                 record.paths.clone_from(roots);
-                record.sample.renew(roots);
-                record.sample.merge(roots, sample);
+                self.renew_sample(&mut record.sample, sample, &evaluated);
             });
         }
     }
@@ -212,6 +251,10 @@ impl SyncOutbox {
             if !is_due || self.ground.trouble().is_none() {
                 return;
             }
+        }
+        if since.is_none() {
+            let written = std::mem::take(&mut changes.written);
+            self.recorder.update(|record| record.sample.merge(&self.sync.paths, written));
         }
         let sample = self.recorder.with(|record| record.sample.clone());
         let finding = sample.verify(&self.sync.paths, true);
@@ -251,25 +294,40 @@ impl SyncOutbox {
         // What the service writes into an old backup does not make that a new release.
         let before = sample.has_reverted().then_some(changes.replaced_at);
         let is_old = finding == SampleResult::Altered && !self.has_written(sample.newest(), before);
-        let is_small = self.is_small();
+        let (is_small, replicated) = (self.is_small(), self.replicated_generation());
         // Nobody has seen how the files have come to be what they are.
         self.recorder.update(|record| {
             record.unseen_by.clone_from(&self.others);
             record.forget_log();
             if is_old {
+                // The unsent writes went with the directory: they must not make it the newest copy.
+                record.change(|replica| replica.generation = replicated);
                 record.altered();
             }
         });
         // Nothing is sent before the record has the verdict.
         let mut state = self.lock();
         (state.suspect_since, state.filling) = (None, false);
-        if !was_damaged && !is_old {
+        if is_old {
+            state.marks = GenerationMarks::default();
+        } else if !was_damaged {
             changes.lose();
             state.marks.changed();
         }
         state.lose();
         // A build may give all its files the same time.
         state.peers.values_mut().for_each(|peer| peer.by_content |= is_small);
+    }
+
+    /// The generation that all receivers have reached, except those that are more than `lag`
+    /// behind: a backup may well be newer than their files.
+    fn replicated_generation(&self) -> Generation {
+        let own = self.recorder.replica().generation;
+        let follows =
+            |peer: &&OutboxPeer| peer.sum().0.is_none_or(|since| since.elapsed() < self.sync.lag);
+        let state = self.lock();
+        let reached = state.peers.values().filter(follows).filter_map(|peer| peer.reached);
+        reached.fold(own, |least, theirs| if least.contains(&theirs) { theirs } else { least })
     }
 
     /// Whether all files may be compared by content.

@@ -1,5 +1,5 @@
 //! Tests that a group runs on the newest complete copy of its files, and no last copy is destroyed.
-use super::scene::{Files, owner};
+use super::scene::{Files, owner, sync_of};
 use crate::world::{NODES, group_of, run};
 use std::fs;
 
@@ -56,6 +56,34 @@ fn after_a_blackout_the_newest_files_are_served() {
     }
 }
 
+/// Renames the group in a node's configuration file.
+fn rename_group(files: &Files, node: &str, old: &str, new: &str) {
+    let config = files.scene.lab.node(node).dir().join("latido.toml");
+    let text = fs::read_to_string(&config).expect("read");
+    fs::write(config, text.replace(&format!("{old:?}"), &format!("{new:?}"))).expect("written");
+}
+
+#[test]
+fn a_renamed_group_still_runs_on_the_newest_files() {
+    let files = after_a_week("");
+    NODES.iter().for_each(|node| rename_group(&files, node, "ftp", "shop"));
+    files.boot_together(&NODES);
+    NODES.iter().for_each(|node| files.has(node, "incoming/prices", Some("friday\n")));
+    files.scene.settled("shop", "laptop");
+
+    // Back again with reloads, while the group runs and is written to.
+    for node in NODES {
+        rename_group(&files, node, "shop", "ftp");
+        assert_eq!(files.scene.latido(node, &["reload"]).0, 0);
+        files.write("laptop", "incoming/prices", node);
+    }
+    files.calm();
+    for node in NODES {
+        files.has(node, "incoming/prices", Some("laptop"));
+        assert_eq!(files.kept(node), []);
+    }
+}
+
 #[test]
 fn a_node_that_starts_alone_says_so_and_gives_way_to_newer_files() {
     let files = after_a_week("");
@@ -81,6 +109,13 @@ fn a_node_that_is_to_wait_serves_only_when_a_person_says_so() {
     files.settled("pi");
     let friday = ("/srv/ftp/incoming/prices".to_owned(), "friday\n".to_owned());
     assert_eq!(files.kept("laptop"), [friday]);
+
+    // A conflict copy is still reported after the group is renamed.
+    rename_group(&files, "laptop", "ftp", "shop");
+    assert_eq!(files.scene.latido("laptop", &["reload"]).0, 0);
+    files.scene.wait_status("laptop", "shop has a conflict copy", |status| {
+        sync_of(status).filter(|sync| sync["group"] == "shop" && sync["kept"] == 1).map(drop)
+    });
 }
 
 #[test]
@@ -137,6 +172,26 @@ fn a_deployment_is_copied_even_if_its_files_keep_their_size_and_time() {
     let (code, said) = files.scene.latido("pi", &["standby"]);
     assert_eq!(code, 0, "{said}");
     assert_eq!(files.run("laptop", &["cat", "/srv/ftp/page"]), "v4");
+}
+
+#[test]
+fn an_old_backup_loses_against_a_standby_that_lacks_the_last_write() {
+    let files = with_photos("manual");
+    files.run("pi", &["cp", "-a", "/srv/ftp", "/srv/backup"]);
+    files.write("pi", "order", "new");
+    files.has("laptop", "order", Some("new"));
+    files.settled("pi");
+    files.block("pi", true);
+    files.write("pi", "unsent", "");
+    files.scene.wait_status("pi", "laptop is behind", |status| {
+        let mut copies = group_of(status, "ftp")?["copies"].as_array()?.iter();
+        copies.any(|copy| copy["relation"] == "older").then_some(())
+    });
+    files.run("pi", &["mount", "--bind", "/srv/backup", "/srv/ftp"]);
+    files.block("pi", false);
+    files.scene.settled("ftp", "laptop");
+    files.settled("laptop");
+    assert_eq!(files.run("pi", &["cat", "/srv/ftp/order"]), "new");
 }
 
 fn old_backup(swap: &str) {
