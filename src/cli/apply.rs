@@ -95,7 +95,9 @@ impl<'a> ApplyTarget<'a> {
         let Some(path) = &args.file else { return Ok(self.draft(&self.on_disk)) };
         let path = std::path::absolute(path).unwrap_or_default().display().to_string();
         let file = self.machine.read(&path)?.ok_or_else(|| format!("{path} does not exist"))?;
-        Ok(ConfigDraft { path, ..self.draft(&FileContents { mode: self.on_disk.mode, ..file }) })
+        // The stricter permissions win, but the owner's stay as they are.
+        let mode = self.on_disk.mode & (file.mode | 0o700);
+        Ok(ConfigDraft { path, ..self.draft(&FileContents { mode, ..file }) })
     }
 
     fn is_current(&self, new: &FileContents) -> bool {
@@ -106,6 +108,13 @@ impl<'a> ApplyTarget<'a> {
     /// The file that is active, or that would be after a start.
     fn old_file(&self) -> &FileContents {
         self.loaded.as_ref().unwrap_or(&self.on_disk)
+    }
+
+    /// Whether the last update here skipped this node.
+    fn has_skipped(&self, other: &ApplyTarget<'_>) -> Result<bool, String> {
+        let list = self.machine.read(SKIPPED)?.unwrap_or_default().text();
+        let nodes: Vec<String> = list.lines().map(str::to_owned).collect();
+        Ok(latido_config::position_of(&nodes, &other.machine.name).is_some())
     }
 
     /// Where an edited file is saved until all nodes have accepted it.
@@ -148,10 +157,11 @@ fn apply(args: &ApplyArgs) -> Result<String, String> {
     let owned = preflight::compare(&targets, &new.file, &summary, args).map_err(unchanged)?;
     preflight::check(&targets, &new.file, owned, args.force)
         .map_err(|why| rollout::reject(&targets[0], &why, args))?;
+    let diverged = preflight::warn_if_diverged(&targets, &new.file)?;
     if args.dry_run {
         return Ok("dry run, nothing was changed".to_owned());
     }
-    if !args.yes && prompt::is_terminal() {
+    if !args.yes && (prompt::is_terminal() || diverged && !args.force) {
         prompt::ask()?;
     }
     rollout::run(&targets, &new.file, &summary, args)?;

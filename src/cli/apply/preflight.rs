@@ -1,5 +1,5 @@
 //! The checks of `latido apply` before it changes anything.
-use super::{ApplyArgs, ApplyTarget, SKIPPED};
+use super::{ApplyArgs, ApplyTarget};
 use crate::cli::remote::{ConfigSummary, FileContents, Scrutiny, progress};
 
 /// Prints each distinct diff once.
@@ -21,6 +21,35 @@ pub(super) fn show_changes(targets: &[ApplyTarget<'_>], new: &FileContents) -> R
     Ok(())
 }
 
+/// Whether `target` has neither the new file nor this node's old one.
+fn has_third_version(
+    target: &ApplyTarget<'_>,
+    local: &ApplyTarget<'_>,
+    new: &FileContents,
+) -> bool {
+    [new, local.old_file()].iter().all(|known| known.bytes != target.old_file().bytes)
+}
+
+/// Warns about nodes whose file may be newer than this node's, as after `latido reload` on one
+/// node. Returns whether there are any.
+pub(super) fn warn_if_diverged(
+    targets: &[ApplyTarget<'_>],
+    new: &FileContents,
+) -> Result<bool, String> {
+    let (local, mut diverged) = (&targets[0], false);
+    for target in targets.iter().filter(|_| local.loaded.is_some()) {
+        if has_third_version(target, local, new) && !local.has_skipped(target)? {
+            progress(format_args!(
+                "{}: warning: its file already differs from this node's, and may be the newer \
+                 one. Check the changes above.",
+                target.machine.name
+            ));
+            diverged = true;
+        }
+    }
+    Ok(diverged)
+}
+
 /// Refuses a file that would undo other changes, or that cannot be applied one node at a time.
 /// Returns the floating addresses of the old files.
 pub(super) fn compare(
@@ -38,9 +67,8 @@ pub(super) fn compare(
                  your version, then add --force to overwrite it"
             )));
         }
-        let skipped = machine.read(SKIPPED)?.unwrap_or_default().text();
-        let known = old.bytes == new.bytes || old.bytes == targets[0].old_file().bytes;
-        if !args.force && !known && skipped.lines().any(|node| node == summary.node) {
+        let local = &targets[0];
+        if !args.force && has_third_version(target, local, new) && target.has_skipped(local)? {
             return Err(machine.error(
                 "its file was updated while this node was down. Run `latido apply` there, or add \
                  --force to undo that update",
@@ -56,7 +84,7 @@ pub(super) fn compare(
                  change those, stop Latido on all nodes first",
             ));
         }
-        // The record of which copy is the newest goes by the group's name.
+        // Nodes compare their copies by the group's name.
         if let Some(group) = old.synced.iter().find(|group| !summary.synced.contains(group))
             && !args.without.is_empty()
             && !args.force

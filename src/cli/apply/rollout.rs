@@ -83,11 +83,14 @@ fn save_edits(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<bool, S
     for target in targets {
         let ApplyTarget { machine, path, on_disk, loaded, .. } = target;
         let is_local = machine.destination.is_none();
-        // Without a daemon here, the peer's file is the only record of the old one.
+        // Without a daemon here, the peer's file is the only record of the old one, unless the peer
+        // has missed an update.
         let peer = targets.get(1).filter(|_| is_local && on_disk.bytes == new.bytes);
+        let peer = peer.filter(|peer| target.has_skipped(peer) == Ok(false));
         let old = loaded.as_ref().or(peer.map(ApplyTarget::old_file));
         if let Some(old) = old.filter(|old| old.bytes != on_disk.bytes) {
             let edited = target.edited_path();
+            keep_earlier_edits(target)?;
             machine.write(&edited, on_disk)?;
             machine.write(path, old)?;
             if is_local && on_disk.bytes == new.bytes {
@@ -100,6 +103,20 @@ fn save_edits(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<bool, S
     // This node last: after an error, its file still has the edits.
     targets.iter().rev().try_for_each(|target| target.machine.commit())?;
     Ok(saved_here)
+}
+
+/// Copies edits that an earlier run has saved to the first unused `latido.toml.edited.N`.
+fn keep_earlier_edits(target: &ApplyTarget<'_>) -> Result<(), String> {
+    let (machine, edited) = (target.machine, target.edited_path());
+    let earlier = machine.read(&edited)?.filter(|file| file.bytes != target.on_disk.bytes);
+    let Some(earlier) = earlier else { return Ok(()) };
+    let mut number = 1;
+    while machine.read(&format!("{edited}.{number}"))?.is_some() {
+        number += 1;
+    }
+    machine.write(&format!("{edited}.{number}"), &earlier)?;
+    progress(format_args!("{}: earlier edits are now in {edited}.{number}", machine.name));
+    Ok(())
 }
 
 /// Keeps the previous file, and the list of nodes that still have an older one.
@@ -166,7 +183,7 @@ impl Expectation<'_> {
         let lost = lost.filter(|_| !self.recovers);
         let mut missing = lost.map(|peer| format!("no heartbeats arrive from {}", peer.name));
         for group in &now.groups {
-            let old = before.groups.iter().find(|old| old.name == group.name);
+            let old = predecessor(group, before, now);
             if !old.map_or(self.new_groups, is_serving) || group.stopped_by_hand {
                 continue;
             }
@@ -185,6 +202,21 @@ impl Expectation<'_> {
         }
         Ok(missing)
     }
+}
+
+/// The group before the change: by its name or, if it ran here and was renamed, by a resource.
+fn predecessor<'a>(
+    group: &GroupReport,
+    before: &'a Report,
+    now: &Report,
+) -> Option<&'a GroupReport> {
+    let was_renamed = |old: &&GroupReport| {
+        old.owner.as_ref() == Some(&now.node)
+            && now.groups.iter().all(|new| new.name != old.name)
+            && old.resources.iter().any(|it| group.resources.iter().any(|new| new.name == it.name))
+    };
+    let same_name = before.groups.iter().find(|old| old.name == group.name);
+    same_name.or_else(|| before.groups.iter().find(was_renamed))
 }
 
 fn peers(status: &Report) -> impl Iterator<Item = &NodeReport> {

@@ -225,16 +225,26 @@ impl<'a> PairPlan<'a> {
 
     /// The key that a node already has, or a new one.
     fn key(&self, source: usize) -> Result<FileContents, String> {
+        let mut keys = Vec::new();
         for node in [source, 1 - source] {
             let MachinePlan { machine, running, .. } = &self.machines[node];
             let Some(path) = &self.summaries[node].key_file else { continue };
             match machine.read(path)? {
-                Some(key) => return Ok(FileContents { mode: 0o600, ..key }),
+                Some(key) if *running => return Ok(FileContents { mode: 0o600, ..key }),
                 None if *running => return Err(machine.error(&format!("{path} is missing"))),
-                None => {}
+                key => keys.extend(key),
+            }
+            if matches!(&keys[..], [one, other] if one.bytes != other.bytes) {
+                return Err(format!(
+                    "the machines have different keys in {path}: remove the wrong file, or start \
+                     Latido on the machine with the right one"
+                ));
             }
         }
-        Ok(FileContents::new(&crate::cli::keygen::new_key_file()?, 0o600))
+        match keys.pop() {
+            Some(key) => Ok(FileContents { mode: 0o600, ..key }),
+            None => Ok(FileContents::new(&crate::cli::keygen::new_key_file()?, 0o600)),
+        }
     }
 
     /// Passwords, page users and scripts that the joining node lacks.
@@ -242,6 +252,14 @@ impl<'a> PairPlan<'a> {
         let member = self.machines[source].machine;
         let joiner = &mut self.machines[1 - source];
         let found = member.run(&["find", "/etc/latido/", "-type", "f", "-print0"])?;
+        // New directories are public, so a file from a private one must protect itself.
+        let private =
+            member.run(&["find", "/etc/latido/", "-type", "d", "!", "-perm", "-o=x", "-print0"])?;
+        let allowed = |path: &str| {
+            let within = |dir| std::path::Path::new(path).starts_with(dir);
+            if private.split_terminator('\0').any(within) { 0o700 } else { 0o777 }
+        };
+        self.config.mode &= allowed(LATIDO_TOML);
         for path in found.split_terminator('\0') {
             let is_key = self.summaries.iter().any(|it| it.key_file.as_deref() == Some(path));
             if !is_key
@@ -249,7 +267,8 @@ impl<'a> PairPlan<'a> {
                 && joiner.machine.read(path)?.is_none()
                 && let Some(file) = member.read(path)?
             {
-                joiner.files.push((path.to_owned(), file));
+                let mode = file.mode & allowed(path);
+                joiner.files.push((path.to_owned(), FileContents { mode, ..file }));
                 self.copies_other_files = true;
             }
         }
@@ -304,8 +323,17 @@ impl<'a> PairPlan<'a> {
 
     /// A pair that is already in service is not interrupted for a test.
     pub(super) fn tests_switchover(&self) -> bool {
-        let in_service = self.source.is_some() && self.machines[..2].iter().any(|it| it.enabled);
+        let in_service =
+            self.source.is_some() && self.machines[..2].iter().any(|it| it.enabled || it.running);
         !in_service && !self.summaries[0].syncs_files()
+    }
+
+    /// Replication is set up only for a node that joins, or whose joining was interrupted.
+    pub(super) fn sets_up_sync(&self) -> bool {
+        let joins = |node: &MachinePlan<'_>| node.config.is_none() || !node.enabled;
+        self.summaries[0].syncs_files()
+            && self.summaries[0].nodes.len() == 2
+            && self.machines[..2].iter().any(joins)
     }
 
     pub(super) fn changes_something(&self) -> bool {
@@ -327,6 +355,9 @@ impl<'a> PairPlan<'a> {
         for plan in self.machines.iter().filter(|plan| !plan.steps().is_empty()) {
             let steps = plan.steps().join("\n  ");
             progress(format_args!("Planned on {}:\n  {steps}", plan.machine.name));
+        }
+        if self.sets_up_sync() {
+            progress(format_args!("Then `latido sync setup`, which starts file replication."));
         }
         if self.tests_switchover() {
             progress(format_args!("Then a switchover to the other node and back, as a test."));

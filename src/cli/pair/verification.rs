@@ -47,10 +47,7 @@ pub(super) fn verify(plan: &PairPlan<'_>) -> Result<(), String> {
             }))
         })?;
     }
-    if plan.summaries[0].syncs_files()
-        && plan.summaries[0].nodes.len() == 2
-        && plan.changes_something()
-    {
+    if plan.sets_up_sync() {
         let command = ["latido", "sync", "setup", "--yes", "--wait", "60s"];
         nodes.iter().try_for_each(|node| node.machine.start(&command, SERVE_SECONDS))?;
         nodes.iter().try_for_each(|node| node.machine.wait().map(drop))?;

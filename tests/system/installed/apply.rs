@@ -56,6 +56,7 @@ fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
         assert_eq!(laptop.does(&format!("cat {FILE}.edited")), bad);
         both_run([&laptop, &pi], &good);
     }
+    laptop.does(&format!("grep -q failbak {FILE}.edited.1 && grep -q ngnix {FILE}.edited.3"));
     laptop.fails("latido apply", RETRY);
     pi.write(FILE, &format!("{good}# a colleague's edit\n"));
     laptop.fails("latido apply", "other edits");
@@ -73,11 +74,32 @@ fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
         both_run([&laptop, &pi], &good);
     }
     let fixed = good.clone() + group_on_pi(&pi, "true");
+    laptop.does(&format!("rm {FILE}.edited.?"));
     laptop.succeeds(RETRY);
     both_run([&laptop, &pi], &fixed);
     assert_eq!(laptop.does("ls /etc/latido"), "keys\nlatido.toml\nlatido.toml.previous\n");
     pi.succeeds(&format!("latido apply --file {FILE}.previous"));
     both_run([&laptop, &pi], &good);
+}
+
+#[test]
+fn a_renamed_group_is_verified_and_a_change_on_one_node_is_not_undone_unasked() {
+    let lan = Lan::new();
+    let [laptop, pi] = serving_pair(&lan);
+    let good = pi.config();
+    let renamed = good.replace("\"web\"", "\"shop\"");
+    laptop.write("/tmp/new", &renamed.replace("20/\"", "20/missing\""));
+    laptop.fails("latido apply --file /tmp/new --force --wait 8s", "404");
+    both_run([&laptop, &pi], &good);
+
+    pi.write(FILE, &format!("{good}# a colleague's edit\n"));
+    pi.does("latido reload");
+    laptop.write("/tmp/new", &renamed);
+    laptop.does("chmod 600 /tmp/new");
+    laptop.fails("latido apply --file /tmp/new </dev/null", "may be the newer one");
+    laptop.succeeds("latido apply --file /tmp/new --yes </dev/null");
+    both_run([&laptop, &pi], &renamed);
+    assert_eq!(pi.does(&format!("stat -c %a {FILE}")), "600\n");
 }
 
 #[test]

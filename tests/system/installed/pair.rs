@@ -60,9 +60,11 @@ fn unlike_machines_are_paired_survive_a_power_cut_and_get_a_new_node() {
     let model = Model { lan: "$(>a)&x", cables, ..PI };
     let pi = lan.install(model);
     laptop.does("umask 077; echo token >'/etc/latido/a $(>d)'");
+    laptop.does("mkdir -m 700 /etc/latido/private; install -m 644 /dev/null /etc/latido/private/x");
     laptop.succeeds(&format!("ssh-keygen -R pi; {PAIR} --yes </dev/null"));
     assert!(pi.config().contains("$(>a)&x") && pi.config() == laptop.config());
     assert_eq!(pi.does("stat -c %a '/etc/latido/a $(>d)'"), "600\n");
+    assert_eq!(pi.does("stat -c %a /etc/latido/private/x"), "600\n");
     let pi = lan.power_on(model, lan.cut_power(model, pi));
     until_three_links_work(&laptop);
     assert_eq!(status(&pi)["config"]["digest"], status(&laptop)["config"]["digest"]);
@@ -120,6 +122,15 @@ fn a_failed_or_interrupted_run_leaves_nothing_and_can_be_repeated() {
     assert_eq!(pi.unit("ActiveState"), "inactive");
     assert!(laptop.succeeds(PAIR).contains("web moved to pi"));
     pi.until_all_is_well();
+
+    // A pair that was started manually is in service too.
+    for node in [&pi, &laptop] {
+        node.does("systemctl disable latido");
+    }
+    assert!(!laptop.succeeds(PAIR).contains("moved"));
+    pi.does("systemctl stop latido");
+    laptop.does("systemctl stop latido; rm /etc/latido/keys; latido keygen");
+    laptop.fails(PAIR, "different keys");
 }
 
 #[test]
