@@ -168,7 +168,7 @@ fn proven(story: &Timeline, known: &StateAtEvent, node: NodeId) -> String {
         Some(Proof::Fence) => "its power was switched off",
         Some(Proof::Goodbye) => "it had announced its shutdown",
         Some(Proof::Word) => "an administrator confirmed it was off",
-        None => "it held nothing any more",
+        None => "it no longer owned any groups",
     };
     format!("{name} was known to be running nothing: {how}.")
 }

@@ -22,7 +22,7 @@ notify-not-taken-over = { $groups } { $groups ->
         [one] was
        *[other] were
     } not taken over: { $why }
-notify-held = { $node } is unreachable but seems alive, so { $groups } { $groups ->
+notify-held = no heartbeat from { $node }, but it seems alive, so { $groups } { $groups ->
         [one] stays
        *[other] stay
     } there

@@ -68,7 +68,7 @@ problem-witness = witness { $name } { $state ->
     }.
 problem-node-unsealed = incoming frames fail authentication ({ $count } so far): is the key file the same on
     { $node } and here?
-problem-node-our-name = { $node } is unreachable, but another machine is sending as { $me } with our key: most
+problem-node-our-name = no valid heartbeat from { $node }, but another machine is sending as { $me } with our key: most
     likely that is { $node }, with a card or disk cloned from { $me }. Give it its own name
     (`hostnamectl hostname { $node }`, or --node { $node }), then restart Latido there. Until then it cannot
     take over.
@@ -92,7 +92,7 @@ problem-node-if-running = If it is running, check the firewalls (UDP port 694 by
             `uname -n` prints it there
        *[false] the key and the [cluster] name
     }.
-problem-node-foreign = { $node } is unreachable, but frames from another cluster are arriving ({ $count } so
+problem-node-foreign = no valid heartbeat from { $node }, but frames from another cluster are arriving ({ $count } so
     far). With Heartbeat's files a cluster is named after its nodes, so that is most likely { $node }: put the
     same `node` lines into ha.cf on both nodes, each name as `uname -n` prints it there, and restart Latido
     where you changed them. If it is another cluster, check the power, the cables and the firewalls of

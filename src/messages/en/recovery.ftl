@@ -36,14 +36,14 @@ resource-status-failed = status reports a failure{ $output ->
 resource-stray-stopped = is running here without its group: stopping it
 resource-stray = is running here without its group. Only Latido may start it: if it starts at boot, use
     `systemctl disable`
-watched-by-latido = Latido itself, which puts it back
+watched-by-latido = Latido itself, which restores it
 watched-by-nothing = nothing: `monitor = false`
 watched-by-both = its processes and its status
 watched-by-processes = its processes
 watched-by-status = its status
-watched-by-status-later = its status, once that says that it runs
-watched-by-silent-status = nothing: its status has never said that it runs
-watched-by-no-status = nothing: its script does not know `status`
+watched-by-status-later = its status, once it reports running
+watched-by-silent-status = nothing: its status has never reported running
+watched-by-no-status = nothing: its script has no `status` action
 resource-problem-failed = { $resource } has been failing on { $node } for { $lasts }: { $why }. Latido is
     restarting it{ $stays ->
         [true] , because no other node can run the group

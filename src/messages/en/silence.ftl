@@ -1,6 +1,6 @@
 ### Unreachable nodes, reference hosts, and takeovers that are held back.
 
-silence-why = { $voter } is unreachable: { $why }
+silence-why = no valid heartbeat from { $voter }: { $why }
 silence-key = its frames on { $link } fail authentication: is the key file the same on both nodes?
     (`latido key list`)
 silence-answers = its machine still responds ({ $icmp ->
@@ -44,7 +44,7 @@ held-back-references = { $theirs ->
     }: the fault is local
 held-back-rejected = { $group } is not taken over: { $why }. The node is running, but its frames are rejected:
     see the problem of { $owner } in this list.
-held-back-problem = { $group } is not taken over although its owner is unreachable: { $why }. { $suspect ->
+held-back-problem = { $group } is not taken over although its owner's heartbeats are missing: { $why }. { $suspect ->
         [network] Check this node's network cable and switch
         [copy] First check whether it is the other cluster reported here
        *[links] Check the heartbeat links

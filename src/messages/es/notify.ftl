@@ -20,7 +20,7 @@ notify-runs-now = { $groups } { $groups ->
        *[other] funcionan
     } ahora en { $node }
 notify-not-taken-over = ningún nodo ha asumido { $groups }: { $why }
-notify-held = { $node } no responde, pero parece vivo, así que { $groups } { $groups ->
+notify-held = no llegan latidos de { $node }, pero parece vivo, así que { $groups } { $groups ->
         [one] sigue
        *[other] siguen
     } allí

@@ -70,7 +70,7 @@ problem-witness = el testigo { $name } { $state ->
     }.
 problem-node-unsealed = llegan tramas que no superan la autenticación ({ $count } hasta ahora): ¿es igual el
     archivo de claves en { $node } y aquí?
-problem-node-our-name = { $node } no responde, pero otra máquina envía con nuestra clave como { $me }: lo más
+problem-node-our-name = no llegan latidos válidos de { $node }, pero otra máquina envía con nuestra clave como { $me }: lo más
     probable es que sea { $node }, con una tarjeta o un disco copiado de { $me }. Dele allí su propio nombre
     (`hostnamectl hostname { $node }`, o --node { $node }) y después reinicie Latido allí. Hasta entonces no
     puede tomar el relevo.
@@ -94,7 +94,7 @@ problem-node-if-running = Si funciona: revise los cortafuegos (puerto UDP 694 po
             como lo muestra allí `uname -n`
        *[false] la clave y el nombre de [cluster]
     }.
-problem-node-foreign = { $node } no responde, pero llegan tramas de otro clúster ({ $count } hasta ahora). Con
+problem-node-foreign = no llegan latidos válidos de { $node }, pero llegan tramas de otro clúster ({ $count } hasta ahora). Con
     los archivos de Heartbeat un clúster se llama como sus nodos, así que lo más probable es que sea
     { $node }: escriba las mismas líneas `node` en el ha.cf de los dos nodos, cada nombre como lo muestra allí
     `uname -n`, y reinicie Latido donde las haya cambiado. Si es otro clúster, revise la alimentación, los

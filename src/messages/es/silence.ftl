@@ -1,6 +1,6 @@
 ### Nodos inaccesibles, hosts de referencia y relevos retenidos.
 
-silence-why = { $voter } no responde: { $why }
+silence-why = { $voter }, sin latidos válidos: { $why }
 silence-key = llegan tramas con su nombre por { $link }, pero no superan la autenticación: ¿es igual el
     archivo de claves en los dos? (`latido key list`)
 silence-answers = su máquina todavía responde ({ $icmp ->
@@ -44,7 +44,7 @@ held-back-references = { $theirs ->
     }: el fallo es local
 held-back-rejected = no se asume { $group }: { $why }. El nodo está en marcha, pero sus tramas se rechazan:
     consulte el problema de { $owner } en esta lista.
-held-back-problem = no se asume { $group } aunque su propietario no responde: { $why }. { $suspect ->
+held-back-problem = no se asume { $group } aunque faltan los latidos de su propietario: { $why }. { $suspect ->
         [network] Revise el cable de red y el switch de este nodo
         [copy] Compruebe primero si es el otro clúster del que se informa aquí
        *[links] Revise los enlaces de latidos

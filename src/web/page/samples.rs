@@ -124,7 +124,7 @@ fn resource(name: &str, kind: &str, state: &str) -> ResourceReport {
         watched_by: if kind == "service" {
             "its processes and its status"
         } else {
-            "Latido itself, which puts it back"
+            "Latido itself, which restores it"
         }
         .into(),
         ..ResourceReport::default()

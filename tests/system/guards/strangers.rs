@@ -44,7 +44,7 @@ fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
             pair.logged(
                 "laptop",
                 from,
-                &["node pi is unreachable", "answers neither ICMP nor ARP"],
+                &["no valid heartbeat from node pi", "answers neither ICMP nor ARP"],
             );
         }
         drop(router);

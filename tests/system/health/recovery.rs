@@ -98,7 +98,7 @@ fn a_script_that_does_not_know_status_is_called_only_when_its_group_comes_or_goe
     scene.start_and_settle();
     scene.wait_status("pi", "nothing watches it", |status| {
         let by = &group_of(status, "web")?["resources"][1]["watched_by"];
-        by.as_str()?.contains("does not know `status`").then_some(())
+        by.as_str()?.contains("has no `status` action").then_some(())
     });
     // A new engine finds the group running and does not restart it either.
     let engine = scene.node("pi").engine().expect("it runs").pid;

@@ -40,7 +40,7 @@ fn a_wrong_key_and_another_clusters_stranger_get_no_such_hint() {
     // Right name, wrong key: the log reports the key and does not mention names.
     let scene = at_odds(|text| text, "77");
     scene.logged("pi", 0, &["frames from node laptop", "fail authentication"]);
-    scene.logged("pi", 0, &["node laptop is unreachable: its frames on"]);
+    scene.logged("pi", 0, &["no valid heartbeat from node laptop: its frames on"]);
     let text = problems(&scene, "pi");
     assert!(text.contains("fail authentication") && !text.contains("right key"), "{text}");
     // Different name and key: an unrelated cluster. A few frames are counted, and nothing is

@@ -17,9 +17,9 @@ fn said(scene: &Scene, from: usize, cause: &str, words: &[&str]) {
         let words = words.iter().all(|word| text.contains(word));
         (pi["state"] == "dead" && why["cause"] == cause && told && words).then_some(())
     });
-    scene.logged("laptop", from, &["node pi is unreachable: "]);
+    scene.logged("laptop", from, &["no valid heartbeat from node pi: "]);
     let (code, screen) = scene.latido("laptop", &["status"]);
-    assert!(code == 0 && screen.contains("node pi is unreachable: "), "{screen}");
+    assert!(code == 0 && screen.contains("no valid heartbeat from node pi: "), "{screen}");
 }
 
 fn scene() -> (Scene, usize) {

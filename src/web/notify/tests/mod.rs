@@ -454,7 +454,7 @@ fn who_may_still_serve_is_not_said_to_be_dead() {
     pair.pass(10.0);
     let told = &pair.desks[0].told;
     assert_eq!(told.len(), 1);
-    assert_eq!(told[0].1.title, "laptop is unreachable but seems alive, so web stays there");
+    assert_eq!(told[0].1.title, "no heartbeat from laptop, but it seems alive, so web stays there");
     assert_eq!(told[0].1.importance, Importance::Urgent);
 }
 
