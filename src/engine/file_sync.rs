@@ -3,7 +3,7 @@
 use super::interfaces::SensorEvent;
 use super::last_good;
 use crate::control::{CompanionReports, Conditions};
-use latido_api::replica::{FileTime, RecordFile, ReplicaRecord};
+use latido_api::replica::{FileTime, RecordFile, ReplicaRecord, retire_removed_groups};
 use latido_api::{ControlReply, SyncSettings};
 use latido_config::{
     ConfigSource, Durability, FileSync, NodeConfig, SYNC_DOOR, replace_file, sync_key,
@@ -95,6 +95,16 @@ pub(super) fn in_force(
     last_good::recall(source, runtime).ok_or_else(none)
 }
 
+/// Moves the stored state of renamed groups to their new names.
+fn follow_renames(syncs: &[FileSync], place: &Path, runtime: &Path) -> io::Result<()> {
+    for sync in syncs {
+        if let Some(old) = RecordFile::new(sync, place, runtime).follow_rename(syncs)? {
+            log::info!(target: "sync", "{}: file sync: renamed from {old}", sync.group);
+        }
+    }
+    retire_removed_groups(place, syncs)
+}
+
 /// This node's copies of the groups' files.
 pub(super) struct LocalCopies {
     groups: Vec<LocalCopy>,
@@ -122,23 +132,18 @@ impl LocalCopies {
         first: bool,
     ) -> Arc<LocalCopies> {
         let (place, mut groups) = (place(state_dir, config, me), Vec::new());
+        if let Err(error) = follow_renames(&config.syncs, &place, runtime) {
+            log::warn!(
+                target: "sync",
+                "file sync: cannot update the state of a renamed or removed group in {}: {error}; \
+                 check `latido sync status` before a switchover",
+                place.display()
+            );
+        }
         for (id, group) in GroupId::all().zip(&config.groups) {
             let sync = config.syncs.iter().find(|sync| sync.group == group.name);
             let Some(sync) = sync.filter(|_| group.prefer.contains(&me)) else { continue };
             let record = Arc::new(RecordFile::new(sync, &place, runtime));
-            let name = &group.name;
-            match record.follow_rename(&config.syncs) {
-                Ok(None) => {}
-                Ok(Some(old)) => {
-                    log::info!(target: "sync", "{name}: file sync: renamed from {old}")
-                }
-                Err(error) => log::warn!(
-                    target: "sync",
-                    "{name}: file sync: cannot rename the group's state in {}: {error}; check \
-                     `latido sync status` before a switchover",
-                    place.display()
-                ),
-            }
             let mut others = members(config, &sync.group);
             others.retain(|node| *node != config.nodes[me]);
             if first || !record.refresh() {

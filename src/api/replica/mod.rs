@@ -8,6 +8,7 @@ mod sample;
 mod slots;
 
 pub use file_time::FileTime;
+pub use renaming::retire_removed_groups;
 pub use sample::{Sample, SampleResult, hash_of};
 
 use latido_config::{FileSync, WhenUnsure};

@@ -36,23 +36,55 @@ impl RecordFile {
         Ok(Some(old))
     }
 
-    /// The only removed group that shared files with this one. Merged groups have no single
-    /// history, so they begin a new one.
+    /// The group that was just removed and had this one's files. Groups that are split or merged
+    /// begin a new history.
     fn former_name(&self, configured: &[FileSync]) -> Option<String> {
         if self.disk.path().exists() {
             return None;
         }
-        let overlaps = |old: &PathBuf| {
-            self.sync.paths.iter().any(|new| new.starts_with(old) || old.starts_with(new))
-        };
-        let mut found = names_in(&self.place).into_iter().filter_map(|file| {
-            let name = file.strip_prefix(RECORD_PREFIX)?;
-            let is_removed = configured.iter().all(|sync| stored_name(sync) != name);
-            let (_, record) = SlotFile::new(self.place.join(&file)).read::<ReplicaRecord>()?;
-            (is_removed && record.paths.iter().any(overlaps)).then(|| name.to_owned())
+        let mut found = recorded_groups(&self.place).filter(|name| {
+            if is_configured(name, configured) || retired_marker(&self.place, name).exists() {
+                return false;
+            }
+            let file = SlotFile::new(self.place.join(format!("{RECORD_PREFIX}{name}")));
+            let (_, record) = file.read::<ReplicaRecord>().unwrap_or_default();
+            let heirs = configured.iter().filter(|sync| overlap(&sync.paths, &record.paths));
+            heirs.map(|sync| &sync.group).eq([&self.sync.group])
         });
         found.next().filter(|_| found.next().is_none())
     }
+}
+
+/// Marks the records of groups that were removed rather than renamed. Nothing watches their files
+/// from now on, so no later group may inherit them.
+///
+/// # Errors
+/// A marker cannot be written or removed.
+pub fn retire_removed_groups(place: &Path, configured: &[FileSync]) -> io::Result<()> {
+    recorded_groups(place).try_for_each(|name| {
+        let marker = retired_marker(place, &name);
+        match (is_configured(&name, configured), marker.exists()) {
+            (true, true) => fs::remove_file(marker),
+            (false, false) => fs::write(marker, ""),
+            _ => Ok(()),
+        }
+    })
+}
+
+fn retired_marker(place: &Path, name: &str) -> PathBuf {
+    place.join(format!("retired-{name}"))
+}
+
+fn recorded_groups(place: &Path) -> impl Iterator<Item = String> {
+    names_in(place).into_iter().filter_map(|file| Some(file.strip_prefix(RECORD_PREFIX)?.into()))
+}
+
+fn is_configured(name: &str, configured: &[FileSync]) -> bool {
+    configured.iter().any(|sync| stored_name(sync) == name)
+}
+
+fn overlap(new: &[PathBuf], old: &[PathBuf]) -> bool {
+    new.iter().any(|new| old.iter().any(|old| new.starts_with(old) || old.starts_with(new)))
 }
 
 /// The group's name as a part of file names.

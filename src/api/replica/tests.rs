@@ -98,6 +98,10 @@ fn a_record_goes_only_to_a_group_that_replaces_its_own() {
     };
     assert_eq!(former(&[sync("mail", "spool")]), None, "other files");
     assert_eq!(former(&[sync("shop", "www"), sync("web", "site")]), None, "still in use");
+    assert_eq!(former(&[sync("shop", "www/a"), sync("blog", "www/b")]), None, "split");
+    retire_removed_groups(&node.0.path("state"), &[]).expect("marked");
+    assert_eq!(former(&[sync("shop", "www")]), None, "removed earlier");
+    retire_removed_groups(&node.0.path("state"), &[sync("web", "www")]).expect("back in use");
     assert_eq!(former(&[sync("shop", "www")]).as_deref(), Some("web"));
     assert_eq!(former(&[sync("shop", "www")]), None);
 }

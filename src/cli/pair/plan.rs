@@ -330,7 +330,7 @@ impl<'a> PairPlan<'a> {
 
     /// Replication is set up only for a node that joins, or whose joining was interrupted.
     pub(super) fn sets_up_sync(&self) -> bool {
-        let joins = |node: &MachinePlan<'_>| node.config.is_none() || !node.enabled;
+        let joins = |node: &MachinePlan<'_>| !node.running || !node.enabled;
         self.summaries[0].syncs_files()
             && self.summaries[0].nodes.len() == 2
             && self.machines[..2].iter().any(joins)
