@@ -35,8 +35,10 @@ use latido_config::{
     Severity, about, colours, deaf_links, describe, disagreements, format_duration, load_as,
 };
 use latido_platform::sort::SharedSort;
+use rustix::fs::{Access, access};
+use rustix::io::Errno;
 use std::fmt::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 const AFTER: &str = "\
@@ -176,29 +178,13 @@ impl ConfigCheck {
             for diagnostic in &loaded.diagnostics {
                 let _ = writeln!(text, "{}\n", diagnostic.render(styled));
             }
-            let count = |wanted: Severity| {
-                loaded.diagnostics.iter().filter(|found| found.severity == wanted).count()
-            };
-            let (errors, warnings) = (count(Severity::Error), count(Severity::Warning));
             if let Some(config) = &loaded.config {
                 text.push_str(&summary(config, &self.gate));
             }
             for note in &self.notes {
                 let _ = writeln!(text, "here      {note}");
             }
-            let stopped = loaded.diagnostics.iter().filter(|found| found.stops_group).count();
-            let verdict = match errors {
-                0 => "works",
-                _ if errors == stopped => "does not work for every group",
-                _ => "does not work",
-            };
-            let _ = writeln!(
-                text,
-                "{}: {verdict}; {} and {}\n",
-                source.path().display(),
-                plural(errors, "error"),
-                plural(warnings, "warning")
-            );
+            let _ = writeln!(text, "{}", verdict(source.path(), &loaded.diagnostics));
         }
         let place = self.checked.first().map(|(source, _)| source.path().to_path_buf());
         let place = place.unwrap_or_default();
@@ -304,6 +290,21 @@ pub fn run(args: CheckArgs) -> ExitCode {
     };
     let printed = super::show(&text);
     if outcome.failed() || !printed { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+}
+
+/// The last line of the output for one configuration.
+pub(super) fn verdict(path: &Path, found: &[Diagnostic]) -> String {
+    let errors = || found.iter().filter(|found| found.is_error());
+    let is_denied = |found: &Diagnostic| access(&found.file, Access::READ_OK) == Err(Errno::ACCESS);
+    let count = errors().count();
+    let verdict = match count {
+        0 => "works",
+        _ if errors().all(is_denied) => "cannot be checked without root: use sudo",
+        _ if errors().all(|found| found.stops_group) => "does not work for every group",
+        _ => "does not work",
+    };
+    let (errors, warnings) = (plural(count, "error"), plural(found.len() - count, "warning"));
+    format!("{}: {verdict}; {errors} and {warnings}\n", path.display())
 }
 
 pub(super) fn plural(count: usize, what: &str) -> String {

@@ -1,5 +1,5 @@
 //! The sections of `latido check`, `migrate` and `status` on watched services and mon's files.
-use super::check::plural;
+use super::check::{plural, verdict};
 use latido_api::Client;
 use latido_api::report::Report;
 use latido_config::monitor::{AlertBy, Auth, MON_PORT, MonPlan, complete_plan, read_mon_cf};
@@ -40,10 +40,7 @@ pub(super) fn check(path: &Path, json: bool) -> ExitCode {
     } else {
         let styled = colours(&std::io::stdout());
         let said: String = found.iter().map(|found| found.render(styled) + "\n\n").collect();
-        let verdict = if errors == 0 { "works" } else { "does not work as written" };
-        let (errors, warnings) = (plural(errors, "error"), plural(found.len() - errors, "warning"));
-        let (path, lines) = (path.display(), lines(&plan, auth.as_ref()));
-        format!("{said}{lines}{path}: {verdict}; {errors} and {warnings}\n")
+        said + &lines(&plan, auth.as_ref()) + &verdict(path, &found)
     };
     if super::show(&text) && errors == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

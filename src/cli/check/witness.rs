@@ -1,5 +1,5 @@
 //! `latido check --config witness.toml`: the check of a witness's configuration.
-use super::plural;
+use super::verdict;
 use latido_config::{Diagnostic, WitnessConfig, colours};
 use std::path::Path;
 use std::process::ExitCode;
@@ -46,8 +46,5 @@ fn written(path: &Path, config: Option<&WitnessConfig>, found: &[Diagnostic]) ->
         text += &format!("witness   {}\nclusters  {}\n", config.name, clusters.join(", "));
         text += &format!("links     {}\n", links.join(", "));
     }
-    let errors = found.iter().filter(|found| found.is_error()).count();
-    let verdict = if config.is_some() { "works" } else { "does not work" };
-    let (errors, warnings) = (plural(errors, "error"), plural(found.len() - errors, "warning"));
-    text + &format!("{}: {verdict}; {errors} and {warnings}\n", path.display())
+    text + &verdict(path, found)
 }

@@ -40,6 +40,8 @@ fn unlike_machines_are_paired_survive_a_power_cut_and_get_a_new_node() {
     );
     assert!(shown.contains(&pi.config()) && pi.config() == laptop.config(), "{shown}");
     assert_eq!(pi.does("stat -c %a /etc/latido/keys"), "600\n");
+    pi.fails("latido check", "latido.toml: cannot be checked without root");
+    assert!(pi.succeeds("sudo latido check").contains("latido.toml: works"));
     assert_eq!(status(&pi)["config"]["digest"], status(&laptop)["config"]["digest"]);
     until_three_links_work(&pi);
     pi.does("curl -fsS http://192.168.0.20:7694/");
