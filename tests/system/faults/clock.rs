@@ -15,6 +15,7 @@ fn nodes_that_were_switched_on_days_apart_work_together() {
     command.extend([PROGRAM, "run"].map(str::to_owned));
     command.extend(pair.config_args("laptop"));
     command.extend(["--runtime-dir".to_owned(), run]);
+    command.extend(pair.state_args("laptop"));
     pair.node("laptop").spawn("daemon", command).unwrap();
     pair.start("pi");
     pair.settled("pi");

@@ -45,9 +45,8 @@ fn a_slow_heartbeat_is_no_reason_to_be_killed_and_a_stopped_engine_is() {
         "run".to_owned(),
         "--runtime-dir".to_owned(),
         pi.runtime_dir().display().to_string(),
-        "--state-dir".to_owned(),
-        pi.dir().join("state").display().to_string(),
     ];
+    command.extend(scene.state_args("pi"));
     command.extend(scene.config_args("pi"));
     pi.spawn("daemon", command).unwrap_or_else(|why| panic!("{why}"));
     manager.set_read_timeout(Some(SOON)).expect("a timeout");

@@ -32,8 +32,7 @@ impl Quiet {
             let mut command = vec![PROGRAM.to_owned(), "run".to_owned()];
             command.extend(quiet.scene.config_args(node));
             command.extend(["--runtime-dir".to_owned(), quiet.runtime_of(node)]);
-            let state = machine.dir().join("state").display().to_string();
-            command.extend(["--state-dir".to_owned(), state]);
+            command.extend(quiet.scene.state_args(node));
             fs::create_dir_all(quiet.runtime_of(node)).expect("a runtime directory");
             machine.spawn("daemon", command).unwrap_or_else(|why| panic!("{why}"));
         }

@@ -250,13 +250,17 @@ impl Scene {
         command.extend((config[0] == "--ha-dir").then(|| "--prefer-scripts".to_owned()));
         command.extend(config);
         command.extend(["--runtime-dir".to_owned(), self.runtime_dir(node)]);
-        let state = machine.dir().join("state").display().to_string();
-        command.extend(["--state-dir".to_owned(), state]);
+        command.extend(self.state_args(node));
         machine.spawn(DAEMON, command).unwrap_or_else(|why| panic!("{why}"));
         let served = *self.served.lock().expect("no panic while it is held");
         if let Some(address) = served {
             self.spawn_service(node, address);
         }
+    }
+
+    /// Keeps a daemon out of the host's /var/lib/latido.
+    pub fn state_args(&self, node: &str) -> [String; 2] {
+        ["--state-dir".to_owned(), self.lab.node(node).dir().join("state").display().to_string()]
     }
 
     /// Has all daemons accept a second key, send with it, and retire the first.
@@ -386,6 +390,9 @@ impl Scene {
         let mut command = vec![PROGRAM.to_owned()];
         command.extend(args.iter().map(|arg| (*arg).to_owned()));
         command.extend(["--runtime-dir".to_owned(), self.runtime_dir(node)]);
+        if args.first() == Some(&"run") {
+            command.extend(self.state_args(node));
+        }
         match self.lab.node(node).run(command, SOON * 2) {
             Ok((Exit::Code(code), output)) => (code, output),
             other => panic!("latido {args:?} on {node}: {other:?}"),
