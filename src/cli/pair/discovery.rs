@@ -1,6 +1,6 @@
 //! The discovery of the links between the machines.
 use crate::cli::remote::{
-    AgentSession, LinkEnd, NetworkPort, ProbePlan, Reception, Survey, progress,
+    AgentSession, LinkEnd, NetworkPort, ProbeOutcome, ProbePlan, Survey, progress,
 };
 use latido_config::{per_node_value, toml_string};
 use latido_core::limits::LINKS_MAX;
@@ -24,7 +24,7 @@ fn serial(device: &str, baud: u32) -> LinkCandidate<'_> {
 }
 
 /// The result of trying some ports of each machine.
-struct Wiring(Vec<Vec<Reception>>);
+struct Wiring(Vec<ProbeOutcome>);
 
 impl Wiring {
     fn probe(
@@ -41,9 +41,21 @@ impl Wiring {
         AgentSession::probe(&machines[..candidates.len()], plans).map(Wiring)
     }
 
+    /// The errors of the ports that could not be opened, each with its machine's name.
+    fn errors(&self, machines: &[AgentSession]) -> impl Iterator<Item = String> {
+        let outcomes = machines.iter().zip(&self.0);
+        outcomes.flat_map(|(machine, it)| it.errors.iter().map(|error| machine.error(error)))
+    }
+
+    fn report_skipped(&self, machines: &[AgentSession]) {
+        for error in self.errors(machines) {
+            progress(format_args!("Skipped a port on {error}"));
+        }
+    }
+
     /// Each end is a machine and the index of its candidate. `None`: a running daemon.
     fn hears(&self, (machine, link): (usize, usize), from: Option<(usize, usize)>) -> bool {
-        self.0[machine].iter().any(|it| {
+        self.0[machine].received.iter().any(|it| {
             usize::from(it.link) == link && it.from.map(|(a, b)| (a.into(), b.into())) == from
         })
     }
@@ -117,6 +129,10 @@ pub(super) fn lan_link(machines: &[AgentSession], lan: &[&NetworkPort]) -> Resul
             candidates.push(vec![LinkCandidate { device: name, table: table(toml_string(name)) }]);
         }
         let wiring = Wiring::probe(machines, &candidates, 2)?;
+        if let Some(error) = wiring.errors(machines).next() {
+            failure = error;
+            continue;
+        }
         let mut paths = (0..lan.len()).flat_map(|to| (0..lan.len()).map(move |from| (from, to)));
         let blocked =
             paths.find(|&(from, to)| from != to && !wiring.hears((to, 0), Some((from, 0))));
@@ -152,6 +168,7 @@ pub(super) fn cable_links(
     let (mut tables, mut used, mut has_serial) = (Vec::new(), Vec::new(), false);
     if candidates.iter().all(|ports| ports.len() > 1) {
         let wiring = Wiring::probe(machines, &candidates, probe_seconds(surveys))?;
+        wiring.report_skipped(machines);
         for here in (1..candidates[0].len()).filter(|it| !wiring.hears((0, *it), Some((1, 0)))) {
             let mut free = (1..candidates[1].len()).filter(|there| !used.contains(there));
             let Some(there) = free.find(|it| wiring.connects((0, here), (1, *it))) else {
@@ -228,6 +245,7 @@ pub(super) fn renamed_ports(
         let raw = own.baud.is_none() && own.udp_table.is_none();
         let wiring =
             Wiring::probe(machines, &candidates, if raw { probe_seconds(surveys) } else { 2 })?;
+        wiring.report_skipped(machines);
         let works = |at| wiring.connects((me, at), (peer, 0)) || wiring.hears((me, at), None);
         let found = (0..candidates[me].len()).filter(|at| works(*at));
         let found: Vec<&str> = found.map(|at| candidates[me][at].device).collect();

@@ -34,13 +34,23 @@ pub(in crate::cli) struct Reception {
     pub(in crate::cli) from: Option<(u8, u8)>,
 }
 
-pub(super) fn probe(plan: &ProbePlan) -> Vec<Reception> {
+/// The result of a search on one machine.
+#[derive(Serialize, Deserialize)]
+pub(in crate::cli) struct ProbeOutcome {
+    pub(in crate::cli) received: Vec<Reception>,
+    /// One error for each port that could not be opened.
+    pub(in crate::cli) errors: Vec<String>,
+}
+
+pub(super) fn probe(plan: &ProbePlan) -> ProbeOutcome {
     let filter = HeaderFilter::new(VERSION, &[plan.tag]);
-    let mut ports = Vec::new();
+    let open = |table| Port::open(&link_of(table)?, &filter).map_err(|error| error.to_string());
+    let (mut ports, mut errors) = (Vec::new(), Vec::new());
     for (index, table) in (0..=u8::MAX).zip(&plan.links) {
-        // A port that cannot be named or opened is no use for heartbeats either.
-        let Ok(link) = link_of(table) else { continue };
-        ports.extend(Port::open(&link, &filter).ok().map(|port| (index, port)));
+        match open(table) {
+            Ok(port) => ports.push((index, port)),
+            Err(error) => errors.push(error),
+        }
     }
     let (begun, mut received) = (Instant::now(), Vec::new());
     while begun.elapsed().as_secs() < plan.seconds.into() {
@@ -49,7 +59,7 @@ pub(super) fn probe(plan: &ProbePlan) -> Vec<Reception> {
         }
         std::thread::sleep(INTERVAL);
     }
-    received
+    ProbeOutcome { received, errors }
 }
 
 fn exchange(plan: &ProbePlan, link: u8, port: &mut Port, received: &mut Vec<Reception>) {

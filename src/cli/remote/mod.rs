@@ -16,7 +16,7 @@ mod transaction;
 
 pub(super) use hosts::{Destination, KnownHosts};
 pub(super) use inspection::{ConfigDraft, ConfigSummary, LinkEnd, Scrutiny};
-pub(super) use link_probe::{ProbePlan, Reception};
+pub(super) use link_probe::{ProbeOutcome, ProbePlan};
 pub(super) use protocol::FileContents;
 pub(super) use session::{AgentSession, finish, lock_all, wait_until};
 pub(super) use survey::{NetworkPort, Survey};

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::time::Duration;
 
 /// Printed by `latido agent --protocol`. Change it whenever a request or a reply changes.
-pub(super) const VERSION: &str = "latido-agent-1";
+pub(super) const VERSION: &str = "latido-agent-2";
 /// The time between two keepalives.
 pub(super) const KEEPALIVE: Duration = Duration::from_secs(2);
 /// After this long without a message, the agent rolls back.
@@ -28,7 +28,7 @@ pub(super) enum AgentRequest {
     Read(String),
     /// `Survey`, for this floating address.
     Survey(String),
-    /// `Vec<Reception>`
+    /// `ProbeOutcome`
     Probe(ProbePlan),
     /// `ConfigSummary`
     Summarise(ConfigDraft),

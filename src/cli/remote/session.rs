@@ -4,8 +4,8 @@ use super::protocol::{self, AgentRequest, CommandOutput, TimedReader};
 use super::shell::RemoteShell;
 use super::transaction::UNDO_SECONDS;
 use super::{
-    ConfigDraft, ConfigSummary, Destination, FileContents, ProbePlan, Reception, Scrutiny, Survey,
-    progress,
+    ConfigDraft, ConfigSummary, Destination, FileContents, ProbeOutcome, ProbePlan, Scrutiny,
+    Survey, progress,
 };
 use latido_api::report::Report;
 use latido_platform::thread;
@@ -202,7 +202,7 @@ impl AgentSession {
     pub(in crate::cli) fn probe(
         machines: &[AgentSession],
         plans: Vec<ProbePlan>,
-    ) -> Result<Vec<Vec<Reception>>, String> {
+    ) -> Result<Vec<ProbeOutcome>, String> {
         for (machine, plan) in machines.iter().zip(plans) {
             machine.send(&AgentRequest::Probe(plan))?;
         }

@@ -99,6 +99,11 @@ fn a_failed_or_interrupted_run_leaves_nothing_and_can_be_repeated() {
     laptop.fails("latido pair pi --address 192.168.0.3/24", "in use");
     laptop.fails("latido pair pi --address 192.168.7.20/24", "subnet");
     laptop.fails(&format!("{PAIR} </dev/null"), "not confirmed");
+    pi.does("systemd-run --unit other socat -u UDP-RECV:694 /dev/null");
+    pi.until("the port is taken", || pi.does("ss -uln").contains(":694"));
+    let refused = laptop.fails(PAIR, "pair: pi: ");
+    assert!(refused.contains("in use") && !refused.contains("firewall"), "{refused}");
+    pi.does("systemctl stop other");
     pi.block("udp dport 694");
     laptop.fails(PAIR, "Allow UDP port 694");
     pi.does("nft flush ruleset; printf '#!/bin/sh\\necho aarch64\\n' | install /dev/stdin /usr/local/bin/uname");
