@@ -204,6 +204,22 @@ impl Client {
         self.report(&ControlRequest::of(Order::Checks))
     }
 
+    /// The same, with the checks of real servers.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn all_checks(&mut self) -> Result<ChecksReport, ClientError> {
+        self.report(&ControlRequest::of(Order::AllChecks))
+    }
+
+    /// The virtual services and their real servers.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn balance(&mut self) -> Result<super::balance::BalanceReport, ClientError> {
+        self.report(&ControlRequest::of(Order::Balance))
+    }
+
     /// Sends a command. The reply confirms that it has begun; the status shows the outcome.
     ///
     /// # Errors

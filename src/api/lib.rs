@@ -4,6 +4,7 @@
 //! Commands and companions see the engine only through this crate. Start with [`Client`] and
 //! [`report::Report`].
 pub mod address_conflicts;
+pub mod balance;
 mod cause;
 pub mod checks;
 mod client;

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 /// Longest request, in bytes.
 pub const REQUEST_MAX: usize = 32 << 10;
 /// Longest reply that a client accepts, in bytes.
-pub(super) const REPLY_MAX: usize = 1 << 20;
+pub(super) const REPLY_MAX: usize = 4 << 20;
 
 /// The reason for refusing a client that should simply try again; [`Client`](super::Client) knows
 /// it.
@@ -182,6 +182,16 @@ pub enum Order {
     Force,
     /// Cancel the requested move of these groups, if they have not moved yet.
     CallOff,
+    /// Report the virtual services and their real servers.
+    Balance,
+    /// Send no new connections to the named real server. `sure`: even if it is the last one.
+    Drain,
+    /// End the drain of the named real server.
+    Enable,
+    /// List the checks of resources and real servers, when their companion starts.
+    AllChecks,
+    /// Record the result of a real server's check.
+    ServerChecked,
 }
 
 impl Order {
@@ -220,6 +230,11 @@ impl Order {
             Order::Told => "told",
             Order::Monitor => "monitor",
             Order::UseUplink => "uplink use",
+            Order::Balance => "balance status",
+            Order::Drain => "balance drain",
+            Order::Enable => "balance enable",
+            Order::AllChecks => "all-checks",
+            Order::ServerChecked => "server-checked",
         }
     }
 }
@@ -310,6 +325,8 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::ClearResource | Order::Checks | Order::Checked | Order::Restrict => None,
         Order::Events | Order::Desk | Order::Note | Order::Monitor => None,
         Order::Sync | Order::Uplink | Order::Told | Order::UseUplink => None,
+        Order::Balance | Order::Drain | Order::Enable => None,
+        Order::AllChecks | Order::ServerChecked => None,
         Order::Unfit => Some(Command::Standby),
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),
         Order::TryKey => {

@@ -100,6 +100,9 @@ pub struct Report {
     /// The services that are watched.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub watches: Option<super::watched::WatchesReport>,
+    /// Load balancing, if it is configured.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub balance: Option<super::balance::BalanceSummary>,
     /// Other machines that have an address of a group that runs here.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rivals: Vec<RivalReport>,
@@ -343,7 +346,7 @@ pub struct TermReport {
 pub struct ResourceReport {
     /// Its name.
     pub name: String,
-    /// address, service, script, program, ocf, mount, drbd, route or source.
+    /// address, service, script, program, ocf, mount, drbd, route, source or ipvs.
     pub kind: StateWord<ResourceKind>,
     /// running, stopped, failed, left-alone, unknown or stray: how it is on this node.
     #[serde(skip_serializing_if = "StateWord::is_unsaid")]

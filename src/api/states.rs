@@ -2,6 +2,7 @@
 //!
 //! Two releases talk to each other here: a word that this one does not know is kept as it came,
 //! and shown; it equals no state that is known.
+use super::balance::RealServerState;
 use super::companions::{SyncRole, UplinkState};
 use super::conditions::Quality;
 use super::watched::ServiceHealth;
@@ -200,6 +201,8 @@ pub enum ResourceKind {
     Route,
     /// The address that this machine's own packets come from.
     Source,
+    /// Load balancing.
+    Ipvs,
 }
 
 /// How a resource is on the node that reports.
@@ -255,6 +258,14 @@ words!(NodeState {
     Late => "late",
     Dead => "dead",
     Left => "left",
+});
+words!(RealServerState {
+    Up => "up",
+    Down => "down",
+    Unchecked => "unchecked",
+    Drained => "drained",
+    Removed => "removed",
+    Fallback => "fallback",
 });
 words!(LinkState {
     Down => "down",
@@ -373,6 +384,7 @@ words!(ResourceKind {
     Drbd => "drbd",
     Route => "route",
     Source => "source",
+    Ipvs => "ipvs",
 });
 
 #[cfg(test)]

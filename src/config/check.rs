@@ -10,8 +10,8 @@ use super::raw::{Raw, RawGroup, RawResource, RawTiming};
 use super::suggest::did_you_mean;
 use super::values::{INTERFACE_MAX, format_duration, hosts, unusable};
 use super::{
-    AddressConfig, ConfigSource, GroupConfig, Link, Medium, NodeConfig, Resource, ResourceSpec,
-    Rule, Timing, fence, references, watchdog,
+    AddressConfig, ConfigSource, GroupConfig, IpvsPart, Link, Medium, NodeConfig, Resource,
+    ResourceSpec, Rule, Timing, fence, references, watchdog,
 };
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
 use latido_platform::sort::SharedSort;
@@ -74,6 +74,7 @@ pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig
     check_timing(&raw.timing, report);
     serial::complete_buses(&mut raw);
     let links = check_links(&raw, report);
+    let balance = super::balance::validate::complete(&mut raw, report);
     check_groups(&raw, report);
     let timing = raw.timing.values();
     let references = references::check(&raw.references, &timing, (&raw.groups, &links), report);
@@ -111,6 +112,7 @@ pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig
         desk: raw.desk,
         syncs: raw.syncs,
         uplinks: raw.uplinks,
+        balance,
         monitor: raw.monitor,
         keys,
         links,
@@ -544,6 +546,7 @@ fn check_unique(
             // A group may mount several parts of its disk.
             a.directory == b.directory || other.1 != group && a.is_disk() && a.device == b.device
         }
+        (ResourceSpec::Ipvs(_), _) => false,
         (a, b) => a == b,
     };
     let Some((first, other)) = seen.iter().find(same) else { return };
@@ -609,9 +612,10 @@ fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
 pub(super) fn default_timeout(kind: &ResourceSpec, replaces: Option<&str>) -> Duration {
     match kind {
         _ if replaces.is_some() => SERVICE_TIMEOUT,
-        ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => {
-            ADDRESS_TIMEOUT
-        }
+        ResourceSpec::Address(_)
+        | ResourceSpec::Route(_)
+        | ResourceSpec::Source(_)
+        | ResourceSpec::Ipvs(_) => ADDRESS_TIMEOUT,
         _ => SERVICE_TIMEOUT,
     }
 }
@@ -637,6 +641,8 @@ pub(super) fn resource_name(kind: &ResourceSpec) -> String {
         ResourceSpec::Drbd(name) => format!("drbd {name}"),
         ResourceSpec::Route(route) => format!("route {}", route.text()),
         ResourceSpec::Source(address) => format!("source {address}"),
+        ResourceSpec::Ipvs(IpvsPart::Table) => "balance".to_owned(),
+        ResourceSpec::Ipvs(IpvsPart::Sync) => "connection sync".to_owned(),
     }
 }
 

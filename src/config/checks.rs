@@ -1,7 +1,11 @@
 //! Settings of health checks: the target, the interval, the timeout and the tolerance of failures.
+use super::monitor::EACH_HOST;
 use super::write::{TomlEntries, entry};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
+
+/// In the check of a real server: its port.
+pub(super) const EACH_PORT: &str = "{port}";
 
 /// A question that is asked again and again while a resource runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,6 +20,27 @@ pub struct Check {
     pub rise: u32,
     /// What was well has failed after so many bad answers in a row.
     pub fall: u32,
+    /// Optional details of the request and of the expected response.
+    #[serde(default)]
+    pub options: CheckOptions,
+}
+
+/// Optional details of a check.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CheckOptions {
+    /// A regular expression to find in the page (`http`), the reply (`tcp`) or a record (`dns`).
+    pub matches: Option<String>,
+    /// `tcp`: the text to send first.
+    pub send: Option<String>,
+    /// `http`: the `Host` header, and the server's name for TLS.
+    pub host: Option<String>,
+    /// `http`: send HEAD instead of GET.
+    pub head: bool,
+    /// `http`: follow redirects, and require a final status of 2xx.
+    pub follow_redirects: bool,
+    /// `exec`: only exit code 0 passes.
+    pub strict: bool,
 }
 
 /// What is asked, and whom.
@@ -131,14 +156,49 @@ impl Check {
         let is_smtp = matches!(question, Question::Service { protocol: Protocol::Smtp, .. });
         let timeout = Duration::from_secs(if is_smtp { 10 } else { 5 });
         let every = Duration::from_secs(10);
-        Check { question, every, timeout, rise: 1, fall: 2 }
+        Check { question, every, timeout, rise: 1, fall: 2, options: CheckOptions::default() }
+    }
+
+    /// The check with `{host}` and `{port}` replaced. Port 0 stands for `{port}`.
+    #[must_use]
+    pub fn for_host(&self, name: &str, number: Option<u16>) -> Check {
+        let fill = |text: &mut String, name: &str| {
+            *text = text.replace(EACH_HOST, name);
+            number.iter().for_each(|port| *text = text.replace(EACH_PORT, &port.to_string()));
+        };
+        let mut check = self.clone();
+        match &mut check.question {
+            Question::Service { host, port, .. } | Question::Dns { host, port, .. } => {
+                fill(host, name);
+                *port = number.filter(|_| *port == 0).unwrap_or(*port);
+            }
+            Question::Icmp { host } => fill(host, name),
+            Question::Http { url, .. } if name.parse::<std::net::Ipv6Addr>().is_ok() => {
+                *url = url.replace("[{host}]", EACH_HOST);
+                fill(url, &format!("[{name}]"));
+            }
+            Question::Http { url, .. } => fill(url, name),
+            Question::Exec { command, .. } => command.iter_mut().for_each(|word| fill(word, name)),
+        }
+        check
     }
 
     /// As `latido.toml` has it.
     pub(super) fn table(&self) -> TomlEntries {
-        let usual = Check::new(self.question.clone());
+        self.changes_from(&Check::new(self.question.clone()))
+    }
+
+    /// The same, where the default times are those of `usual`.
+    pub(super) fn changes_from(&self, usual: &Check) -> TomlEntries {
+        let options = &self.options;
         self.question
             .fields()
+            .optional("send", options.send.as_ref())
+            .optional("host", options.host.as_ref())
+            .optional("matches", options.matches.as_ref())
+            .changed("head", options.head, false)
+            .changed("follow_redirects", options.follow_redirects, false)
+            .changed("strict", options.strict, false)
             .changed("every", self.every, usual.every)
             .changed("timeout", self.timeout, usual.timeout)
             .changed("rise", self.rise, usual.rise)
@@ -182,5 +242,6 @@ impl Question {
 
 /// A host with its port, as people write it.
 fn place(host: &str, port: u16) -> String {
+    let port = if port == 0 { EACH_PORT.to_owned() } else { port.to_string() };
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }

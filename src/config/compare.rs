@@ -92,9 +92,10 @@ pub fn describe(resource: &Resource) -> String {
             format!("mount {} on {}", mount.device, mount.directory.display())
         }
         // `resource.name` may be the name of a replaced script.
-        kind @ (ResourceSpec::Drbd(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_)) => {
-            resource_name(kind)
-        }
+        kind @ (ResourceSpec::Drbd(_)
+        | ResourceSpec::Route(_)
+        | ResourceSpec::Source(_)
+        | ResourceSpec::Ipvs(_)) => resource_name(kind),
     };
     with_limits(resource, text)
 }

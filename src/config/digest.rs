@@ -242,6 +242,7 @@ fn what(resource: &Resource) -> (String, u64) {
         ResourceSpec::Drbd(name) => (format!("drbd {name}"), SERVICE_LIMIT),
         ResourceSpec::Route(route) => (format!("route {}", route.text()), ADDRESS_LIMIT),
         ResourceSpec::Source(address) => (format!("source {address}"), ADDRESS_LIMIT),
+        ResourceSpec::Ipvs(part) => (format!("ipvs {}", part.word()), ADDRESS_LIMIT),
     }
 }
 

@@ -3,6 +3,7 @@
 //! Higher layers read only [`NodeConfig`], which is the same whether it came from `latido.toml` or
 //! from Heartbeat's `ha.cf`, `haresources` and `authkeys`.
 mod announcing;
+mod balance;
 mod characters;
 mod check;
 mod checks;
@@ -50,9 +51,10 @@ mod witness;
 mod write;
 
 pub use announcing::Announcing;
+pub use balance::{BalanceConfig, ConnectionSync, IpvsPart, RealServer, VirtualService};
 pub use check::SERVICE_TIMEOUT;
 pub use check::{CONDITION_NAME, is_condition};
-pub use checks::{Check, Protocol, Question};
+pub use checks::{Check, CheckOptions, Protocol, Question};
 pub use compare::{Disagreement, LinkMismatch, deaf_links, differences, disagreements};
 pub use compare::{describe, other_spelling, rule_name};
 pub use copiers::{Copied, Copier, read_copier};
@@ -72,7 +74,7 @@ pub use identity::{HA_DIR, LATIDO_TOML, position_of};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{desk_key, monitor_key, sync_key};
 pub use latido::per_node::{key_file_of, per_node_value, rename_ports};
-pub use latido::{ETHERTYPE, PORT, link_of, plan_of};
+pub use latido::{ETHERTYPE, PORT, link_of, plan_of, virtual_services_of};
 pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
 use loading::KeyRing;
 pub use loading::{
@@ -162,6 +164,8 @@ pub struct NodeConfig {
     pub syncs: Vec<FileSync>,
     /// Uplinks to the Internet, in order of preference.
     pub uplinks: Vec<Uplink>,
+    /// Load balancing.
+    pub balance: BalanceConfig,
     /// Watched services, excluding those added by `mon_cf`.
     pub monitor: monitor::MonPlan,
     /// Keys that authenticate the frames.
@@ -437,7 +441,8 @@ impl Resource {
             | ResourceSpec::Mount(_)
             | ResourceSpec::Drbd(_)
             | ResourceSpec::Route(_)
-            | ResourceSpec::Source(_) => false,
+            | ResourceSpec::Source(_)
+            | ResourceSpec::Ipvs(_) => false,
         }
     }
 
@@ -445,7 +450,10 @@ impl Resource {
     /// would take. `None`: it expires by itself, or may remain.
     pub fn kill_timeout(&self) -> Option<Duration> {
         let usual = match &self.kind {
-            ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => {
+            ResourceSpec::Address(_)
+            | ResourceSpec::Route(_)
+            | ResourceSpec::Source(_)
+            | ResourceSpec::Ipvs(_) => {
                 return None;
             }
             _ if self.ends_by_kill() => Duration::from_secs(1),
@@ -491,6 +499,8 @@ pub enum ResourceSpec {
     Route(Route),
     /// The source address of this machine's outgoing packets (Heartbeat's IPsrcaddr).
     Source(IpAddr),
+    /// Load balancing. A group with a `[[balance]]` gets this resource automatically.
+    Ipvs(IpvsPart),
 }
 
 /// A floating IP address.

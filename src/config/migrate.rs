@@ -66,6 +66,7 @@ pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
     text += &config.desk.tables();
     text.extend(config.syncs.iter().map(FileSync::table));
     text.extend(config.uplinks.iter().map(Uplink::table));
+    text += &config.balance.tables();
     text += &config.monitor.tables();
     text + &log_table(&config.log)
 }
@@ -143,6 +144,7 @@ fn resource_fields(resource: &Resource) -> TomlEntries {
         ResourceSpec::Drbd(name) => entry("drbd", name),
         ResourceSpec::Route(route) => entry("route", route.text()),
         ResourceSpec::Source(address) => entry("source", address),
+        ResourceSpec::Ipvs(part) => entry("ipvs", part.word()),
     };
     let default = default_timeout(&resource.kind, resource.replaces.as_deref());
     let fields = kind

@@ -141,6 +141,7 @@ pub fn identity(resource: &Resource) -> String {
         ResourceSpec::Drbd(name) => format!("drbd {name}"),
         ResourceSpec::Route(route) => format!("route {}", route.text()),
         ResourceSpec::Source(address) => format!("source {address}"),
+        ResourceSpec::Ipvs(part) => format!("ipvs {}", part.word()),
     }
 }
 

@@ -38,6 +38,7 @@ pub(super) struct Raw {
     pub(super) desk: WebConfig,
     pub(super) syncs: Vec<FileSync>,
     pub(super) uplinks: Vec<Uplink>,
+    pub(super) balance: super::balance::validate::RawBalance,
     pub(super) monitor: super::monitor::MonPlan,
     /// `None`: they could not be read, which has been reported.
     pub(super) keys: Option<ClusterKeys>,

@@ -1,7 +1,7 @@
 //! The kinds of resources besides addresses, services and scripts: the parameters of each, its
 //! name, and how `latido.toml` writes it.
 use super::write::{TomlEntries, entry, quoted_keys};
-use super::{GroupConfig, ResourceSpec};
+use super::{BalanceConfig, GroupConfig, IpvsPart, ResourceSpec};
 use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
@@ -95,10 +95,11 @@ pub fn drbd_condition(name: &str) -> String {
 
 impl GroupConfig {
     /// All conditions that must be good where it runs, if there is such a node: those that it
-    /// names, and that the data of its DRBD resources is the newest.
+    /// names, that the data of its DRBD resources is the newest, and that its real servers respond.
     pub fn conditions(&self) -> Vec<String> {
         let data = self.resources.iter().filter_map(|resource| match &resource.kind {
             ResourceSpec::Drbd(name) => Some(drbd_condition(name)),
+            ResourceSpec::Ipvs(IpvsPart::Table) => Some(BalanceConfig::condition(&self.name)),
             _ => None,
         });
         self.needs.iter().cloned().chain(data).collect()

@@ -72,7 +72,14 @@ const CHECKS: CompanionSpec = CompanionSpec {
     level: Level::Warn,
     limits: &[],
     outlives: false,
-    requests: &[Order::Status, Order::Checks, Order::Checked, Order::Condition],
+    requests: &[
+        Order::Status,
+        Order::Checks,
+        Order::AllChecks,
+        Order::Checked,
+        Order::ServerChecked,
+        Order::Condition,
+    ],
 };
 const DESK: CompanionSpec = CompanionSpec {
     name: "desk",
@@ -89,6 +96,7 @@ const DESK: CompanionSpec = CompanionSpec {
             Status,
             Events,
             Desk,
+            Balance,
             Note,
             Standby,
             Takeover,

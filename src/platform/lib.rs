@@ -16,6 +16,7 @@ pub mod gpio;
 pub mod health;
 pub mod host_names;
 pub mod icmp;
+pub mod ipvs;
 pub mod landlock;
 pub mod launcher;
 pub mod local_addresses;

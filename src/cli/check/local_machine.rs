@@ -47,7 +47,10 @@ pub(super) fn written(kind: &ResourceSpec) -> Option<(&'static str, String)> {
         ResourceSpec::Ocf(ocf) => Some(("ocf", ocf.title())),
         ResourceSpec::Mount(mount) => Some(("mount", mount.directory.display().to_string())),
         ResourceSpec::Drbd(name) => Some(("drbd", name.clone())),
-        ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => None,
+        ResourceSpec::Address(_)
+        | ResourceSpec::Route(_)
+        | ResourceSpec::Source(_)
+        | ResourceSpec::Ipvs(_) => None,
     }
 }
 

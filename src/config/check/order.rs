@@ -47,9 +47,10 @@ fn role(kind: &ResourceSpec) -> DiskRole {
         }
         ResourceSpec::Ocf(ocf) => of(&ocf.agent),
         ResourceSpec::Run(_) => DiskRole::User,
-        ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => {
-            DiskRole::Other
-        }
+        ResourceSpec::Address(_)
+        | ResourceSpec::Route(_)
+        | ResourceSpec::Source(_)
+        | ResourceSpec::Ipvs(_) => DiskRole::Other,
     }
 }
 

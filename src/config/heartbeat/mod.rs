@@ -89,6 +89,7 @@ pub(super) fn read(
         desk: super::WebConfig::default(),
         syncs: Vec::new(),
         uplinks: Vec::new(),
+        balance: Default::default(),
         monitor: super::monitor::MonPlan::default(),
         programs: hacf.programs,
         environment: hacf.environment,

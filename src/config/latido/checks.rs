@@ -1,23 +1,46 @@
 //! A resource's `check = { http = "http://192.168.0.20/" }`: one check or a list.
+use super::super::balance::server_check;
+use super::super::checks::EACH_PORT;
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::monitor::EACH_HOST;
-use super::super::{Check, Protocol, Question, values};
+use super::super::{Check, CheckOptions, Protocol, Question, values};
 use super::table::TomlTable;
 use std::time::Duration;
 use toml::de::DeValue;
 
 /// The check types other than service banners, each with its specific keys.
-const KINDS: [(&str, &[&str]); 5] = [
-    ("http", &["status", "contains", "verify"]),
-    ("https", &["status", "contains", "verify"]),
+const KINDS: [(&str, &[&str]); 6] = [
+    ("http", HTTP_KEYS),
+    ("https", HTTP_KEYS),
     ("icmp", &[]),
-    ("dns", &["name", "answer"]),
-    ("exec", &["user"]),
+    ("dns", &["name", "answer", "matches"]),
+    ("exec", &["user", "strict"]),
+    ("tcp", &["send", "matches"]),
 ];
+const HTTP_KEYS: &[&str] =
+    &["status", "contains", "verify", "matches", "host", "head", "follow_redirects"];
 const TIMES: [&str; 4] = ["every", "timeout", "rise", "fall"];
+
+/// What is checked. It determines the placeholders and the default times.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CheckSubject {
+    Resource,
+    Watch,
+    RealServer,
+}
 
 /// The checks of a resource.
 pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> Vec<Check> {
+    read_list(table, CheckSubject::Resource, report)
+}
+
+/// The checks of real servers, with `{host}` and `{port}`. `None`: the key is absent.
+pub(super) fn of_servers(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<Check>> {
+    let is_off = matches!(table.value("check")?.value, DeValue::Boolean(false));
+    Some(if is_off { Vec::new() } else { read_list(table, CheckSubject::RealServer, report) })
+}
+
+fn read_list(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) -> Vec<Check> {
     let Some(value) = table.value("check") else { return Vec::new() };
     let tables = match value.value {
         DeValue::Table(_) => table.table("check", "a check", report).into_iter().collect(),
@@ -29,20 +52,24 @@ pub(super) fn read(table: &TomlTable, report: &mut Diagnostics) -> Vec<Check> {
         }
         _ => table.tables("check", "a check", report),
     };
-    tables.iter().filter_map(|check| read_one(check, false, report)).collect()
+    tables.iter().filter_map(|check| read_one(check, subject, report)).collect()
 }
 
 /// The check of a watched service, in which `{host}` stands for each of its hosts.
 pub(super) fn of_watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Check> {
-    read_one(&table.table("check", "a check", report)?, true, report)
+    read_one(&table.table("check", "a check", report)?, CheckSubject::Watch, report)
 }
 
-fn read_one(table: &TomlTable, of_watch: bool, report: &mut Diagnostics) -> Option<Check> {
-    let services = Protocol::ALL.map(Protocol::word);
+fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) -> Option<Check> {
+    let services = Protocol::ALL.into_iter().filter(|it| *it != Protocol::Tcp).map(Protocol::word);
     let kinds: Vec<&str> = KINDS.iter().map(|(key, _)| *key).chain(services).collect();
-    // http and https have the same keys.
-    let own = KINDS.iter().skip(1).flat_map(|(_, keys)| *keys);
-    let known: Vec<&str> = kinds.iter().chain(own).chain(&TIMES).copied().collect();
+    let mut own: Vec<&str> = Vec::new();
+    for key in KINDS.iter().flat_map(|(_, keys)| *keys) {
+        if !own.contains(key) {
+            own.push(key);
+        }
+    }
+    let known: Vec<&str> = kinds.iter().chain(&own).chain(&TIMES).copied().collect();
     table.only(&known, report);
     let found: Vec<&str> = kinds.into_iter().filter(|key| table.has(key)).collect();
     let [kind] = found[..] else {
@@ -56,14 +83,16 @@ fn read_one(table: &TomlTable, of_watch: bool, report: &mut Diagnostics) -> Opti
         return None;
     };
     let keys = KINDS.iter().find(|(key, _)| *key == kind).map_or(&[][..], |(_, keys)| *keys);
-    for (_, others) in KINDS {
-        for key in others.iter().filter(|key| table.has(key) && !keys.contains(key)) {
-            let message = format!("`{key}` does not apply to {kind} checks");
-            report.error(table.at(key), message, "remove it");
-        }
+    for key in own.iter().filter(|key| table.has(key) && !keys.contains(key)) {
+        let message = format!("`{key}` does not apply to {kind} checks");
+        report.error(table.at(key), message, "remove it");
     }
-    let question = question(table, kind, of_watch, report)?;
-    let mut check = Check::new(question);
+    let question = question(table, kind, subject, report)?;
+    let mut check = match subject {
+        CheckSubject::RealServer => server_check(question),
+        CheckSubject::Resource | CheckSubject::Watch => Check::new(question),
+    };
+    check.options = options(table, report);
     for (key, place) in [("every", &mut check.every), ("timeout", &mut check.timeout)] {
         let Some(span) = table.duration(key, report) else { continue };
         if span.value < Duration::from_millis(100) || span.value > Duration::from_secs(86_400) {
@@ -85,10 +114,18 @@ fn read_one(table: &TomlTable, of_watch: bool, report: &mut Diagnostics) -> Opti
     Some(check)
 }
 
+fn options(table: &TomlTable, report: &mut Diagnostics) -> CheckOptions {
+    let [matches, send, host] =
+        ["matches", "send", "host"].map(|key| table.string(key, report).map(|it| it.value));
+    let [head, follow_redirects, strict] =
+        ["head", "follow_redirects", "strict"].map(|key| table.boolean(key, report) == Some(true));
+    CheckOptions { matches, send, host, head, follow_redirects, strict }
+}
+
 fn question(
     table: &TomlTable,
     kind: &str,
-    of_watch: bool,
+    subject: CheckSubject,
     report: &mut Diagnostics,
 ) -> Option<Question> {
     let text = |key, report: &mut Diagnostics| table.string(key, report).map(|it| it.value);
@@ -105,7 +142,7 @@ fn question(
         }
         "icmp" => Question::Icmp { host: text("icmp", report)? },
         "dns" => {
-            let (host, port) = place(&table.string("dns", report)?, Some(53), of_watch, report)?;
+            let (host, port) = place(&table.string("dns", report)?, Some(53), subject, report)?;
             let Some(name) = text("name", report) else {
                 let cure = "add `name = \"www.example.org\"`";
                 report.error(table.at, "`name` is required for a dns check", cure);
@@ -125,7 +162,7 @@ fn question(
         service => {
             let protocol = Protocol::ALL.into_iter().find(|known| known.word() == service)?;
             let written = table.string(protocol.word(), report)?;
-            let (host, port) = place(&written, protocol.port(), of_watch, report)?;
+            let (host, port) = place(&written, protocol.port(), subject, report)?;
             Question::Service { protocol, host, port }
         }
     })
@@ -153,7 +190,7 @@ fn full_url(url: &Located<String>, kind: &str, report: &mut Diagnostics) -> Stri
 fn place(
     written: &Located<String>,
     usual: Option<u16>,
-    of_watch: bool,
+    subject: CheckSubject,
     report: &mut Diagnostics,
 ) -> Option<(String, u16)> {
     let text = written.value.trim();
@@ -170,12 +207,14 @@ fn place(
         None => (text, None),
     };
     if let Err(cure) = values::peer(host)
-        && !(of_watch && host == EACH_HOST)
+        && !(subject != CheckSubject::Resource && host == EACH_HOST)
     {
         report.error(written.at, format!("`{host}` is not a valid host"), cure);
         return None;
     }
     let port = match port.map(|port| (port, port.parse().ok().filter(|port| *port > 0))) {
+        Some((EACH_PORT, _)) if subject == CheckSubject::RealServer => Some(0),
+        None if subject == CheckSubject::RealServer => usual.or(Some(0)),
         Some((port, None)) => {
             report.error(written.at, format!("`{port}` is not a valid port"), "from 1 to 65535");
             return None;

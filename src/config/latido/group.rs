@@ -13,7 +13,7 @@ use std::time::Duration;
 /// Longest start or stop timeout.
 const TIMEOUT_MAX: Duration = Duration::from_secs(86_400);
 /// The resource types: the key that selects each, its name in messages, and its specific keys.
-const KINDS: [(&str, &str, &[&str]); 9] = [
+const KINDS: [(&str, &str, &[&str]); 10] = [
     (
         "address",
         "an address",
@@ -34,6 +34,7 @@ const KINDS: [(&str, &str, &[&str]); 9] = [
     ("drbd", "a DRBD resource", &[]),
     ("route", "a route", &[]),
     ("source", "a source address", &[]),
+    ("ipvs", "an ipvs resource", &[]),
     // Any other key is a parameter of the agent.
     ("ocf", "an OCF agent", &[]),
 ];
@@ -160,6 +161,7 @@ fn read_resource(
         [("drbd", ..)] => resource_kinds::drbd(table, report),
         [("route", ..)] => resource_kinds::route(table, report),
         [("source", ..)] => resource_kinds::source(table, report),
+        [("ipvs", ..)] => super::balance::resource(table, report),
         [("ocf", ..)] => resource_kinds::ocf(table, &common, report),
         [] => {
             let cure = "add `address = \"192.168.0.20/24\"`, `service = \"vsftpd\"` or `script = \

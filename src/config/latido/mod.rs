@@ -1,5 +1,6 @@
 //! The reader that turns `latido.toml` into `Raw`. Unknown keys are errors.
 mod announcing;
+mod balance;
 mod checks;
 mod ddns;
 mod fence;
@@ -31,6 +32,7 @@ use super::suggest::did_you_mean;
 use super::{
     ClusterKeys, ConfigSource, KeyRing, Log, NodeConfig, Rule, StopFailure, files, keys, values,
 };
+pub use balance::virtual_services_of;
 pub use link::{ETHERTYPE, PORT};
 pub use monitor::plan_of;
 use std::path::{Path, PathBuf};
@@ -113,6 +115,7 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
         desk: web::read(&document, report),
         syncs,
         uplinks,
+        balance: balance::read(&document, report),
         monitor: monitor::read(&document, report),
         keys: read_keys(&document, path, ring, report),
         links: links.media,

@@ -27,6 +27,7 @@ fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
         "uplink" => "interface gateway gateway6",
         "fence" => "gpio sense",
         "keys" => "file",
+        "ipvs" => "sync",
         "page" => "listen certificate key users",
         "watchdog" | "panel" | "health" | "self_fence" | "hooks" | "program" | "environment"
         | "metrics" | "log" => "*",

@@ -248,7 +248,7 @@ fn limits(table: &TomlTable, report: &mut Diagnostics) -> Vec<(String, u64)> {
     limits
 }
 
-fn full_path(path: Located<String>, report: &mut Diagnostics) -> PathBuf {
+pub(super) fn full_path(path: Located<String>, report: &mut Diagnostics) -> PathBuf {
     check_path(&path.value, path.at, report);
     PathBuf::from(path.value)
 }

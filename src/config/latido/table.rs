@@ -8,7 +8,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 /// Keys of every table, for "belongs in …".
-const KEYS: [(&str, &[&str]); 23] = [
+const KEYS: [(&str, &[&str]); 25] = [
     ("[cluster]", &["name", "nodes"]),
     ("[[witness]]", &["name"]),
     ("[timing]", &["interval", "warn", "dead", "initial_dead", "failback_delay"]),
@@ -180,10 +180,12 @@ const KEYS: [(&str, &[&str]); 23] = [
         ],
     ),
     ("[log]", &["file", "debug_file", "syslog", "debug", "format"]),
+    ("[[balance]]", &super::balance::KEYS),
+    ("[ipvs]", &["sync", "sync_id", "maintenance_dir"]),
 ];
 
 /// Top-level keys.
-pub(super) const TOP: [&str; 27] = [
+pub(super) const TOP: [&str; 29] = [
     "realtime",
     "monitor",
     "watch",
@@ -210,6 +212,8 @@ pub(super) const TOP: [&str; 27] = [
     "ddns",
     "sync",
     "uplink",
+    "balance",
+    "ipvs",
     "log",
 ];
 
@@ -409,6 +413,22 @@ impl<'a> TomlTable<'a> {
             }
             other => TomlValue { value: other, at, key }.wrong("a string", report),
         }
+    }
+
+    /// The items of an array, of any type.
+    pub(super) fn items(&self, key: &'a str, report: &mut Diagnostics) -> Vec<TomlValue<'a>> {
+        let Some(value) = self.value(key) else { return Vec::new() };
+        let DeValue::Array(items) = value.value else {
+            return value.wrong("a list: [\"…\", \"…\"]", report).unwrap_or_default();
+        };
+        let item =
+            |it: &'a Spanned<_>| TomlValue { value: it.get_ref(), at: at_of(self.file, it), key };
+        items.iter().map(item).collect()
+    }
+
+    /// One of its values as a table, if it is one.
+    pub(super) fn inline(&self, value: &TomlValue<'a>, name: &'static str) -> Option<Self> {
+        Some(TomlTable { table: value.value.as_table()?, name, at: value.at, file: self.file })
     }
 
     /// The table `[key]`.

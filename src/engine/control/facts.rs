@@ -183,6 +183,7 @@ impl Facts {
                         ResourceSpec::Drbd(_) => ResourceKind::Drbd,
                         ResourceSpec::Route(_) => ResourceKind::Route,
                         ResourceSpec::Source(_) => ResourceKind::Source,
+                        ResourceSpec::Ipvs(_) => ResourceKind::Ipvs,
                     }
                     .into(),
                     ..ResourceReport::default()

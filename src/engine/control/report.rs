@@ -98,6 +98,7 @@ pub(super) fn build(
         syncs: facts.told.syncs(),
         uplinks: facts.told.uplinks(),
         watches: facts.told.watches(),
+        balance: None,
         blocking: messages.add_all(&facts.defects.messages(true)),
         defects: messages
             .add_all(facts.defects.messages(false).iter().chain(&facts.references.problems())),

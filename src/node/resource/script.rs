@@ -81,7 +81,9 @@ impl ScriptKind {
         init_d: &Path,
     ) -> Result<ScriptKind, Message> {
         match kind {
-            ResourceSpec::Address(_) | ResourceSpec::Run(_) => Err(msg!(script_none)),
+            ResourceSpec::Address(_) | ResourceSpec::Run(_) | ResourceSpec::Ipvs(_) => {
+                Err(msg!(script_none))
+            }
             ResourceSpec::Ocf(ocf) => Agent::locate(ocf).map(ScriptKind::Agent),
             ResourceSpec::Mount(_)
             | ResourceSpec::Drbd(_)

@@ -68,6 +68,7 @@ fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection)
             ResourceSpec::Address(_)
             | ResourceSpec::Source(_)
             | ResourceSpec::Run(_)
+            | ResourceSpec::Ipvs(_)
             | ResourceSpec::Route(_),
             _,
         ) => Ok(()),
@@ -114,7 +115,10 @@ impl EarlierResources {
             self.named.extend(is_path.then(|| PathBuf::from(word)));
         };
         match kind {
-            ResourceSpec::Address(_) | ResourceSpec::Route(_) | ResourceSpec::Source(_) => return,
+            ResourceSpec::Address(_)
+            | ResourceSpec::Route(_)
+            | ResourceSpec::Source(_)
+            | ResourceSpec::Ipvs(_) => return,
             ResourceSpec::Mount(_) => return self.mounted = true,
             ResourceSpec::Script { args, .. } => args.iter().for_each(|word| name(word)),
             ResourceSpec::Ocf(ocf) => ocf.params.iter().for_each(|(_, word)| name(word)),

@@ -1,0 +1,150 @@
+//! Settings of load balancing: `[[balance]]` and `[ipvs]`.
+pub(super) mod validate;
+mod write;
+
+use super::{Check, Protocol, Question};
+use latido_platform::ipvs::{IpvsServer, IpvsService, ServiceKey};
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// Maximum number of real servers in all services.
+pub(super) const SERVERS_MAX: usize = 2000;
+/// Maximum number of virtual services.
+pub(super) const SERVICES_MAX: usize = 256;
+/// The default scheduler.
+pub(super) const SCHEDULER: &str = "wlc";
+/// The default interval and timeout of a server's check. Clients fail until it does.
+const CHECK_TIME: Duration = Duration::from_secs(2);
+
+/// All load balancing of a node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BalanceConfig {
+    /// In the order of the file.
+    pub services: Vec<VirtualService>,
+    /// `None`: the standby does not know the open connections.
+    pub sync: Option<ConnectionSync>,
+    /// A file in this directory that is named after a server drains it.
+    pub maintenance_dir: Option<PathBuf>,
+}
+
+/// Settings of the kernel's connection sync daemons.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConnectionSync {
+    /// The interface for their multicast messages.
+    pub interface: String,
+    /// Distinguishes clusters on one network; 0 accepts the messages of all.
+    pub id: u8,
+}
+
+/// A load-balanced service.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VirtualService {
+    /// The group whose owner is its director.
+    pub group: String,
+    /// Its entry in the kernel's table.
+    pub rule: IpvsService,
+    /// In the order of the file.
+    pub servers: Vec<RealServer>,
+    /// Gets the connections while no server is available.
+    pub fallback: Option<IpvsServer>,
+    /// A server is healthy if all pass. They contain placeholders: [`Check::for_host`].
+    pub checks: Vec<Check>,
+    /// A failed server gets weight 0 and keeps its connections, instead of being removed.
+    pub quiescent: bool,
+}
+
+/// A server behind a virtual service.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RealServer {
+    /// Its entry in the kernel's table while it is healthy.
+    pub rule: IpvsServer,
+    /// Replaces the service's checks.
+    pub checks: Option<Vec<Check>>,
+}
+
+/// The part of load balancing that a resource stands for. The settings are in [`BalanceConfig`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IpvsPart {
+    /// The group's virtual services. It fails while one of them has no available server.
+    Table,
+    /// Heartbeat's `LVSSyncDaemonSwap`. It has no actions: both sync daemons always run.
+    Sync,
+}
+
+impl IpvsPart {
+    /// Its value in `{ ipvs = "table" }`.
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            IpvsPart::Table => "table",
+            IpvsPart::Sync => "sync",
+        }
+    }
+}
+
+impl BalanceConfig {
+    /// Whether this node uses IPVS.
+    pub fn is_used(&self) -> bool {
+        !self.services.is_empty() || self.sync.is_some()
+    }
+
+    /// The condition that is bad where a group's servers fail although a peer reaches them.
+    pub fn condition(group: &str) -> String {
+        // A condition's name is short and has no spaces; a group's may be anything.
+        let name = format!("servers:{group}");
+        match super::is_condition(&name) {
+            true => name,
+            false => format!("servers:{:08x}", super::name_hash(group)),
+        }
+    }
+
+    /// The table with all servers healthy, as `ipvsadm -Sn` prints it.
+    pub fn rules(&self) -> String {
+        let mut text = String::new();
+        for VirtualService { rule, servers, fallback, .. } in &self.services {
+            text += &rule.line();
+            let fallback = fallback.filter(|_| servers.iter().all(|it| it.rule.weight == 0));
+            let servers = servers.iter().map(|server| server.rule).chain(fallback);
+            text.extend(servers.map(|server| server.line(rule.key)));
+        }
+        text
+    }
+
+    /// Every check in use, with its placeholders.
+    pub fn checks(&self) -> impl Iterator<Item = &Check> {
+        self.services.iter().flat_map(|service| {
+            let own = service.servers.iter().flat_map(|server| server.checks.iter().flatten());
+            service.checks.iter().chain(own)
+        })
+    }
+}
+
+impl VirtualService {
+    /// The checks of one of its servers, with their placeholders.
+    pub fn check_templates<'a>(&'a self, server: &'a RealServer) -> &'a [Check] {
+        server.checks.as_ref().unwrap_or(&self.checks)
+    }
+
+    /// The checks of one of its servers, ready to run.
+    pub fn checks_of(&self, server: &RealServer) -> Vec<Check> {
+        let (host, port) = (server.rule.address.ip().to_string(), server.rule.address.port());
+        self.check_templates(server).iter().map(|check| check.for_host(&host, Some(port))).collect()
+    }
+}
+
+/// A real server's check with the default times.
+pub(super) fn server_check(question: Question) -> Check {
+    let is_smtp = matches!(question, Question::Service { protocol: Protocol::Smtp, .. });
+    let usual = Check::new(question);
+    Check { every: CHECK_TIME, timeout: if is_smtp { usual.timeout } else { CHECK_TIME }, ..usual }
+}
+
+/// The check of a service that names none: a connection if there is a TCP port, or else a ping.
+pub(super) fn default_check(key: ServiceKey) -> Check {
+    let host = super::monitor::EACH_HOST.to_owned();
+    server_check(match key {
+        ServiceKey::Tcp(listen) if listen.port() != 0 => {
+            Question::Service { protocol: Protocol::Tcp, host, port: 0 }
+        }
+        _ => Question::Icmp { host },
+    })
+}

@@ -1,0 +1,6 @@
+//! The kernel's load balancer, IP Virtual Server: linux/ip_vs.h and ipvsadm(8).
+mod rules;
+
+pub use rules::{
+    Forwarding, IpvsServer, IpvsService, Persistence, SchedulerFlags, ServiceKey, TrafficCounts,
+};
