@@ -19,6 +19,8 @@ pub struct BalanceReport {
     pub sync: Option<String>,
     /// Running nodes that have not confirmed the current set of drained servers.
     pub unconfirmed: Vec<String>,
+    /// Open connections to all drained servers through other directors; none during a takeover.
+    pub draining_elsewhere: Option<u32>,
     /// What needs attention. The status has these too.
     pub problems: Vec<String>,
     /// The ids and arguments of its texts.

@@ -64,4 +64,7 @@ pub struct ChecksReport {
     pub ok: bool,
     /// Each with whether it is to be asked now.
     pub checks: Vec<PlacedCheck>,
+    /// For `all-checks`: the `[[balance]]` tables, as TOML.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub balance: String,
 }

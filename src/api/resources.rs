@@ -1,6 +1,6 @@
 //! Single resources in a report: the state of each on this node, and problems that need attention.
 use super::report::{CheckReport, GroupReport, Report, ResourceReport};
-use super::states::ResourceState;
+use super::states::{ResourceKind, ResourceState};
 use crate::span_message;
 use latido_core::time::Duration;
 use latido_messages::{Message, ToArgument, msg};
@@ -17,6 +17,8 @@ pub(super) fn problems(group: &GroupReport, report: &Report) -> Vec<Message> {
         let why = report.messages.get(one.why.as_deref().unwrap_or("?"));
         let since = Duration::from_millis(one.since_s.unwrap_or(0).saturating_mul(1000));
         Some(match one.state.known()? {
+            // It is never restarted, and the load balancer reports the reason.
+            _ if one.kind == ResourceKind::Ipvs => return None,
             ResourceState::Failed => {
                 let (lasts, stays) = (span_message(since), group.failing);
                 msg!(resource_problem_failed, resource, node, lasts, why, stays)

@@ -1,4 +1,5 @@
 //! `latido check`: the errors and warnings of a configuration, and a summary if it is valid.
+mod balance;
 mod direct_links;
 mod drbd;
 mod duplicate_addresses;
@@ -418,6 +419,7 @@ fn summary(config: &NodeConfig, tried: &Tried) -> String {
     text.push_str(&guards::summary(config));
     text.push_str(&sync::summary(config));
     text.push_str(&uplink::summary(config));
+    text.push_str(&balance::summary(config));
     text.push_str(&super::mon::summary(config));
     text.push_str(&page::summary(config));
     text.push_str(rule_cost(config.rule));

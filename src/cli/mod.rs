@@ -1,6 +1,7 @@
 //! The command line: parses, dispatches, and decides the exit code in one place.
 mod advise;
 mod apply;
+mod balance;
 pub mod check;
 mod command;
 mod condition;
@@ -143,6 +144,8 @@ enum CliCommand {
     Sync(sync::SyncArgs),
     /// Show or choose the Internet connection.
     Uplink(uplink::UplinkArgs),
+    /// Show, drain or enable load-balanced servers.
+    Balance(balance::BalanceArgs),
     /// List, test, acknowledge or disable watched services.
     #[cfg(feature = "monitor")]
     Monitor(monitor::MonitorArgs),
@@ -269,6 +272,7 @@ fn run_command() -> ExitCode {
         CliCommand::Drbd(args) => drbd::run(&args),
         CliCommand::Sync(args) => sync::run(&args),
         CliCommand::Uplink(args) => uplink::run(&args),
+        CliCommand::Balance(args) => balance::run(args),
         #[cfg(feature = "monitor")]
         CliCommand::Monitor(args) => monitor::run(&args),
         #[cfg(feature = "monitor")]

@@ -12,7 +12,7 @@ First steps:
 
 const GROUPS: [(&str, &str); 5] = [
     ("Set up", "demo pair apply init keygen check doctor page migrate image"),
-    ("Look", "status events report explain resource monitor notify uplink ddns"),
+    ("Look", "status events report explain resource balance monitor notify uplink ddns"),
     ("Act", "switchover takeover standby failback maintenance start stop reload"),
     ("Data", "sync drbd"),
     ("Advanced", "run witness key link advise drill condition trap watchdog fence confirm-dead"),

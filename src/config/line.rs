@@ -147,11 +147,14 @@ impl NodeConfig {
         let voters = self.nodes.len() + self.witnesses.len();
         frame_on_line(voters, self.witnesses.len(), self.groups.len())
             + RECORD_ON_LINE * self.syncs.len() as u64
+            + BALANCE_ON_LINE * u64::from(self.balance.is_used())
     }
 }
 
 /// What the generation record of a group's files adds to a frame, at most.
 const RECORD_ON_LINE: u64 = 40;
+/// What the load balancer's section adds, with a few drains in transit.
+const BALANCE_ON_LINE: u64 = 48;
 
 /// How long `bytes` take, in microseconds.
 pub fn bytes_us(bytes: u64, baud: u32) -> u64 {

@@ -18,6 +18,8 @@ pub(super) enum Mark {
     Disks = 0xd8,
     /// Why groups are not served, and orders for all nodes: `health_frames.rs`.
     Health = 0xd9,
+    /// Drained servers, and what else load balancers share: `balance.rs`.
+    Balance = 0xda,
 }
 
 impl Mark {

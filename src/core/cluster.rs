@@ -70,6 +70,9 @@ pub struct Cluster {
     /// Saved apart, too.
     #[cfg_attr(feature = "_record", serde(skip))]
     pub(super) health: HealthTable,
+    /// Likewise.
+    #[cfg_attr(feature = "_record", serde(skip))]
+    pub(super) balance: super::balance::BalanceNotes,
 
     // What this node does.
     pub(super) groups: [Group; GROUPS_MAX],
@@ -124,6 +127,7 @@ impl Cluster {
             strangers: Strangers::default(),
             replicas: Replicas::default(),
             health: HealthTable::default(),
+            balance: Default::default(),
             groups: Default::default(),
             standby: false,
             maintained: false,
@@ -248,6 +252,7 @@ impl Cluster {
                 self.copied(group, job, all);
                 changed = true;
             }
+            Input::Balance { note } => self.balance[self.config.me.index()] = Some(note),
             Input::Keys { keys } => self.rekey(keys),
             Input::Command { id, command } => {
                 self.reply = Some((id, self.command(command)));

@@ -132,6 +132,7 @@ impl Cluster {
             told: _,
             counters: _,
             reception: _,
+            balance: _,
         } = self;
         // What is past stays past.
         let silence_counts_from = (now < silence_counts_from).then_some(silence_counts_from);

@@ -172,6 +172,11 @@ pub enum Input<'a> {
         /// How they are. To be told before the report of their start.
         health: LocalHealth,
     },
+    /// From now on frames carry this note of the load balancer.
+    Balance {
+        /// The note.
+        note: super::balance::BalanceNote,
+    },
     /// From now on these keys: nothing else changes, no frame is left out and none repeats.
     // Never saved as an input; the others keep their numbers because this one is the last.
     #[cfg_attr(feature = "_record", serde(skip))]

@@ -155,6 +155,7 @@
 mod admin_stop;
 mod appendix;
 mod back_off;
+pub mod balance;
 mod cluster;
 pub mod cluster_orders;
 mod command;

@@ -83,6 +83,9 @@ impl Cluster {
         if changed && newest && self.health.used && !witness {
             self.learn_health(header.node, places.as_ref().zip(health), booted);
         }
+        if changed && newest && !witness {
+            self.learn_balance(header.node, rest);
+        }
         self.learn_disks(&header, rest, restarted);
         self.take_board(&header, Health::behind(rest).filter(|_| witness));
         changed

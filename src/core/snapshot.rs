@@ -62,6 +62,9 @@ impl Cluster {
         if self.health.used {
             len += save_section(Mark::Health, &self.health, out.get_mut(len..)?)?;
         }
+        if self.balance.iter().any(Option::is_some) {
+            len += save_section(Mark::Balance, &self.balance, out.get_mut(len..)?)?;
+        }
         let (used, rest) = (!self.replicas.used.is_empty(), out.get_mut(len..)?);
         Some(len + if used { save_section(Mark::Replicas, &self.replicas, rest)? } else { 0 })
     }
@@ -82,6 +85,9 @@ impl Cluster {
         }
         if let Some(health) = appendix::find(Mark::Health, rest) {
             cluster.health = postcard::from_bytes(health).ok()?;
+        }
+        if let Some(notes) = appendix::find(Mark::Balance, rest) {
+            cluster.balance = postcard::from_bytes(notes).ok()?;
         }
         appendix::is_sections(rest).then_some(cluster)
     }

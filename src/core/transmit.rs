@@ -105,7 +105,8 @@ impl Cluster {
     fn sections(&self, out: &mut [u8]) -> usize {
         let mut len = self.write_disks(out);
         len += self.write_health(out.get_mut(len..).unwrap_or_default());
-        len + self.write_replicas(out.get_mut(len..).unwrap_or_default())
+        len += self.write_replicas(out.get_mut(len..).unwrap_or_default());
+        len + self.write_balance(out.get_mut(len..).unwrap_or_default())
     }
 
     /// The links whose turn it is: a slow one carries every n-th heartbeat.

@@ -214,6 +214,7 @@ fn users(config: &NodeConfig) -> BTreeSet<Option<String>> {
     };
     resources
         .flat_map(|resource| &resource.checks)
+        .chain(config.balance.checks())
         .map(|check| user(&check.question))
         .collect_tree()
 }

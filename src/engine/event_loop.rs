@@ -2,6 +2,7 @@
 mod links;
 mod peer_death;
 mod restart;
+mod sensors;
 mod timer;
 
 use super::gate::LeaseGate;
@@ -102,6 +103,7 @@ pub(super) struct EngineParts {
     pub(super) copier: std::sync::mpsc::SyncSender<super::file_sync::CopyOrder>,
     /// Requests about DRBD disks, for their thread.
     pub(super) disks: super::drbd::SharedDisks,
+    pub(super) balancer: Option<Arc<latido_node::balance::Balancer>>,
 }
 
 /// The loop's state.
@@ -110,6 +112,9 @@ pub(super) struct Engine {
     timer: OwnedFd,
     /// Links whose interface has a carrier (serial lines always).
     carrier: LinkSet,
+    /// Groups that this node cannot run, for lack of an interface or of IPVS.
+    no_interface: GroupSet,
+    no_ipvs: GroupSet,
     link_errno: [i32; LINKS_MAX],
     /// Serial links whose modem lines say that the other end is gone.
     lines_down: LinkSet,
@@ -146,6 +151,8 @@ impl Engine {
         let engine = Engine {
             timer,
             carrier: LinkSet(u8::MAX),
+            no_interface: GroupSet::EMPTY,
+            no_ipvs: GroupSet::EMPTY,
             link_errno: [0; LINKS_MAX],
             lines_down: LinkSet::EMPTY,
             noise: [(0, None); LINKS_MAX],
@@ -192,6 +199,7 @@ impl Engine {
             self.parts.fences.finish();
             self.parts.watchdog.finish(self.parts.cluster.not_stopped().1);
             self.parts.flight.finish();
+            self.parts.balancer.iter().for_each(|balancer| balancer.end());
         }
         self.parts.gate
     }
@@ -346,51 +354,6 @@ impl Engine {
         self.senses();
         self.act(memory);
         self.drop_lost(memory);
-    }
-
-    fn senses(&mut self) {
-        self.parts.senses.hush();
-        while let Some(sense) = self.parts.senses.take() {
-            match sense {
-                SensorEvent::Able(group, able) => {
-                    self.parts.cluster.handle(self.now, Input::Able { group, able });
-                }
-                SensorEvent::Suits(group, suits) => {
-                    self.parts.cluster.handle(self.now, Input::Suits { group, suits });
-                }
-                SensorEvent::Failing(group, failing) => {
-                    self.parts.cluster.handle(self.now, Input::Failing { group, failing });
-                }
-                SensorEvent::Health(group, health) => {
-                    self.parts.cluster.handle(self.now, Input::Health { group, health });
-                }
-                SensorEvent::Maintained(on) => {
-                    self.parts.cluster.handle(self.now, Input::Maintained { on });
-                }
-                SensorEvent::Carrier(link, carrier) => {
-                    self.carrier.set(link, carrier);
-                    let up = carrier && self.parts.ports.get(link).is_some();
-                    self.parts.cluster.handle(self.now, Input::Link { link, up });
-                }
-                SensorEvent::CarrierLost(link) => {
-                    self.carrier.set(link, false);
-                    self.parts.cluster.handle(self.now, Input::CarrierLost { link });
-                }
-                SensorEvent::Replica(group, replica) => {
-                    self.parts.cluster.handle(self.now, Input::Replica { group, replica });
-                }
-                SensorEvent::Copied(group, job, all) => {
-                    self.parts.cluster.handle(self.now, Input::Copied { group, job, all });
-                }
-                SensorEvent::Beat(node) => {
-                    self.parts.cluster.handle(self.now, Input::Beat { node })
-                }
-                SensorEvent::Disk(step) => {
-                    self.parts.cluster.handle(self.now, Input::Disk { step })
-                }
-                SensorEvent::Gone(link) => self.parts.ports.lose(link, None),
-            }
-        }
     }
 
     fn feed(&mut self, input: Input<'_>, memory: &mut MemoryFile) {
@@ -584,6 +547,7 @@ impl Engine {
     fn publish(&mut self) {
         self.parts.ring.note(&self.parts.cluster);
         self.parts.disks.iter().for_each(|disks| disks.show(&self.parts.cluster));
+        self.parts.balancer.iter().for_each(|balancer| balancer.observe(&self.parts.cluster));
         if self.parts.wishes.waits {
             self.parts.wishes.note(self.parts.cluster.wishes());
         }

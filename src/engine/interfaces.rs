@@ -32,6 +32,10 @@ pub(super) enum SensorEvent {
     Beat(NodeId),
     /// The clients of a group can be served through its addresses' interfaces, or not.
     Able(GroupId, bool),
+    /// The kernel can run a group's virtual services, or cannot.
+    Ipvs(GroupId, bool),
+    /// What the load balancer shares with its peers.
+    Balance(latido_core::balance::BalanceNote),
     /// The conditions that a group needs are good here, or one is not.
     Suits(GroupId, bool),
     /// A resource of a group fails repeatedly, or has recovered.

@@ -4,6 +4,7 @@
 //! (scripts, opening links, files, clients) runs on other threads, which report through bounded
 //! mailboxes.
 mod admin_state;
+mod balance;
 mod child_roles;
 mod companion_dirs;
 mod companions;
@@ -289,6 +290,7 @@ fn serve(
     drop(server);
     if code == 0 {
         startup.ways.end();
+        balance::remove(runtime.path());
     }
     teller.finish();
     Ok(code)

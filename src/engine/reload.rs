@@ -137,6 +137,7 @@ impl Reload {
     fn change(&self, new: NodeConfig) -> Result<ConfigChange, ControlReply> {
         latido_config::settings(&new, self.me, false, Silencer::Lifetime)
             .and_then(|_| latido_node::resource::refuse_own(&new))
+            .and_then(|()| super::balance::refuse_obstacles(&self.config, &new, self.me))
             .map_err(|error| {
                 ControlReply::no(format!("nothing was changed: {error}"), "fix the file")
             })?;

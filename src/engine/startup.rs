@@ -112,7 +112,9 @@ impl Startup<'_> {
         facts.takeovers = takeovers(&watchdog.counted(config), gate.silencer());
         facts.watchdog = watchdog.board();
         let (files, copy) = (facts.files.clone(), facts.copy.clone());
-        let disks = self.companions(&facts, inputs)?;
+        let disks = self.companions(&facts, inputs.clone())?;
+        let balancer = self.balancer(&resources, inputs)?;
+        facts.balancer.clone_from(&balancer);
         let (ring, clerk) = keys::connect().map_err(say("cannot create a queue"))?;
         let control = control((options, config, me), runtime, teller, facts, clerk, running);
         let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;
@@ -156,6 +158,7 @@ impl Startup<'_> {
             wires,
             copier,
             disks,
+            balancer,
         };
         Ok((parts, server))
     }

@@ -3,6 +3,7 @@
 //!
 //! Nothing here decides who owns a group. The engine passes the core's outputs to these modules,
 //! and their results back to the core.
+pub mod balance;
 pub mod fence;
 pub mod link;
 pub mod link_stats;

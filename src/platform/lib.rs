@@ -46,6 +46,7 @@ pub mod seal;
 pub mod signal;
 pub mod slew;
 pub mod sort;
+pub mod sysctl;
 pub mod tap;
 pub mod terminal;
 pub mod thread;

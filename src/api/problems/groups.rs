@@ -35,8 +35,10 @@ pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Mes
         return None;
     }
     let mine = group.prefer.contains(&report.node);
-    let unable =
-        (mine && !group.able && report.ready).then(|| msg!(problem_group_unable, group = name));
+    // A missing IPVS module is reported as an obstacle.
+    let is_explained = report.balance.is_some() && !group.obstacles.is_empty();
+    let unable = (mine && !group.able && report.ready && !is_explained)
+        .then(|| msg!(problem_group_unable, group = name));
     if unable.is_some() && group.candidates.is_empty() {
         return unable;
     }

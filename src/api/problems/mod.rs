@@ -41,6 +41,7 @@ pub fn problem_messages(report: &Report) -> Vec<Message> {
     for group in &report.groups {
         problems.extend(super::resources::problems(group, report));
     }
+    problems.extend(report.balance.iter().flat_map(|it| &it.problems).map(sentence));
     problems.extend(local_node::condition_problems(report));
     problems.extend(super::file_problems(report));
     problems.extend(super::companions::problems(report));

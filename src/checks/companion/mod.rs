@@ -1,4 +1,4 @@
-//! The companion `watch`: runs the checks of the resources that run here.
+//! The companion `watch`: runs the checks of the resources that run here, and of real servers.
 //!
 //! A process of its own, because it reads what strangers say and waits for them. It runs ([`run`])
 //! as an unprivileged user of its own. Its standard input is a connection to the control socket
@@ -6,22 +6,31 @@
 //! When that connection ends it ends.
 //!
 //! Each question takes a thread for as long as it lasts, so that a slow one holds up no other.
+mod real_servers;
 mod scheduler;
 
 pub use crate::{CheckError, CheckResult, ask};
 
-use latido_api::companion::{self, AfterEngine, Privileges};
+use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::{ChecksReport, Client};
-use latido_config::Question;
+use latido_config::{Check, Question, virtual_services_of};
 use latido_platform::launcher::ProgramList;
 use latido_platform::role::CompanionRole;
 use scheduler::CheckLoop;
+use std::sync::{Arc, Mutex};
 
 /// The process itself. `user`: asks the programs that run as this user; `None`: everything else.
 /// Returns the exit code.
 pub fn run(user: Option<String>) -> u8 {
+    let of_servers = |listed: &ChecksReport| {
+        let mut all = real_servers::list(&virtual_services_of(&listed.balance)?);
+        all.retain(|(_, check)| user_of(check) == user.as_deref());
+        Ok::<_, String>(all)
+    };
     let role = |listed: &ChecksReport| {
-        let commands = listed.checks.iter().filter_map(|placed| match &placed.check.question {
+        let servers = of_servers(listed).unwrap_or_default();
+        let all = listed.checks.iter().map(|it| &it.check).chain(servers.iter().map(|it| &it.1));
+        let commands = all.filter_map(|check| match &check.question {
             Question::Exec { command, user: named } if *named == user => Some(command.clone()),
             _ => None,
         });
@@ -29,8 +38,22 @@ pub fn run(user: Option<String>) -> u8 {
         let list = ProgramList { user, commands, programs: Vec::new() };
         Privileges::Role(CompanionRole::Checks, Some(list))
     };
-    companion::main(c"latido-watch", AfterEngine::Killed, Client::checks, role, |client, _| {
+    let work = |client, listed| {
+        let client = Arc::new(Mutex::new(client));
+        let start = |all| real_servers::start(all, client.clone()).map_err(|it| it.to_string());
+        if let Err(why) = of_servers(&listed).and_then(start) {
+            return CompanionExit::Failed(format!("cannot check the real servers: {why}"));
+        }
         let mut round = CheckLoop::new(client, user.clone());
         companion::repeat(|| round.turn())
-    })
+    };
+    companion::main(c"latido-watch", AfterEngine::Killed, Client::all_checks, role, work)
+}
+
+/// The user that a check's program is configured to run as.
+fn user_of(check: &Check) -> Option<&str> {
+    match &check.question {
+        Question::Exec { user, .. } => user.as_deref(),
+        _ => None,
+    }
 }

@@ -2,10 +2,11 @@
 use crate::{CheckOutcome, CheckVerdict, RiseFall};
 use latido_api::checks::{CheckFinding, CheckId, PlacedCheck};
 use latido_api::{Client, ClientError, ControlRequest, Order};
-use latido_config::Question;
 use latido_messages::msg;
+use latido_platform::thread::lock;
 use latido_platform::{clock, thread};
 use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Interval between refreshes of the check list.
@@ -43,7 +44,7 @@ type FinishedCheck = (CheckId, u64, CheckOutcome);
 
 /// All the checks of this process.
 pub(super) struct CheckLoop {
-    client: Client,
+    client: Arc<Mutex<Client>>,
     /// The user whose checks run here; `None`: all checks without a named user.
     user: Option<String>,
     checks: Vec<ActiveCheck>,
@@ -53,7 +54,7 @@ pub(super) struct CheckLoop {
 }
 
 impl CheckLoop {
-    pub(super) fn new(client: Client, user: Option<String>) -> CheckLoop {
+    pub(super) fn new(client: Arc<Mutex<Client>>, user: Option<String>) -> CheckLoop {
         let (sender, answers) = channel();
         CheckLoop { client, user, checks: Vec::new(), under_way: 0, sender, answers }
     }
@@ -79,12 +80,12 @@ impl CheckLoop {
 
     /// Refreshes the list. Counters are reset for resources restarted since the last refresh.
     fn look(&mut self) -> Result<(), ClientError> {
-        let listed = self.client.checks()?.checks;
+        let listed = lock(&self.client).checks()?.checks;
         latido_api::companion::keep_alive();
         let mut before = std::mem::take(&mut self.checks);
         let now = Instant::now();
         for placed in listed {
-            if !placed.active || !self.is_ours(&placed) {
+            if !placed.active || super::user_of(&placed.check) != self.user.as_deref() {
                 continue;
             }
             let same = |one: &ActiveCheck| {
@@ -103,14 +104,6 @@ impl CheckLoop {
             }));
         }
         Ok(())
-    }
-
-    fn is_ours(&self, check: &PlacedCheck) -> bool {
-        let user = match &check.check.question {
-            Question::Exec { user, .. } => user.as_deref(),
-            _ => None,
-        };
-        user == self.user.as_deref()
     }
 
     /// Starts the checks that are due. Returns false at the concurrency limit.
@@ -140,7 +133,7 @@ impl CheckLoop {
         else {
             return Ok(());
         };
-        match self.client.send(&request) {
+        match lock(&self.client).send(&request) {
             // The list has changed; the next refresh picks that up.
             Ok(_) | Err(ClientError::Refused(_)) => Ok(()),
             Err(lost) => Err(lost),

@@ -108,6 +108,7 @@ pub(in crate::cli) fn look(
     found.extend(programs::untrusted(config));
     found.extend(super::hardening::look(config));
     found.extend(sync::look(config));
+    found.extend(super::balance::look(config, node));
     found.extend(page::look(config));
     found.extend(drbd::look(config));
     found.extend(notify::look(config));

@@ -160,6 +160,7 @@ fn told(input: Input<'_>, names: &Names) -> String {
         }
         Input::Health { group: id, health } => format!("{} here: {health:?}", group(id)),
         Input::Disk { step } => format!("DRBD: {step:?}"),
+        Input::Balance { .. } => "the load balancer has news for its peers".to_owned(),
         Input::Maintained { on } => format!("maintenance is {}", yes(on, "on", "off")),
         Input::Report { group: id, job, outcome } => {
             format!("job {} for {} finished: {outcome:?}", job.0, group(id))

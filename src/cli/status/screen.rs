@@ -1,6 +1,6 @@
 //! The screen of `latido status`, 80 columns wide.
 use super::{fence, wrapped};
-use crate::cli::{mon, sync, uplink};
+use crate::cli::{balance, mon, sync, uplink};
 use latido_api::health::{HealthReport, HealthState};
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::{guards, problem_messages, span, span_message};
@@ -45,6 +45,7 @@ pub(super) fn screen(report: &Report, colour: bool, language: Language) -> Strin
         }
     }
     text.push_str(&uplink::line(report));
+    text.push_str(&balance::status_lines(report, language));
     text.push_str(&mon::line(report));
     let [group, owner, term] =
         [msg!(status_column_group), msg!(status_column_owner), msg!(status_column_term)].map(say);

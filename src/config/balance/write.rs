@@ -30,6 +30,7 @@ impl VirtualService {
         });
         let seconds = rule.persistence.map(|it| Duration::from_secs(it.seconds.into()));
         let prefix = rule.persistence.map(|it| it.prefix).filter(|it| *it != key.address_bits());
+        let flags = rule.flags.words(&rule.scheduler);
         match key {
             ServiceKey::Tcp(listen) => entry("listen", listen),
             ServiceKey::Udp(listen) => entry("listen", listen).put("protocol", "udp"),
@@ -39,7 +40,7 @@ impl VirtualService {
         .changed("group", &*self.group, "")
         .put("method", method.word())
         .put("scheduler", &rule.scheduler)
-        .list("scheduler_flags", &rule.flags.words(&rule.scheduler))
+        .put_if(rule.hashes_source() || !flags.is_empty(), "scheduler_flags", flags)
         .optional("persistence", seconds)
         .optional("netmask", prefix)
         .changed("one_packet", rule.one_packet, false)

@@ -171,8 +171,8 @@ fn rule(table: &TomlTable, key: ServiceKey, report: &mut Diagnostics) -> IpvsSer
     let scheduler = table.string("scheduler", report);
     let mut rule = IpvsService::new(key, scheduler.as_ref().map_or(SCHEDULER, |it| &it.value));
     match table.strings("scheduler_flags", report) {
-        // Without it, `sh` refuses the clients of a drained server.
-        None => _ = rule.flags.set(&rule.scheduler, "sh-fallback"),
+        // Without it, `sh` and `mh` refuse the clients of a drained server.
+        None => _ = rule.flags.set(&rule.scheduler, &format!("{}-fallback", rule.scheduler)),
         Some(flags) => {
             for flag in flags.iter().filter(|flag| !rule.flags.set(&rule.scheduler, &flag.value)) {
                 let message = format!("scheduler {} has no flag `{}`", rule.scheduler, flag.value);

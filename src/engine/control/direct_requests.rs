@@ -27,6 +27,9 @@ pub(super) fn answer(request: &ControlRequest, facts: &Facts) -> Option<DirectAn
         Order::RestartResource => restart(request, facts).map(|reply| (reply, None)),
         Order::ClearResource => clear(request, facts),
         Order::Checked => checked(request, facts).map(|reply| (reply, None)),
+        Order::Drain | Order::Enable | Order::ServerChecked => {
+            crate::balance::command(request, facts).map(|reply| (reply, None))
+        }
         _ => return None,
     })
 }
@@ -54,8 +57,14 @@ fn clear_restarts(groups: GroupSet, facts: &Facts) {
 }
 
 /// The checks, for the companion.
-pub(super) fn list(facts: &Facts) -> ChecksReport {
-    ChecksReport { ok: true, checks: checks::current(&facts.checks, &facts.resource_board) }
+pub(super) fn list(order: Order, facts: &Facts) -> ChecksReport {
+    let balancer = facts.balancer.as_ref().filter(|_| order == Order::AllChecks);
+    let balance = balancer.map(|balancer| balancer.config().tables()).unwrap_or_default();
+    ChecksReport {
+        ok: true,
+        balance,
+        checks: checks::current(&facts.checks, &facts.resource_board),
+    }
 }
 
 fn lasts(request: &ControlRequest) -> Result<Option<Duration>, ControlReply> {

@@ -94,6 +94,8 @@ pub struct Facts {
     pub copy: CopySender,
     /// What the companions `sync` and `uplink` tell.
     pub told: CompanionReports,
+    /// The load balancer, if it is configured.
+    pub balancer: Option<std::sync::Arc<latido_node::balance::Balancer>>,
     /// The messages of the texts in `gate` and `realtime`.
     pub messages: MessageTable,
 }
@@ -230,6 +232,7 @@ impl Facts {
             files: OtherFiles::default(),
             copy: CopySender::default(),
             told: CompanionReports::default(),
+            balancer: None,
             messages: MessageTable::default(),
         }
     }

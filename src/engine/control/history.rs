@@ -71,7 +71,9 @@ fn is_told(order: Order) -> bool {
     };
     let moves = matches!(order, Standby | Takeover | Failback | Stop | StopGroup | StartGroup);
     let recovers = matches!(order, Maintenance | RestartResource | ClearResource);
-    moves || recovers || matches!(order, Fence | ConfirmDead | UseUplink)
+    moves
+        || recovers
+        || matches!(order, Fence | ConfirmDead | UseUplink | Order::Drain | Order::Enable)
 }
 
 /// Records a command and its user: the status page login, or the original login on this machine,

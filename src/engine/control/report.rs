@@ -98,7 +98,7 @@ pub(super) fn build(
         syncs: facts.told.syncs(),
         uplinks: facts.told.uplinks(),
         watches: facts.told.watches(),
-        balance: None,
+        balance: facts.balancer.as_ref().map(|balancer| balancer.summary(&mut messages)),
         blocking: messages.add_all(&facts.defects.messages(true)),
         defects: messages
             .add_all(facts.defects.messages(false).iter().chain(&facts.references.problems())),
@@ -281,7 +281,13 @@ fn group_report(
         objective: facts.objectives.get(group.index()).copied().flatten(),
         waits_for: known.waits_for.map(|node| names.node(node).to_owned()),
         resources: resources::report(group, facts, messages),
-        obstacles: messages.add_all(&facts.obstacles.of(group.index())),
+        obstacles: messages.add_all(
+            facts
+                .obstacles
+                .of(group.index())
+                .iter()
+                .chain(&facts.balancer.as_ref().and_then(|it| it.obstacle_of(group))),
+        ),
         copies: super::copies::report(&known.copies, names),
     }
 }

@@ -461,11 +461,12 @@ impl ServerLoop {
             Order::Monitor => return client.reply_with((self.hooks.monitor)()),
             Order::Sync => return client.reply_with((self.hooks.sync)()),
             Order::Uplink | Order::UseUplink => return self.uplink(index, request),
+            Order::Checks | Order::AllChecks => {
+                return client.reply(&direct_requests::list(request.command, &self.facts));
+            }
+            Order::Balance => return client.reply_with(crate::balance::report(&self.facts)),
             Order::Told => return client.reply(&companions::tell(request, journal, &self.facts)),
             _ => history::command(request, &client.stream, journal),
-        }
-        if request.command == Order::Checks {
-            return client.reply(&direct_requests::list(&self.facts));
         }
         if let Some(answer) = direct_requests::answer(request, &self.facts) {
             let (answer, order) = answer.unwrap_or_else(|refusal| (refusal, None));

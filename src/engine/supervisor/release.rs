@@ -37,6 +37,7 @@ pub fn release_noted(runtime_dir: &Path) -> Result<Vec<String>, String> {
     let theirs: Vec<_> = others(runtime_dir).into_iter().flat_map(|(_, theirs)| theirs).collect();
     noted.retain(|ours| !theirs.iter().any(|it| it.address == ours.address));
     let removed = remove(&noted)?;
+    crate::balance::remove(runtime_dir);
     // An address that is still here, on whatever interface, must be kept silent by the gate.
     let present = NetlinkSocket::open().and_then(|mut socket| Ok(socket.addresses()?));
     let gone = |present: Vec<latido_platform::netlink::IfAddress>| {

@@ -107,6 +107,7 @@ pub(super) struct ResourcesShared {
     pub(super) leftovers: OnceLock<Arc<Leftovers>>,
     /// Who copies the groups' files.
     pub(super) carrier: OnceLock<DataHook>,
+    pub(super) balancer: OnceLock<Arc<crate::balance::Balancer>>,
     /// Sends announcements and questions; `None`: not permitted.
     pub(super) packets: Option<packet::PacketSocket>,
     quit: AtomicBool,
@@ -149,6 +150,7 @@ impl ResourcesShared {
             outputs: OnceLock::new(),
             leftovers: OnceLock::new(),
             carrier: OnceLock::new(),
+            balancer: OnceLock::new(),
             scripts: groups.iter().map(|_| ProcessGroup::default()).collect(),
             quit: AtomicBool::new(false),
             wake: Wake::new()?,

@@ -130,6 +130,8 @@ pub fn is_same(old: &Resource, new: &Resource) -> bool {
             ResourceSpec::Script { script: new, args: without, .. },
         ) => old == new && with == without,
         (is, becomes) if is == becomes => true,
+        // ldirectord must stop, or both would manage the table.
+        (ResourceSpec::Ipvs(_), _) | (_, ResourceSpec::Ipvs(_)) => false,
         _ => (old.replaces.is_some() || new.replaces.is_some()) && old.name == new.name,
     }
 }

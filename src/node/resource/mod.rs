@@ -14,6 +14,7 @@ mod environment;
 mod events;
 mod held_address;
 mod intervention;
+mod ipvs;
 mod kill;
 mod leftover;
 mod listeners;

@@ -91,6 +91,11 @@ impl Orders {
         self.give(group, ResourceOrder::Checked { resource, run, check, answer });
     }
 
+    /// Makes a group's worker look at its health again.
+    pub fn wake(&self, group: GroupId) {
+        self.slots.get(group.index()).into_iter().for_each(|slots| slots.wake.set());
+    }
+
     /// Sets maintenance mode, in which failures trigger no action.
     pub fn maintain(&self, on: bool) {
         self.shared.set_maintained(on);

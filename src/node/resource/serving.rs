@@ -192,6 +192,7 @@ impl Worker {
     /// Notes which resources have proven themselves, and tells the engine how the group is. Returns
     /// when one of them will have, without further news.
     pub(super) fn judge_serving(&mut self) -> Option<Instant> {
+        self.judge_table();
         let mut next: Option<Instant> = None;
         for index in (0..self.watched.len()).filter(|_| self.up).collect::<Vec<_>>() {
             let (watched, resource) = (&self.watched[index], &self.group.resources[index]);

@@ -230,7 +230,9 @@ impl WatchedResource {
     /// In how many words: by what its end is noticed.
     pub(super) fn means(&self, resource: &Resource) -> Message {
         match (resource.monitoring.every, self.heads.is_empty(), self.spoke) {
-            _ if resource.is_address() => msg!(watched_by_latido),
+            _ if matches!(resource.kind, ResourceSpec::Address(_) | ResourceSpec::Ipvs(_)) => {
+                msg!(watched_by_latido)
+            }
             (None, ..) => msg!(watched_by_nothing),
             _ if self.mute => msg!(watched_by_no_status),
             (_, false, true) => msg!(watched_by_both),
@@ -398,7 +400,7 @@ impl Worker {
                 self.bring(index, &address);
                 None
             }
-            ResourceSpec::Address(_) => None,
+            ResourceSpec::Address(_) | ResourceSpec::Ipvs(_) => None,
             ResourceSpec::Run(_) => Some(self.look_at_program(index)),
             // The service manager has nothing to say that its processes do not.
             ResourceSpec::Service { .. } if !watched.heads.is_empty() && watched.unit.is_some() => {

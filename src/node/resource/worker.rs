@@ -141,6 +141,7 @@ impl Worker {
                     self.begin();
                     self.tell_health(LocalHealth::default());
                     self.data_begins();
+                    self.install_table();
                     let outcome = self.start();
                     self.up = outcome == Outcome::Running;
                     if self.up {
@@ -151,6 +152,7 @@ impl Worker {
                 Some(WorkerJob::Stop(job)) => {
                     let ran = std::mem::take(&mut self.up);
                     let outcome = self.stop();
+                    self.remove_table();
                     self.data_ended(ran);
                     self.end_watching(outcome == Outcome::Stopped);
                     (job, outcome)
@@ -162,6 +164,7 @@ impl Worker {
                     self.settled = outcome == Outcome::Stopped;
                     self.found_running = outcome == Outcome::Running;
                     if self.settled {
+                        self.remove_table();
                         self.end_watching(true);
                         self.watched.iter_mut().for_each(WatchedResource::deny);
                     }
@@ -257,6 +260,7 @@ impl Worker {
             }
             ResourceSpec::Address(address) => self.start_address(label, address),
             ResourceSpec::Run(run) => self.start_program(label, index, run),
+            ResourceSpec::Ipvs(_) => Ok(()),
             _ => self.start_script(label, index, resource),
         }
     }
@@ -357,6 +361,7 @@ impl Worker {
         match &resource.kind {
             ResourceSpec::Address(address) => self.stop_address(label, address),
             ResourceSpec::Run(_) => self.stop_program(label, index, resource, abort),
+            ResourceSpec::Ipvs(_) => Ok(()),
             _ => self.stop_script(label, index, resource, started, abort),
         }
     }
@@ -417,6 +422,10 @@ impl Worker {
         for (index, resource) in resources.iter().enumerate() {
             let state = match &resource.kind {
                 ResourceSpec::Address(_) => continue,
+                ResourceSpec::Ipvs(_) => match self.probe_table() {
+                    Some(status) => Ok(status),
+                    None => continue,
+                },
                 ResourceSpec::Run(_) if self.watched[index].family.is_empty() => {
                     Ok(ScriptStatus::Stopped)
                 }
@@ -432,7 +441,7 @@ impl Worker {
         }
         // Only after all were probed: an expired lease would kill them and their probes.
         self.started.iter_mut().zip(found).for_each(|(started, found)| *started |= found);
-        let (mut running, mut stopped) = (0, 0);
+        let (probed, mut running, mut stopped) = (states.len(), 0, 0);
         for (label, state) in states {
             let shown = state.as_ref().map_err(Message::as_str);
             debug!(target: "resource", "{label}: probe: {shown:?}");
@@ -446,7 +455,7 @@ impl Worker {
                 Err(why) => log_warning(&label, &msg!(resource_probe_unknown, why)),
             }
         }
-        match resources.len() {
+        match probed {
             // Once this node reports that the group is stopped, another node may start it.
             all if all == stopped && cleared => Outcome::Stopped,
             all if all == running + spare => Outcome::Running,

@@ -1,6 +1,8 @@
 //! The kernel's load balancer, IP Virtual Server: linux/ip_vs.h and ipvsadm(8).
+mod connections;
 mod rules;
 
+pub use connections::{ConnectionSender, IpvsConnection};
 pub use rules::{
     Forwarding, IpvsServer, IpvsService, Persistence, SchedulerFlags, ServiceKey, TrafficCounts,
 };

@@ -6,6 +6,7 @@
 mod address;
 mod codec;
 mod filter;
+mod ipvs;
 mod link;
 mod monitor;
 mod neighbour;
@@ -16,6 +17,7 @@ mod table;
 
 pub use address::{Flags, IfAddress, Lifetime, Scope};
 pub use filter::{Hook, TcFilter};
+pub use ipvs::{IpvsSocket, SyncDaemon, TableEdit};
 pub use link::{Interface, Ipv4Setting, LinkKind, NamespaceRef, OperState};
 pub use monitor::{IfName, NetChange, NetlinkMonitor};
 pub(crate) use nftables::{NftHook, NftRule, NftStep, Nftables};

@@ -1,0 +1,155 @@
+//! `latido balance real-server`: a machine accepts a virtual address without announcing it.
+use crate::cli::command::CommandError;
+use crate::cli::show;
+use latido_config::{Durability, replace_file};
+use latido_platform::netlink::{Flags, IfAddress, NetlinkSocket, Scope};
+use latido_platform::sysctl;
+use std::io;
+use std::net::{IpAddr, Ipv4Addr};
+use std::path::Path;
+use std::process::Command;
+
+const LOOPBACK: u32 = 1;
+const UNITS: &str = "/etc/systemd/system";
+/// Even a loose reverse path filter drops all packets on an interface that has no address.
+const TUNNEL_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 0, 4, 1);
+
+#[derive(clap::Args, Debug)]
+pub(super) struct RealServerArgs {
+    /// The virtual addresses that clients use, without a port or prefix length.
+    #[arg(required = true, value_name = "ADDRESS")]
+    addresses: Vec<IpAddr>,
+    /// Also accept IP-in-IP packets, for method = "tunnel".
+    #[arg(long)]
+    tunnel: bool,
+    /// Only until the next boot: install no systemd unit.
+    #[arg(long)]
+    temporary: bool,
+    /// Remove the addresses and their units.
+    #[arg(long)]
+    remove: bool,
+}
+
+pub(super) fn run(args: &RealServerArgs) -> Result<String, CommandError> {
+    if !rustix::process::geteuid().is_root() {
+        return Err(CommandError::Failed("this needs root: use sudo".to_owned()));
+    }
+    let has_systemd = Path::new("/run/systemd/system").exists();
+    let done = NetlinkSocket::open().and_then(|mut socket| {
+        refuse_own(&mut socket, args)?;
+        for address in &args.addresses {
+            configure(&mut socket, *address, args)?;
+            if has_systemd && !args.temporary {
+                update_unit(*address, args)?;
+            }
+        }
+        Ok(())
+    });
+    done.map_err(|error| CommandError::Failed(error.to_string()))?;
+    let outcome = match (args.remove, args.temporary, has_systemd) {
+        (true, ..) => "removed; the ARP and tunnel settings remain until the next boot",
+        (_, true, _) => "ready until the next boot",
+        (.., true) => "ready, also after a reboot",
+        _ => "ready until the next boot; there is no systemd, so add this command to a boot script",
+    };
+    Ok(outcome.to_owned())
+}
+
+fn refuse_own(socket: &mut NetlinkSocket, args: &RealServerArgs) -> io::Result<()> {
+    let mut own = socket.addresses()?;
+    own.retain(|it| it.index != LOOPBACK && it.is_the_machines() && !args.remove);
+    let is_wrong = |ip: &&IpAddr| {
+        ip.is_loopback()
+            || ip.is_unspecified()
+            || ip.is_multicast()
+            || own.iter().any(|it| it.address == **ip)
+    };
+    args.addresses.iter().find(is_wrong).map_or(Ok(()), |ip| {
+        let why =
+            format!("{ip} is this machine's own or a reserved address: give that of `listen`");
+        Err(io::Error::other(why))
+    })
+}
+
+fn configure(socket: &mut NetlinkSocket, ip: IpAddr, args: &RealServerArgs) -> io::Result<()> {
+    let mut address = IfAddress::new(LOOPBACK, ip, if ip.is_ipv4() { 32 } else { 128 });
+    if args.remove {
+        return Ok(socket.delete_address(&address).map(drop)?);
+    }
+    if args.tunnel {
+        accept_tunnels(socket, ip.is_ipv4())?;
+    }
+    if ip.is_ipv4() {
+        // Before the address exists: a single ARP reply would take the clients from the director.
+        if sysctl::get("net/ipv4/conf/all/arp_ignore")? != "2" {
+            set("net/ipv4/conf/all/arp_ignore", "1")?;
+        }
+        set("net/ipv4/conf/all/arp_announce", "2")?;
+    } else {
+        // Deprecated, so that it is never the source of this machine's own connections.
+        (address.flags, address.lifetime.preferred) = (Flags::NODAD, 0);
+    }
+    socket.replace_address(&address)?;
+    show(&format!("{ip} is on lo\n"));
+    Ok(())
+}
+
+fn set(name: &str, value: &str) -> io::Result<()> {
+    let setting = format!("{} = {value}", name.replace('/', "."));
+    let failed = |error| io::Error::other(format!("cannot set {setting}: {error}"));
+    if sysctl::set(name, value).map_err(failed)? {
+        show(&format!("set {setting}\n"));
+    }
+    Ok(())
+}
+
+fn accept_tunnels(socket: &mut NetlinkSocket, is_ipv4: bool) -> io::Result<()> {
+    let (module, name) = if is_ipv4 { ("ipip", "tunl0") } else { ("ip6_tunnel", "ip6tnl0") };
+    if socket.link(name)?.is_none() {
+        execute(&["modprobe", module])?;
+    }
+    let missing = format!("{name} does not exist: set net.core.fb_tunnels_only_for_init_net = 0");
+    let index = socket.link(name)?.ok_or(io::Error::other(missing))?.index;
+    if is_ipv4 {
+        let address = IfAddress::new(index, TUNNEL_ADDRESS.into(), 32);
+        socket.replace_address(&IfAddress { scope: Scope::Host, ..address })?;
+        set("net/ipv4/conf/tunl0/rp_filter", "2")?;
+    }
+    socket.set_up(index, true)?;
+    show(&format!("{name} is up\n"));
+    Ok(())
+}
+
+/// Installs or removes the unit that repeats the command at each boot.
+fn update_unit(ip: IpAddr, args: &RealServerArgs) -> io::Result<()> {
+    let name = format!("latido-real-server-{ip}.service");
+    let path = Path::new(UNITS).join(&name);
+    let failed = |error| io::Error::other(format!("cannot update {}: {error}", path.display()));
+    if !args.remove {
+        let program = std::env::current_exe()?.to_string_lossy().replace('%', "%%");
+        let tunnel = if args.tunnel { " --tunnel" } else { "" };
+        let unit = format!(
+            "[Unit]\nDescription=Real server for {ip}\nBefore=network.target\n\n\
+             [Service]\nType=oneshot\nRemainAfterExit=yes\n\
+             ExecStart={} balance real-server {ip}{tunnel} --temporary\n\n\
+             [Install]\nWantedBy=multi-user.target\n",
+            latido_config::toml_string(&program)
+        );
+        replace_file(&path, unit.as_bytes(), 0o644, Durability::PowerCut).map_err(failed)?;
+        execute(&["systemctl", "enable", "--quiet", &name])?;
+        show(&format!("enabled {name}, which runs {program} at boot\n"));
+    } else if path.exists() {
+        execute(&["systemctl", "disable", "--quiet", "--now", &name])?;
+        std::fs::remove_file(&path).map_err(failed)?;
+    }
+    Ok(())
+}
+
+fn execute(words: &[&str]) -> io::Result<()> {
+    let why = match Command::new(words[0]).args(&words[1..]).status() {
+        Ok(status) if status.success() => return Ok(()),
+        Ok(status) => status.to_string(),
+        Err(error) => error.to_string(),
+    };
+    Err(io::Error::other(format!("`{}` failed: {why}", words.join(" "))))
+}

@@ -1,0 +1,50 @@
+//! Load balancing in `latido check`: its summary, and what this kernel lacks for it.
+use super::local_machine::HostFinding;
+use latido_config::NodeConfig;
+use latido_node::balance::{forwarding_problem, obstacle};
+use latido_platform::netlink::NetlinkSocket;
+
+pub(super) fn look(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
+    let (balance, name, mut found) = (&config.balance, &config.nodes[node], Vec::new());
+    let word = if config.source.is_heartbeat() { "ldirectord" } else { "[[balance]]" };
+    for group in config.groups.iter().filter(|it| it.prefer.contains(&node)).map(|it| &it.name) {
+        let Some(why) = obstacle(balance, group).or_else(|| forwarding_problem(balance, group))
+        else {
+            continue;
+        };
+        let is_unknown = why.is(latido_messages::ids::balance_not_permitted)
+            && !rustix::process::geteuid().is_root();
+        found.push(match is_unknown {
+            true => HostFinding::warning(word, "IPVS cannot be checked without root", "use sudo"),
+            false => {
+                HostFinding::warning(word, format!("node {name} cannot run group {group}"), why)
+            }
+        });
+    }
+    if let Some(interface) = balance.sync.as_ref().map(|sync| &sync.interface)
+        && NetlinkSocket::open().is_ok_and(|mut socket| matches!(socket.link(interface), Ok(None)))
+    {
+        let message = format!("the interface {interface} for connection sync does not exist");
+        let fix = "name another one; otherwise a takeover breaks the open connections";
+        found.push(HostFinding::warning(interface, message, fix));
+    }
+    found
+}
+
+pub(super) fn summary(config: &NodeConfig) -> String {
+    let mut text = String::new();
+    for (index, service) in config.balance.services.iter().enumerate() {
+        let (head, rule) = (if index == 0 { "balance" } else { "" }, &service.rule);
+        let (count, group) = (service.servers.len(), &service.group);
+        let servers = if count == 1 { "server" } else { "servers" };
+        text += &format!(
+            "{head:9} {}: {count} {servers}, {}, group {group}\n",
+            rule.key, rule.scheduler
+        );
+    }
+    if let Some(sync) = &config.balance.sync {
+        let (interface, id) = (&sync.interface, sync.id);
+        text += &format!("          connection sync on {interface}, ID {id}; not authenticated\n");
+    }
+    text
+}

@@ -1,0 +1,50 @@
+//! The section of a frame about load balancing. The core only carries it; no decision reads it.
+use super::appendix::{self, Mark};
+use super::cluster::Cluster;
+use super::id::NodeId;
+use super::io::NodeState;
+use super::limits::VOTERS_MAX;
+use serde::{Deserialize, Serialize};
+
+/// What a node's load balancer shares with its peers. Unused entries are 0.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BalanceNote {
+    /// A bit for each group in which every virtual service has a healthy server, seen from there.
+    pub served: u32,
+    /// A bit for each group whose director it is.
+    pub directed: u32,
+    /// The open connections that it forwards to drained servers.
+    pub draining: u32,
+    /// Hashes of the node's own addresses that are real servers.
+    pub servers: [u32; 4],
+    /// The digest of its drain counters.
+    pub drains_digest: u32,
+    /// While a peer has another digest: some of the counters, each with its server's hash.
+    pub drains: [(u32, u32); 4],
+}
+
+/// The latest note of each node, including this one.
+pub(super) type BalanceNotes = [Option<BalanceNote>; VOTERS_MAX];
+
+impl Cluster {
+    /// A peer's state, and the last note that it sent.
+    pub fn balance_of(&self, node: NodeId) -> (NodeState, Option<BalanceNote>) {
+        let note = self.balance[node.index()].filter(|_| node != self.config.me);
+        (self.peers[node.index()].told, note)
+    }
+
+    /// Writes this node's section into `out`, and returns its length.
+    pub(super) fn write_balance(&self, out: &mut [u8]) -> usize {
+        let Some(note) = &self.balance[self.config.me.index()] else { return 0 };
+        let fill = |out: &mut [u8]| postcard::to_slice(note, out).map_or(0, |bytes| bytes.len());
+        appendix::write(Mark::Balance, out, fill)
+    }
+
+    /// Reads the section from the bytes after the body of a peer's newest frame.
+    pub(super) fn learn_balance(&mut self, node: NodeId, rest: &[u8]) {
+        if self.balance[self.config.me.index()].is_some() {
+            let section = appendix::read(Mark::Balance, rest);
+            self.balance[node.index()] = section.and_then(|it| postcard::from_bytes(it).ok());
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Delivery of other threads' observations to the core.
+use super::Engine;
+use crate::interfaces::SensorEvent;
+use latido_core::id::GroupId;
+use latido_core::io::Input;
+
+impl Engine {
+    pub(super) fn senses(&mut self) {
+        self.parts.senses.hush();
+        while let Some(sense) = self.parts.senses.take() {
+            let input = match sense {
+                SensorEvent::Able(group, able) => {
+                    self.no_interface.set(group, !able);
+                    self.ability(group)
+                }
+                SensorEvent::Ipvs(group, able) => {
+                    self.no_ipvs.set(group, !able);
+                    self.ability(group)
+                }
+                SensorEvent::Balance(note) => Input::Balance { note },
+                SensorEvent::Suits(group, suits) => Input::Suits { group, suits },
+                SensorEvent::Failing(group, failing) => Input::Failing { group, failing },
+                SensorEvent::Health(group, health) => Input::Health { group, health },
+                SensorEvent::Maintained(on) => Input::Maintained { on },
+                SensorEvent::Carrier(link, carrier) => {
+                    self.carrier.set(link, carrier);
+                    Input::Link { link, up: carrier && self.parts.ports.get(link).is_some() }
+                }
+                SensorEvent::CarrierLost(link) => {
+                    self.carrier.set(link, false);
+                    Input::CarrierLost { link }
+                }
+                SensorEvent::Replica(group, replica) => Input::Replica { group, replica },
+                SensorEvent::Copied(group, job, all) => Input::Copied { group, job, all },
+                SensorEvent::Beat(node) => Input::Beat { node },
+                SensorEvent::Disk(step) => Input::Disk { step },
+                SensorEvent::Gone(link) => {
+                    self.parts.ports.lose(link, None);
+                    continue;
+                }
+            };
+            self.parts.cluster.handle(self.now, input);
+        }
+    }
+
+    fn ability(&self, group: GroupId) -> Input<'static> {
+        let able = !self.no_interface.contains(group) && !self.no_ipvs.contains(group);
+        Input::Able { group, able }
+    }
+}

@@ -1,0 +1,412 @@
+//! The thread that keeps the kernel's table in line with the facts in [`Balancer`].
+use super::connection_sync::{ResendFor, Resending, SyncDaemons, resend};
+use super::drain_file::DrainSaver;
+use super::drains::{DrainCounters, in_maintenance};
+use super::peers::PeerExchange;
+use super::plan::{Exclusion, WantedEntry};
+use super::record::IpvsRecord;
+use super::table::{ServiceTable, TableUpdate};
+use super::{BalanceState, Balancer, DirectorRole, kernel, report};
+use crate::logging::{log_event, log_node_event};
+use latido_api::Level;
+use latido_config::{NodeConfig, StateFile, name_hash};
+use latido_core::balance::BalanceNote;
+use latido_core::id::GroupId;
+use latido_messages::{Message, msg};
+use latido_platform::ipvs::IpvsService;
+use latido_platform::netlink::{IpvsSocket, NetlinkResult, NetlinkSocket, TableEdit};
+use latido_platform::process::wait_readable;
+use latido_platform::thread::{self, lock};
+use rustix::fd::AsFd;
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+const STACK: usize = 128 << 10;
+/// Interval between comparisons with the kernel's table; IPVS sends no notifications.
+const COMPARE: Duration = Duration::from_secs(1);
+/// Interval between inspections of the kernel's modules, settings and sync daemons.
+const INSPECT: Duration = Duration::from_secs(5);
+/// How long clients wait for connections to be sent when the director changes.
+const RESEND_WAIT: Duration = Duration::from_millis(150);
+/// After this time, a peer that has joined or given up the group can receive connections.
+const PEER_READY: Duration = Duration::from_secs(1);
+
+/// Where the director keeps its files.
+#[derive(Clone, Copy, Debug)]
+pub struct BalancePlaces<'a> {
+    /// The runtime directory.
+    pub runtime: &'a Path,
+    /// The state directory.
+    pub state: &'a Path,
+}
+
+/// News for the engine.
+#[derive(Debug)]
+pub enum BalanceEvent {
+    /// The heartbeats carry this from now on.
+    Note(BalanceNote),
+    /// Whether this kernel can run the group.
+    Able(GroupId, bool),
+    /// The group's services have begun or ceased to serve.
+    Health(GroupId),
+    /// Whether the named group's servers fail from here, although a peer reaches them.
+    Isolated(String, bool),
+}
+
+/// What the director remembers of a group that has virtual services.
+#[derive(Default)]
+struct DirectedGroup {
+    id: GroupId,
+    name: String,
+    /// The role in the last update.
+    role: DirectorRole,
+    /// It has just become the director, and the inherited connections are being linked.
+    linking: Option<(Resending, Instant)>,
+    /// When to send its connections to the peers, and the last time's progress.
+    resend_at: Option<Instant>,
+    resending: Option<Resending>,
+    /// Why the last update failed.
+    error: Option<Message>,
+    no_forwarding: Option<Message>,
+    /// Since when only peers have reached its servers, and what was last reported of that.
+    isolated_since: Option<Instant>,
+    isolated: Option<bool>,
+    /// This engine has seen all its services with a healthy server.
+    has_served: bool,
+}
+
+struct Director {
+    shared: Arc<Balancer>,
+    report: Box<dyn Fn(BalanceEvent) + Send>,
+    groups: Vec<DirectedGroup>,
+    tables: Vec<ServiceTable>,
+    /// `None`: the kernel has no IPVS.
+    socket: Option<IpvsSocket>,
+    daemons: SyncDaemons,
+    peers: PeerExchange,
+    note: BalanceNote,
+    /// The hashes of this machine's addresses that are real servers.
+    own_servers: Vec<u32>,
+    record: IpvsRecord,
+    record_file: StateFile<IpvsRecord>,
+    drains: DrainSaver,
+    next_inspection: Instant,
+    /// Within this time, two nodes' checks agree about a server.
+    check_spread: Duration,
+}
+
+pub(super) fn start(
+    shared: Arc<Balancer>,
+    config: &NodeConfig,
+    places: BalancePlaces<'_>,
+    report: Box<dyn Fn(BalanceEvent) + Send>,
+) -> io::Result<()> {
+    let record_file = IpvsRecord::file(places.runtime);
+    let record = record_file.load().unwrap_or_default();
+    let name = format!("drains-{}-{}", config.cluster, config.nodes[shared.me]);
+    let drains = DrainSaver::load(DrainCounters::file(places.state.join(name)));
+    inherit(&shared, &record, &drains.saved);
+    let services = &shared.config.services;
+    let groups = GroupId::all().zip(&config.groups).filter_map(|(id, group)| {
+        let name = services.iter().find(|it| it.group == group.name)?.group.clone();
+        Some(DirectedGroup { id, name, ..DirectedGroup::default() })
+    });
+    let spreads = shared.config.checks().map(|it| (it.every + it.timeout) * it.rise.max(it.fall));
+    let mut director = Director {
+        report,
+        groups: groups.collect(),
+        tables: services.iter().map(|_| ServiceTable::default()).collect(),
+        socket: None,
+        daemons: SyncDaemons { ours: record.daemons, index: None },
+        peers: PeerExchange::new(config.timing.interval, record.dead_servers.clone()),
+        note: BalanceNote { drains_digest: drains.saved.digest(), ..BalanceNote::default() },
+        own_servers: Vec::new(),
+        record,
+        record_file,
+        drains,
+        next_inspection: Instant::now(),
+        check_spread: spreads.max().unwrap_or_default() + config.timing.dead + COMPARE,
+        shared: shared.clone(),
+    };
+    director.groups.iter().for_each(|group| director.find_obstacle(group));
+    (director.report)(BalanceEvent::Note(director.note));
+    let work = move || {
+        loop {
+            let (ended, began) = (lock(&shared.ended), Instant::now());
+            if *ended {
+                return;
+            }
+            shared.wake.clear();
+            director.turn();
+            drop(ended);
+            // Collect a burst of results from many servers, instead of using a whole CPU.
+            std::thread::sleep(began.elapsed().min(Duration::from_millis(20)));
+            let due = director.peers.due().map_or(COMPARE, |due| due.min(COMPARE));
+            wait_readable(&[Some(shared.wake.as_fd())], Some(due));
+        }
+    };
+    thread::start("director", STACK, work).map(drop)
+}
+
+/// Continues from where the previous engine was.
+fn inherit(shared: &Balancer, record: &IpvsRecord, drains: &DrainCounters) {
+    let state = &mut *lock(&shared.state);
+    state.drains = drains.clone();
+    for (plan, service) in state.services.iter_mut().zip(&shared.config.services) {
+        let key = service.rule.key;
+        state.inherited.extend(record.services.contains(&key).then_some(plan.group));
+        for (_, address, healthy) in record.health.iter().filter(|it| it.0 == key) {
+            match service.servers.iter().position(|it| it.rule.address == *address) {
+                Some(at) => plan.servers[at].inherit(*healthy),
+                None => plan.failed_and_removed.extend((!healthy).then_some(*address)),
+            }
+        }
+    }
+}
+
+impl Director {
+    fn turn(&mut self) {
+        let shared = self.shared.clone();
+        if Instant::now() >= self.next_inspection {
+            self.inspect_machine();
+            self.next_inspection = Instant::now() + INSPECT;
+        }
+        let maintenance = shared.config.maintenance_dir.as_deref().map(in_maintenance);
+        let peers = *lock(&shared.peers);
+        let mut state = lock(&shared.state);
+        if self.peers.receive(&peers, &mut state.drains) {
+            self.groups.iter_mut().for_each(|it| it.resend_at = Some(Instant::now() + PEER_READY));
+        }
+        self.exclude_servers(&mut state, &maintenance.unwrap_or_default());
+        let roles: Vec<DirectorRole> = state.groups.iter().map(|group| group.role).collect();
+        drop(state);
+        self.update_kernel(&roles);
+        let mut state = lock(&shared.state);
+        let events = self.judge(&mut state);
+        let (changes, drains) = (report::changes(&shared, &mut state), state.drains.clone());
+        drop(state);
+        shared.applied.notify_all();
+        events.into_iter().for_each(&self.report);
+        for (level, group, message) in changes {
+            log_event(level, &format!("{group}/balance"), &message);
+        }
+        self.drains.save(drains);
+    }
+
+    fn find_obstacle(&self, group: &DirectedGroup) {
+        let found = kernel::obstacle(&self.shared.config, &group.name);
+        if self.shared.obstacle_of(group.id) != found {
+            found.iter().for_each(|why| log_event(Level::Error, &group.name, why));
+            lock(&self.shared.state).groups[group.id.index()].obstacle.clone_from(&found);
+            (self.report)(BalanceEvent::Able(group.id, found.is_none()));
+        }
+    }
+
+    fn inspect_machine(&mut self) {
+        let config = &self.shared.config;
+        for group in &self.groups {
+            if group.error.is_some() || self.shared.obstacle_of(group.id).is_some() {
+                self.find_obstacle(group);
+            }
+        }
+        let mut problems = Vec::from_iter(self.drains.problem.clone());
+        for group in &mut self.groups {
+            group.no_forwarding = kernel::forwarding_problem(config, &group.name);
+            problems.extend(group.no_forwarding.clone().filter(|it| !problems.contains(it)));
+        }
+        // The family gets a new number if the module is reloaded.
+        self.socket = IpvsSocket::open().ok();
+        if let Some(socket) = &mut self.socket {
+            problems.extend(kernel::apply_settings(config).err());
+            problems.extend(self.daemons.update(socket, config.sync.as_ref()).err());
+        }
+        let own = NetlinkSocket::open().ok().and_then(|mut socket| socket.addresses().ok());
+        let own = own.iter().flatten().filter(|it| it.is_the_machines()).map(|it| it.address);
+        let servers = || config.services.iter().flat_map(|service| &service.servers);
+        let own =
+            own.filter(|ip| !ip.is_loopback() && servers().any(|it| it.rule.address.ip() == *ip));
+        self.own_servers = own.map(|ip| name_hash(&ip.to_string())).collect();
+        let before = std::mem::replace(&mut lock(&self.shared.state).problems, problems.clone());
+        for problem in problems.into_iter().filter(|it| !before.contains(it)) {
+            log_node_event(Level::Warning, problem);
+        }
+    }
+
+    fn exclude_servers(&self, state: &mut BalanceState, maintenance: &[u32]) {
+        let drained = state.drains.drained();
+        for server in state.services.iter_mut().flat_map(|service| &mut service.servers) {
+            let is_in = |list: &[u32]| server.hashes.iter().any(|hash| list.contains(hash));
+            let dead = self.peers.dead_servers.iter().find(|(_, hash)| *hash == server.hashes[0]);
+            // An address that all nodes have, such as that of a container bridge, means this one.
+            let dead = dead.filter(|_| !is_in(&self.own_servers));
+            server.exclusion = match dead.and_then(|(node, _)| self.shared.nodes.get(*node)) {
+                _ if is_in(maintenance) => Some(Exclusion::Maintenance),
+                _ if is_in(&drained) => Some(Exclusion::Drained),
+                node => node.cloned().map(Exclusion::NodeDead),
+            };
+        }
+    }
+
+    fn update_kernel(&mut self, roles: &[DirectorRole]) {
+        let found = self.socket.as_mut().map_or(Ok(Vec::new()), IpvsSocket::services);
+        if let Ok(found) = &found {
+            self.update_record(roles, found);
+        }
+        for index in 0..self.groups.len() {
+            let group = &mut self.groups[index];
+            let (id, role) = (group.id.index(), roles[group.id.index()]);
+            let before = std::mem::replace(&mut group.role, role);
+            let directs = role == DirectorRole::Director;
+            if before == DirectorRole::Director && !directs {
+                resend(&self.shared, id, ResendFor::Peers).wait(RESEND_WAIT);
+            }
+            let takes_over =
+                directs && before == DirectorRole::Standby && self.daemons.index.is_some();
+            group
+                .linking
+                .take_if(|(work, until)| Instant::now() >= *until && work.wait(Duration::ZERO));
+            let links = takes_over || group.linking.is_some();
+            let updated = found.clone().and_then(|found| self.update_group(index, &found, links));
+            let group = &mut self.groups[index];
+            group.error = updated.err().map(|error| error.to_string().into());
+            let soon = Instant::now() + PEER_READY;
+            if takes_over {
+                let work = resend(&self.shared, id, ResendFor::Takeover);
+                work.wait(RESEND_WAIT);
+                (group.linking, group.resend_at) = (Some((work, soon)), Some(soon));
+            }
+            let is_free = group.resending.as_ref().is_none_or(|it| it.wait(Duration::ZERO));
+            if is_free && group.resend_at.take_if(|at| Instant::now() >= *at).is_some() && directs {
+                group.resending = Some(resend(&self.shared, id, ResendFor::Peers));
+            }
+        }
+    }
+
+    /// Deletes the recorded services that are no longer configured, and saves the record.
+    fn update_record(&mut self, roles: &[DirectorRole], found: &[IpvsService]) {
+        let services = &self.shared.config.services;
+        let (daemons, dead_servers) = (self.daemons.ours, self.peers.dead_servers.clone());
+        let mut record = IpvsRecord { daemons, dead_servers, ..IpvsRecord::default() };
+        let state = lock(&self.shared.state);
+        for (plan, service) in state.services.iter().zip(services) {
+            let key = service.rule.key;
+            record.services.extend((roles[plan.group] == DirectorRole::Director).then_some(key));
+            for (known, server) in plan.servers.iter().zip(&service.servers) {
+                record.health.extend(known.healthy().map(|it| (key, server.rule.address, it)));
+            }
+        }
+        drop(state);
+        for rule in found.iter().filter(|it| self.record.services.contains(&it.key)) {
+            if !record.services.contains(&rule.key) {
+                record.services.push(rule.key);
+            }
+            if services.iter().all(|service| service.rule.key != rule.key)
+                && let Some(socket) = &mut self.socket
+                && let Err(error) = socket.edit_service(TableEdit::Delete, rule)
+            {
+                log::warn!("{error}");
+            }
+        }
+        if record != self.record {
+            if let Err(error) = self.record_file.write(&record) {
+                log::warn!("cannot write {}: {error}", self.record_file.path().display());
+            }
+            self.record = record;
+        }
+    }
+
+    /// `links`: absent servers get weight 0 for now, so that their inherited connections are linked
+    /// to them and end when they are deleted.
+    fn update_group(
+        &mut self,
+        index: usize,
+        found: &[IpvsService],
+        links: bool,
+    ) -> NetlinkResult<()> {
+        let (group, mut outcome) = (&self.groups[index], Ok(()));
+        let Some(socket) = &mut self.socket else { return outcome };
+        let all = self.shared.config.services.iter().zip(&mut self.tables).enumerate();
+        for (at, (service, table)) in all.filter(|(_, (it, _))| it.group == group.name) {
+            let found = found.iter().find(|it| it.key == service.rule.key);
+            let updated = match group.role {
+                DirectorRole::Unknown => found.map_or(Ok(TableUpdate::default()), |it| {
+                    TableUpdate::unchanged(socket, it.key)
+                }),
+                DirectorRole::Standby => {
+                    *table = ServiceTable::default();
+                    let deleted = found.map(|it| socket.edit_service(TableEdit::Delete, it));
+                    deleted.transpose().map(|_| TableUpdate::default())
+                }
+                DirectorRole::Director => {
+                    let state = lock(&self.shared.state);
+                    let plan = &state.services[at];
+                    let (mut wanted, failed) =
+                        (plan.entries(service), plan.failed_and_removed.clone());
+                    drop(state);
+                    if links && super::plan::skips_weight_0(&service.rule) {
+                        wanted.iter_mut().for_each(|it| *it = WantedEntry::Present(it.rule()));
+                    }
+                    table.update(socket, (&service.rule, found), wanted, &failed)
+                }
+            };
+            outcome = outcome.and(updated.map(|TableUpdate { servers, repaired }| {
+                lock(&self.shared.state).services[at].kernel = servers;
+                if repaired {
+                    let message = msg!(balance_repaired, service = service.rule.key.to_string());
+                    log_event(Level::Warning, &format!("{}/balance", group.name), &message);
+                }
+            }));
+        }
+        outcome
+    }
+
+    /// Publishes each group's health. Returns the news for the engine.
+    fn judge(&mut self, state: &mut BalanceState) -> Vec<BalanceEvent> {
+        let (mut events, mut note) = (Vec::new(), BalanceNote::default());
+        for group in &mut self.groups {
+            let (id, bit) = (group.id, 1 << group.id.index());
+            let all = state.services.iter().zip(&self.shared.config.services);
+            let mut all = all.filter(|(plan, _)| plan.group == id.index());
+            note.draining += all.clone().map(|(plan, service)| plan.draining(service)).sum::<u32>();
+            let unserved = all.clone().find_map(|(plan, service)| report::unserved(plan, service));
+            let failure = group.error.clone().or(group.no_forwarding.clone()).or(unserved);
+            if failure.is_none() && all.all(|(plan, service)| plan.has_server_up(service)) {
+                note.served |= bit;
+                group.has_served = true;
+            }
+            if group.role == DirectorRole::Director {
+                note.directed |= bit;
+            }
+            let is_alone = failure.is_some() && self.peers.served & bit != 0;
+            group.isolated_since =
+                is_alone.then(|| group.isolated_since.unwrap_or_else(Instant::now));
+            // A node that has just started reports it at once, or the group would fail back to it.
+            let patience = if group.role == DirectorRole::Standby && !group.has_served {
+                Duration::ZERO
+            } else {
+                self.check_spread
+            };
+            let isolated = group.isolated_since.is_some_and(|since| since.elapsed() >= patience);
+            if group.isolated.replace(isolated) != Some(isolated) {
+                events.push(BalanceEvent::Isolated(group.name.clone(), isolated));
+            }
+            let known = &mut state.groups[id.index()];
+            known.applied = group.role;
+            if std::mem::replace(&mut known.failure, failure) != known.failure {
+                events.push(BalanceEvent::Health(id));
+            }
+        }
+        let note = self.peers.note(&state.drains, note, &self.own_servers);
+        if std::mem::replace(&mut self.note, note) != note {
+            events.push(BalanceEvent::Note(note));
+        }
+        let directed = super::peers::running(&lock(&self.shared.peers))
+            .fold(note.directed, |all, (_, peer)| all | peer.directed);
+        if std::mem::replace(&mut state.directed, directed) & !directed != 0 {
+            state.director_lost = Some(Instant::now());
+        }
+        events
+    }
+}

@@ -1,0 +1,180 @@
+//! The set of drained servers, which all nodes share.
+//!
+//! Each server has a counter of the `drain` and `enable` commands given for it; odd means drained.
+//! Nodes exchange the counters and keep the higher one, so no clock and no leader is needed.
+use super::plan::Exclusion;
+use super::{BalanceState, Balancer};
+use latido_api::ControlReply;
+use latido_config::{Durability, StateFile, name_hash};
+use latido_messages::msg;
+use latido_platform::thread::lock;
+use std::net::{IpAddr, SocketAddr};
+use std::path::{Path, PathBuf};
+
+const FORMAT: &str = "latido drains 1\n";
+/// Maximum number of counters: twice what the largest configuration needs.
+const COUNTERS_MAX: usize = 8192;
+
+/// The hashes of the two names of a server: its address, and its address with the port.
+pub(super) fn server_hashes(server: SocketAddr) -> [u32; 2] {
+    [server.ip().to_string(), server.to_string()].map(|name| name_hash(&name))
+}
+
+/// The hash of `ADDRESS` or `ADDRESS:PORT`, however the address is spelt.
+fn hash_of(name: &str) -> Option<u32> {
+    let address = name.trim_matches(['[', ']']).parse().map(|ip: IpAddr| ip.to_string());
+    Some(name_hash(&address.or(name.parse().map(|it: SocketAddr| it.to_string())).ok()?))
+}
+
+/// The hashes of the servers that have a file in the maintenance directory.
+pub(super) fn in_maintenance(dir: &Path) -> Vec<u32> {
+    let files = std::fs::read_dir(dir).into_iter().flatten().flatten().take(COUNTERS_MAX);
+    files.filter_map(|file| hash_of(file.file_name().to_str()?)).collect()
+}
+
+/// Each server's hash and counter, the most recently changed first.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct DrainCounters(Vec<(u32, u32)>);
+
+impl DrainCounters {
+    pub(super) fn file(path: PathBuf) -> StateFile<DrainCounters> {
+        let encode = |all: &DrainCounters| {
+            let lines = all.0.iter().map(|(hash, count)| format!("{hash} {count}\n"));
+            Some((FORMAT.to_owned() + &lines.collect::<String>()).into_bytes())
+        };
+        let decode = |bytes: &[u8]| {
+            let mut all = Vec::new();
+            for line in std::str::from_utf8(bytes).ok()?.strip_prefix(FORMAT)?.lines() {
+                let (hash, count) = line.split_once(' ')?;
+                all.push((hash.parse().ok()?, count.parse().ok()?));
+            }
+            Some(DrainCounters(all))
+        };
+        StateFile::new(path, 0o644, Durability::PowerCut, encode, decode).creating_directory()
+    }
+
+    fn count(&self, server: u32) -> u32 {
+        self.0.iter().find(|(hash, _)| *hash == server).map_or(0, |(_, count)| *count)
+    }
+
+    /// The hashes of the drained servers.
+    pub(super) fn drained(&self) -> Vec<u32> {
+        self.0.iter().filter(|(_, count)| count % 2 == 1).map(|(hash, _)| *hash).collect()
+    }
+
+    fn set(&mut self, server: u32, drained: bool) {
+        let count = self.count(server);
+        if (count % 2 == 1) != drained {
+            self.merge((server, count.saturating_add(1)));
+        }
+    }
+
+    /// Adopts a peer's counter if it is higher.
+    pub(super) fn merge(&mut self, (server, count): (u32, u32)) {
+        if count > self.count(server) {
+            self.0.retain(|(hash, _)| *hash != server);
+            self.0.insert(0, (server, count));
+            self.0.truncate(COUNTERS_MAX);
+        }
+    }
+
+    /// Equal on nodes that have the same counters, in any order.
+    pub(super) fn digest(&self) -> u32 {
+        let hash = |(server, count): &(u32, u32)| name_hash(&format!("{server} {count}"));
+        self.0.iter().map(hash).fold(0, u32::wrapping_add)
+    }
+
+    /// The counters for a heartbeat: always the newest, and the others in turn.
+    pub(super) fn sample(&self, turn: usize) -> [(u32, u32); 4] {
+        let first = turn % self.0.len().max(1) * 3;
+        let at = |place: usize| place.checked_rem(self.0.len()).map_or((0, 0), |at| self.0[at]);
+        [0, first + 1, first + 2, first + 3].map(at)
+    }
+}
+
+impl Balancer {
+    /// Drains `ADDRESS` or `ADDRESS:PORT`. `force`: even the last available server of a service.
+    ///
+    /// # Errors
+    /// The refusal.
+    pub fn drain(&self, server: &str, force: bool) -> Result<(), ControlReply> {
+        let mut state = lock(&self.state);
+        let hash = find(&state, server)?;
+        for (plan, service) in state.services.iter().zip(&self.config.services) {
+            let used = plan.servers.iter().zip(plan.weights(service)).filter(|it| it.1 > 0);
+            let is_last = used.map(|(it, _)| it.hashes.contains(&hash)).min() == Some(true);
+            if is_last && !force {
+                let why = msg!(balance_last_server, server, service = service.rule.key.to_string());
+                return Err(ControlReply::refused(why, msg!(balance_last_server_fix)));
+            }
+        }
+        state.drains.set(hash, true);
+        // Now, so that two quick commands cannot drain the last two servers.
+        let all = state.services.iter_mut().flat_map(|service| &mut service.servers);
+        all.filter(|it| it.hashes.contains(&hash))
+            .for_each(|it| it.exclusion = Some(Exclusion::Drained));
+        self.wake.set();
+        Ok(())
+    }
+
+    /// Ends a drain. `ADDRESS` also ends the drains of its single ports.
+    ///
+    /// # Errors
+    /// The refusal.
+    pub fn enable(&self, server: &str) -> Result<(), ControlReply> {
+        let state = &mut *lock(&self.state);
+        let hash = find(state, server)?;
+        let all = state.services.iter().flat_map(|service| &service.servers);
+        let named = all.filter(|it| it.hashes.contains(&hash));
+        for it in named.clone() {
+            let fix = if it.exclusion == Some(Exclusion::Maintenance) {
+                msg!(balance_remove_file, dir = self.config.maintenance_dir)
+            } else if it.hashes[0] != hash && state.drains.drained().contains(&it.hashes[0]) {
+                msg!(balance_omit_port)
+            } else {
+                continue;
+            };
+            return Err(ControlReply::refused(msg!(balance_stays_drained, server), fix));
+        }
+        named.flat_map(|it| it.hashes).for_each(|hash| state.drains.set(hash, false));
+        self.wake.set();
+        Ok(())
+    }
+}
+
+fn find(state: &BalanceState, server: &str) -> Result<u32, ControlReply> {
+    let mut all = state.services.iter().flat_map(|service| &service.servers);
+    hash_of(server).filter(|hash| all.any(|it| it.hashes.contains(hash))).ok_or_else(|| {
+        ControlReply::refused(
+            msg!(balance_unknown_server, server),
+            msg!(balance_unknown_server_fix),
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nodes_that_were_apart_end_up_with_the_commands_of_both() {
+        let mut here = DrainCounters::default();
+        (1..=40).for_each(|server| here.set(server, true));
+        let mut there = here.clone();
+        (1..=19).for_each(|server| here.set(server, false));
+        (21..=40).for_each(|server| there.set(server, false));
+        there.set(99, true);
+        let agree = |turn| {
+            here.sample(turn).into_iter().for_each(|counter| there.merge(counter));
+            there.sample(turn).into_iter().for_each(|counter| here.merge(counter));
+            here.digest() == there.digest()
+        };
+        assert!((0..100).any(agree));
+        let dir = latido_testing::TempDir::new();
+        let file = DrainCounters::file(dir.join("drains"));
+        file.write(&there).expect("written");
+        for counters in [here, file.load().expect("read")] {
+            assert_eq!(counters.drained(), [99, 20]);
+        }
+    }
+}

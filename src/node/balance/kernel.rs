@@ -1,0 +1,87 @@
+//! The modules and settings that load balancing needs from the kernel.
+use latido_config::BalanceConfig;
+use latido_messages::{Message, msg};
+use latido_platform::ipvs::{Forwarding, IpvsService, ServiceKey};
+use latido_platform::netlink::{IpvsSocket, NetlinkError, NetlinkResult, TableEdit};
+use latido_platform::sysctl;
+use rustix::io::Errno;
+use std::path::Path;
+
+/// The firewall mark of a service that exists for a moment, to test a scheduler: "Lati".
+const TEST_MARK: u32 = 0x4c61_7469;
+
+/// Why this kernel cannot run a group's services, with the fix. It loads the missing modules.
+pub fn obstacle(config: &BalanceConfig, group: &str) -> Option<Message> {
+    let mut services = config.services.iter().filter(|it| it.group == group).peekable();
+    services.peek()?;
+    let (mut socket, mut working) = match IpvsSocket::open().and_then(with_services) {
+        Ok(opened) => opened,
+        Err(error) if error.errno() == Errno::NOENT => return Some(msg!(balance_no_ipvs)),
+        Err(error) if error.errno() == Errno::PERM => return Some(msg!(balance_not_permitted)),
+        Err(error) => return Some(error.to_string().into()),
+    };
+    for rule in services.map(|service| &service.rule) {
+        let (scheduler, is_ipv6) = (&rule.scheduler, rule.key.is_ipv6());
+        let is_loaded = !is_ipv6 && Path::new(&format!("/sys/module/ip_vs_{scheduler}")).exists();
+        let is_alike = |it: &IpvsService| it.scheduler == *scheduler && it.key.is_ipv6() == is_ipv6;
+        if is_loaded || working.iter().any(is_alike) {
+            continue;
+        }
+        let key = if is_ipv6 { ServiceKey::Mark6(TEST_MARK) } else { ServiceKey::Mark(TEST_MARK) };
+        let test = IpvsService::new(key, scheduler);
+        let added = socket.edit_service(TableEdit::Add, &test);
+        let _ = socket.edit_service(TableEdit::Delete, &test);
+        match added.as_ref().map_err(NetlinkError::errno) {
+            Err(Errno::NOENT) => return Some(msg!(balance_no_scheduler, scheduler)),
+            Err(Errno::AFNOSUPPORT) => return Some(msg!(balance_no_ipv6)),
+            _ => working.push(test),
+        }
+    }
+    None
+}
+
+/// Adds the kernel's services to a socket.
+fn with_services(mut socket: IpvsSocket) -> NetlinkResult<(IpvsSocket, Vec<IpvsService>)> {
+    socket.services().map(|services| (socket, services))
+}
+
+/// The problem, if NAT is used while forwarding is off. Whether a machine routes is for its
+/// administrator to decide.
+pub fn forwarding_problem(config: &BalanceConfig, group: &str) -> Option<Message> {
+    let settings = [(false, "net/ipv4/ip_forward"), (true, "net/ipv6/conf/all/forwarding")];
+    let (_, name) = settings.into_iter().find(|(is_ipv6, name)| {
+        let services = config.services.iter().filter(|service| service.group == group);
+        let mut all = services.flat_map(|service| &service.servers).map(|server| server.rule);
+        all.any(|it| it.method == Forwarding::Nat && it.address.is_ipv6() == *is_ipv6)
+            && sysctl::get(name).is_ok_and(|value| value == "0")
+            && (*is_ipv6 || !an_interface_forwards())
+    })?;
+    Some(msg!(balance_no_forwarding, name = name.replace('/', ".")))
+}
+
+/// IPv4 forwarding can also be enabled for single interfaces.
+fn an_interface_forwards() -> bool {
+    let mut all = std::fs::read_dir("/proc/sys/net/ipv4/conf").into_iter().flatten().flatten();
+    all.any(|dir| std::fs::read(dir.path().join("forwarding")).is_ok_and(|value| value != b"0\n"))
+}
+
+/// Applies the settings of docs/balance.md. They affect every user of IPVS, so changes are logged.
+pub(super) fn apply_settings(config: &BalanceConfig) -> Result<(), Message> {
+    let (balances, syncs) = (!config.services.is_empty(), config.sync.is_some());
+    let hashes = config.services.iter().any(|service| service.rule.hashes_source());
+    let settings = [
+        (balances, "expire_nodest_conn", "1"),
+        (balances, "expire_quiescent_template", "1"),
+        (hashes, "sloppy_tcp", "1"),
+        // In this order: the threshold alone would stop all sync messages.
+        (syncs, "sync_refresh_period", "200"),
+        (syncs, "sync_threshold", "0 0"),
+    ];
+    for (_, name, value) in settings.into_iter().filter(|(wanted, ..)| *wanted) {
+        let changed = sysctl::set(&format!("net/ipv4/vs/{name}"), value);
+        if changed.map_err(|error| msg!(balance_sysctl, name, value, error))? {
+            log::info!("set net.ipv4.vs.{name} = {value}");
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,194 @@
+//! Load balancing with the kernel's IPVS.
+//!
+//! Other threads record facts in [`Balancer`]: which groups run here, check results, drains and the
+//! peers' states. One thread, the director, derives the table from them (`plan`) and makes the
+//! kernel's match it (`table`), after each change and once a second. It runs in the engine's
+//! process, so a takeover needs no companion.
+mod connection_sync;
+mod director;
+mod drain_file;
+mod drains;
+mod kernel;
+mod peers;
+mod plan;
+mod record;
+mod report;
+mod table;
+
+pub use director::{BalanceEvent, BalancePlaces};
+pub use kernel::{forwarding_problem, obstacle};
+pub use record::remove_recorded;
+
+use drains::DrainCounters;
+use latido_api::checks::{CheckFinding, CheckId};
+use latido_config::{BalanceConfig, NodeConfig};
+use latido_core::Cluster;
+use latido_core::id::{GroupId, NodeId};
+use latido_messages::Message;
+use latido_platform::process::Wake;
+use latido_platform::thread::lock;
+use peers::PeerNotes;
+use plan::ServicePlan;
+use std::io;
+use std::net::IpAddr;
+use std::sync::{Arc, Condvar, Mutex};
+use std::time::Duration;
+
+/// Whether a group's virtual services belong in this kernel's table.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum DirectorRole {
+    /// The engine has just started; the table stays as it is.
+    #[default]
+    Unknown,
+    Director,
+    Standby,
+}
+
+/// A group's part in load balancing.
+#[derive(Default)]
+struct BalancedGroup {
+    name: String,
+    addresses: Vec<IpAddr>,
+    role: DirectorRole,
+    /// The role that the kernel's table reflects.
+    applied: DirectorRole,
+    /// Why the kernel cannot run its services.
+    obstacle: Option<Message>,
+    /// Why one of its services cannot serve.
+    failure: Option<Message>,
+}
+
+/// The facts and the plan. No thread waits for the kernel or a disk while it holds the lock.
+#[derive(Default)]
+struct BalanceState {
+    /// By `GroupId`.
+    groups: Vec<BalancedGroup>,
+    /// In the order of the configuration.
+    services: Vec<ServicePlan>,
+    drains: DrainCounters,
+    /// Problems of this machine.
+    problems: Vec<Message>,
+    /// The groups whose table the previous engine left in the kernel.
+    inherited: Vec<usize>,
+    /// A bit for each group that has a director, and when a group last lost it.
+    directed: u32,
+    director_lost: Option<std::time::Instant>,
+}
+
+/// The load balancer of this node.
+pub struct Balancer {
+    config: BalanceConfig,
+    nodes: Vec<String>,
+    me: usize,
+    state: Mutex<BalanceState>,
+    /// The engine's thread writes this, and never waits for the lock.
+    peers: Mutex<PeerNotes>,
+    /// Wakes the director.
+    wake: Wake,
+    /// The director has updated the table.
+    applied: Condvar,
+    /// The director holds this while it works. True: the daemon is exiting.
+    ended: Mutex<bool>,
+}
+
+impl std::fmt::Debug for Balancer {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Balancer")
+    }
+}
+
+impl Balancer {
+    /// Starts the director. Groups that this kernel cannot run are reported before this returns.
+    ///
+    /// # Errors
+    /// A thread or a descriptor cannot be created.
+    pub fn start(
+        config: &NodeConfig,
+        me: usize,
+        places: BalancePlaces<'_>,
+        report: Box<dyn Fn(BalanceEvent) + Send>,
+    ) -> io::Result<Arc<Balancer>> {
+        let group = |group: &latido_config::GroupConfig| {
+            let addresses = group.resources.iter().filter_map(|it| Some(it.address()?.address));
+            let (name, addresses) = (group.name.clone(), addresses.collect());
+            BalancedGroup { name, addresses, ..BalancedGroup::default() }
+        };
+        let plan = |service: &latido_config::VirtualService| {
+            let group = config.groups.iter().position(|group| group.name == service.group);
+            ServicePlan::new(service, group.unwrap_or(0))
+        };
+        let state = BalanceState {
+            groups: config.groups.iter().map(group).collect(),
+            services: config.balance.services.iter().map(plan).collect(),
+            ..BalanceState::default()
+        };
+        let balancer = Arc::new(Balancer {
+            config: config.balance.clone(),
+            nodes: config.nodes.clone(),
+            me,
+            state: state.into(),
+            peers: Mutex::default(),
+            wake: Wake::new()?,
+            applied: Condvar::new(),
+            ended: false.into(),
+        });
+        director::start(balancer.clone(), config, places, report).map(|()| balancer)
+    }
+
+    /// Stops the director, and waits until it no longer changes the kernel.
+    pub fn end(&self) {
+        *lock(&self.ended) = true;
+    }
+
+    /// The settings.
+    pub fn config(&self) -> &BalanceConfig {
+        &self.config
+    }
+
+    /// Copies the peers' states and notes from the core. It neither blocks nor allocates.
+    pub fn observe(&self, cluster: &Cluster) {
+        let Ok(mut peers) = self.peers.try_lock() else { return };
+        for (node, known) in NodeId::all().zip(&mut *peers).take(self.nodes.len()) {
+            if std::mem::replace(known, cluster.balance_of(node)) != *known {
+                self.wake.set();
+            }
+        }
+    }
+
+    /// Records a check's result. Its place is the index of the service, the server and the check.
+    pub fn checked(&self, finding: &CheckFinding, message: Message) {
+        let CheckId(service, server, check) = finding.place;
+        let mut state = lock(&self.state);
+        let server = state.services.get_mut(service).and_then(|it| it.servers.get_mut(server));
+        if server.is_some_and(|server| server.record(check, finding, message)) {
+            self.wake.set();
+        }
+    }
+
+    /// Why this kernel cannot run a group.
+    pub fn obstacle_of(&self, group: GroupId) -> Option<Message> {
+        lock(&self.state).groups.get(group.index())?.obstacle.clone()
+    }
+
+    /// Why a group's virtual services do not serve.
+    pub(crate) fn failure_of(&self, group: GroupId) -> Option<Message> {
+        lock(&self.state).groups.get(group.index())?.failure.clone()
+    }
+
+    /// Whether the previous engine left a group's table in the kernel.
+    pub(crate) fn has_inherited(&self, group: GroupId) -> bool {
+        lock(&self.state).inherited.contains(&group.index())
+    }
+
+    /// Installs or removes a group's table. Returns false if that is not done within `limit`.
+    pub(crate) fn set_role(&self, group: GroupId, role: DirectorRole, limit: Duration) -> bool {
+        let mut state = lock(&self.state);
+        if state.services.iter().all(|service| service.group != group.index()) {
+            return true;
+        }
+        state.groups[group.index()].role = role;
+        self.wake.set();
+        let is_pending = |state: &mut BalanceState| state.groups[group.index()].applied != role;
+        !self.applied.wait_timeout_while(state, limit, is_pending).is_ok_and(|it| it.1.timed_out())
+    }
+}

@@ -1,0 +1,83 @@
+//! The exchange with the other directors, through a section of the heartbeats.
+use super::drains::DrainCounters;
+use latido_core::balance::BalanceNote;
+use latido_core::io::NodeState;
+use latido_core::limits::VOTERS_MAX;
+use std::time::{Duration, Instant};
+
+/// Each node's state and last note, by `NodeId`.
+pub(super) type PeerNotes = [(NodeState, Option<BalanceNote>); VOTERS_MAX];
+
+/// The index and the note of each running peer that balances load.
+pub(super) fn running(peers: &PeerNotes) -> impl Iterator<Item = (usize, BalanceNote)> {
+    peers.iter().enumerate().filter_map(|(node, (state, note))| {
+        Some((node, note.filter(|_| matches!(state, NodeState::Alive | NodeState::Late))?))
+    })
+}
+
+/// What the director has learnt from its peers.
+pub(super) struct PeerExchange {
+    /// Real servers that are dead nodes: the node's index, and the hash of the address.
+    pub(super) dead_servers: Vec<(usize, u32)>,
+    /// The groups whose servers some peer reaches.
+    pub(super) served: u32,
+    /// A bit for each running peer.
+    running: u32,
+    /// Since when a peer has had other drain counters.
+    differing: Option<Instant>,
+    /// How long one sample of the counters is sent.
+    turn: Duration,
+}
+
+impl PeerExchange {
+    pub(super) fn new(interval: Duration, dead_servers: Vec<(usize, u32)>) -> PeerExchange {
+        let turn = (interval * 2).max(Duration::from_millis(100));
+        PeerExchange { dead_servers, served: 0, running: 0, differing: None, turn }
+    }
+
+    /// Reads the peers' notes. Returns whether a peer has joined.
+    pub(super) fn receive(&mut self, peers: &PeerNotes, drains: &mut DrainCounters) -> bool {
+        for (node, (state, note)) in peers.iter().enumerate() {
+            let servers = match (state, note) {
+                (NodeState::Dead, Some(note)) => &note.servers[..],
+                // It has removed its table, or is about to.
+                (NodeState::Alive | NodeState::Late | NodeState::Left, _) => &[],
+                _ => continue,
+            };
+            self.dead_servers.retain(|(known, _)| *known != node);
+            self.dead_servers.extend(servers.iter().filter(|it| **it != 0).map(|it| (node, *it)));
+        }
+        let before = std::mem::take(&mut self.running);
+        self.served = 0;
+        for (node, note) in running(peers) {
+            self.running |= 1 << node;
+            self.served |= note.served;
+            note.drains.into_iter().for_each(|counter| drains.merge(counter));
+        }
+        let digest = drains.digest();
+        let differs = running(peers).any(|(_, note)| note.drains_digest != digest);
+        self.differing = differs.then(|| self.differing.unwrap_or_else(Instant::now));
+        self.running & !before != 0
+    }
+
+    /// Completes this node's note. `own`: the hashes of its addresses that are real servers.
+    pub(super) fn note(
+        &self,
+        drains: &DrainCounters,
+        traffic: BalanceNote,
+        own: &[u32],
+    ) -> BalanceNote {
+        let turn = self.differing.map(|since| since.elapsed().div_duration_f64(self.turn) as usize);
+        BalanceNote {
+            servers: std::array::from_fn(|place| own.get(place).copied().unwrap_or(0)),
+            drains_digest: drains.digest(),
+            drains: turn.map(|turn| drains.sample(turn)).unwrap_or_default(),
+            ..traffic
+        }
+    }
+
+    /// The time until the note may change without any news.
+    pub(super) fn due(&self) -> Option<Duration> {
+        self.differing.map(|_| self.turn)
+    }
+}

@@ -1,0 +1,255 @@
+//! The state of each real server, and the table entries that follow from it. There is no I/O here.
+use super::drains::server_hashes;
+use latido_api::balance::RealServerState;
+use latido_api::checks::CheckFinding;
+use latido_config::{RealServer, VirtualService};
+use latido_messages::{Message, msg};
+use latido_platform::ipvs::{IpvsServer, IpvsService, ServiceKey, TrafficCounts};
+use std::net::SocketAddr;
+
+/// The last result of one check.
+#[derive(Clone, Default)]
+struct ServerVerdict {
+    /// After `rise` and `fall`; `None`: it has not run.
+    passes: Option<bool>,
+    /// It could not be run the last time.
+    not_run: bool,
+    message: Message,
+}
+
+/// A reason other than its checks for sending no new connections to a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Exclusion {
+    Drained,
+    /// There is a file for it in `maintenance_dir`.
+    Maintenance,
+    /// It is this node, which may still have a table and would send the packets back.
+    NodeDead(String),
+}
+
+/// A configured server.
+pub(super) struct ServerPlan {
+    /// Of its address, and of its address and port.
+    pub(super) hashes: [u32; 2],
+    verdicts: Vec<ServerVerdict>,
+    pub(super) exclusion: Option<Exclusion>,
+    /// Whether the log last showed it as down.
+    pub(super) logged_down: bool,
+}
+
+impl ServerPlan {
+    /// Whether all its checks pass; `None`: none fails, but not all have run.
+    pub(super) fn healthy(&self) -> Option<bool> {
+        let any = |passes| self.verdicts.iter().any(|verdict| verdict.passes == passes);
+        if any(Some(false)) { Some(false) } else { (!any(None)).then_some(true) }
+    }
+
+    /// Continues with the result that the previous engine had.
+    pub(super) fn inherit(&mut self, healthy: bool) {
+        self.verdicts.iter_mut().for_each(|verdict| verdict.passes = Some(healthy));
+        self.logged_down = self.healthy() == Some(false);
+    }
+
+    /// Records a result, and returns whether the check's state has changed.
+    pub(super) fn record(
+        &mut self,
+        check: usize,
+        finding: &CheckFinding,
+        message: Message,
+    ) -> bool {
+        let Some(verdict) = self.verdicts.get_mut(check) else { return false };
+        let not_run = !finding.well && finding.bad_for_ms.is_none();
+        let passes = match verdict.passes {
+            before if not_run => before,
+            // Only a server that has passed may fail `fall` times.
+            before => Some(!finding.failed && (finding.well || before == Some(true))),
+        };
+        std::mem::replace(verdict, ServerVerdict { passes, not_run, message }).passes != passes
+    }
+
+    pub(super) fn state(&self) -> RealServerState {
+        match (&self.exclusion, self.healthy()) {
+            (Some(Exclusion::Drained | Exclusion::Maintenance), _) => RealServerState::Drained,
+            (Some(Exclusion::NodeDead(_)), _) | (_, Some(false)) => RealServerState::Down,
+            (None, Some(true)) => RealServerState::Up,
+            (None, None) => RealServerState::Unchecked,
+        }
+    }
+
+    /// The reason for its state.
+    pub(super) fn why(&self) -> Message {
+        let rank = |it: &&ServerVerdict| (it.passes != Some(false), !it.not_run);
+        match (&self.exclusion, self.verdicts.iter().min_by_key(rank)) {
+            (Some(Exclusion::Maintenance), _) => msg!(balance_maintenance),
+            (Some(Exclusion::NodeDead(node)), _) => msg!(balance_node_dead, node),
+            (_, Some(it)) if it.passes != Some(true) && it.message.is_empty() => {
+                msg!(balance_no_result)
+            }
+            (_, worst) => worst.map(|it| it.message.clone()).unwrap_or_default(),
+        }
+    }
+
+    /// Whether one of its checks cannot be run.
+    pub(super) fn has_broken_check(&self) -> bool {
+        self.verdicts.iter().any(|verdict| verdict.not_run)
+    }
+}
+
+/// The kernel's servers of a service, sorted by address.
+pub(super) type KernelServers = Vec<(IpvsServer, TrafficCounts)>;
+
+/// A configured server's place in the table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum WantedEntry {
+    Present(IpvsServer),
+    /// Deleting it ends its connections, so that their clients reconnect to another server.
+    Absent(IpvsServer),
+}
+
+impl WantedEntry {
+    pub(super) fn rule(self) -> IpvsServer {
+        let (WantedEntry::Present(rule) | WantedEntry::Absent(rule)) = self;
+        rule
+    }
+}
+
+/// A configured service.
+pub(super) struct ServicePlan {
+    /// The index of its group.
+    pub(super) group: usize,
+    pub(super) servers: Vec<ServerPlan>,
+    /// Servers that had failed when a reload removed them. Their connections are not waited for.
+    pub(super) failed_and_removed: Vec<SocketAddr>,
+    pub(super) kernel: KernelServers,
+}
+
+impl ServicePlan {
+    pub(super) fn new(service: &VirtualService, group: usize) -> ServicePlan {
+        let server = |server: &RealServer| ServerPlan {
+            hashes: server_hashes(server.rule.address),
+            verdicts: vec![ServerVerdict::default(); service.check_templates(server).len()],
+            exclusion: None,
+            logged_down: false,
+        };
+        let servers = service.servers.iter().map(server).collect();
+        ServicePlan { group, servers, failed_and_removed: Vec::new(), kernel: Vec::new() }
+    }
+
+    /// Whether a server with a weight is up.
+    pub(super) fn has_server_up(&self, service: &VirtualService) -> bool {
+        let mut all = self.servers.iter().zip(&service.servers);
+        all.any(|(plan, server)| plan.state() == RealServerState::Up && server.rule.weight > 0)
+    }
+
+    /// The current weight of each server. Unchecked ones are better than none.
+    pub(super) fn weights(&self, service: &VirtualService) -> Vec<u32> {
+        use RealServerState::{Unchecked, Up};
+        let usable = if self.has_server_up(service) { Up } else { Unchecked };
+        let all = self.servers.iter().zip(&service.servers);
+        all.map(|(plan, it)| if plan.state() == usable { it.rule.weight } else { 0 }).collect()
+    }
+
+    /// The entries for the table, in the order of the file: `sh` depends on that order.
+    pub(super) fn entries(&self, service: &VirtualService) -> Vec<WantedEntry> {
+        let (rule, weights) = (&service.rule, self.weights(service));
+        // Deleting a server would change the `sh` hash of all others.
+        let keeps_failed = service.quiescent || rule.scheduler == "sh" && skips_weight_0(rule);
+        let mut entries = Vec::new();
+        for ((plan, server), weight) in self.servers.iter().zip(&service.servers).zip(&weights) {
+            let stays = match plan.healthy() {
+                _ if *weight > 0 || plan.state() == RealServerState::Up => true,
+                _ if !can_drain(rule.key) => false,
+                Some(false) => keeps_failed,
+                _ => skips_weight_0(rule) || self.connections(server.rule.address) > 0,
+            };
+            let entry = if stays { WantedEntry::Present } else { WantedEntry::Absent };
+            entries.push(entry(IpvsServer { weight: *weight, ..server.rule }));
+        }
+        let Some(fallback) = service.fallback else { return entries };
+        let same = entries.iter().position(|it| it.rule().address == fallback.address);
+        match (weights.iter().all(|weight| *weight == 0), same) {
+            (true, Some(same)) => entries[same] = WantedEntry::Present(fallback),
+            (true, None) => entries.push(WantedEntry::Present(fallback)),
+            (false, None) => {
+                entries.push(WantedEntry::Absent(IpvsServer { weight: 0, ..fallback }))
+            }
+            (false, Some(_)) => {}
+        }
+        entries
+    }
+
+    /// The open connections of its drained servers.
+    pub(super) fn draining(&self, service: &VirtualService) -> u32 {
+        let all = self.servers.iter().zip(&service.servers);
+        let drained = all.filter(|(plan, _)| plan.state() == RealServerState::Drained);
+        drained.map(|(_, server)| self.connections(server.rule.address)).sum()
+    }
+
+    fn connections(&self, address: SocketAddr) -> u32 {
+        position(&self.kernel, address).map_or(0, |at| self.kernel[at].1.active)
+    }
+}
+
+/// Finds a server among the kernel's.
+pub(super) fn position(kernel: &KernelServers, address: SocketAddr) -> Option<usize> {
+    kernel.binary_search_by_key(&address, |(rule, _)| rule.address).ok()
+}
+
+/// Without a fallback flag, a hash scheduler refuses the clients of a server of weight 0.
+pub(super) fn skips_weight_0(rule: &IpvsService) -> bool {
+    if rule.hashes_source() { rule.flags.0[0] } else { rule.scheduler != "dh" }
+}
+
+/// A steady UDP flow never ends, and stays with a server of weight 0.
+pub(super) fn can_drain(service: ServiceKey) -> bool {
+    !matches!(service, ServiceKey::Udp(_))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The weights in the table, with `-` for an absent server. The results of each server are
+    /// `+` passed, `?` one failure below `fall`, `!` failed, `n` not run, `d` drained.
+    fn table(settings: &str, results: [&str; 2]) -> String {
+        let text = format!(
+            "[[balance]]\nlisten = '10.0.0.9:53'\nservers = ['10.0.0.1', '10.0.0.2']\n{settings}"
+        );
+        let service = &latido_config::virtual_services_of(&text).expect("valid")[0];
+        let mut plan = ServicePlan::new(service, 0);
+        for (server, results) in plan.servers.iter_mut().zip(results) {
+            server.exclusion = results.contains('d').then_some(Exclusion::Drained);
+            for result in results.chars().filter(|result| *result != 'd') {
+                let (well, failed) = (result == '+', result == '!');
+                let bad_for_ms = "?!".contains(result).then_some(0);
+                let finding = CheckFinding { well, failed, bad_for_ms, ..CheckFinding::default() };
+                server.record(0, &finding, Message::default());
+            }
+        }
+        let shown = |entry| match entry {
+            WantedEntry::Present(rule) => rule.weight.to_string(),
+            WantedEntry::Absent(_) => "-".to_owned(),
+        };
+        plan.entries(service).into_iter().map(shown).collect()
+    }
+
+    #[test]
+    fn the_table_follows_checks_and_drains() {
+        for (settings, results, expected) in [
+            ("", ["", "n"], "11"),
+            ("", ["+", ""], "10"),
+            ("", ["+?", "?"], "1-"),
+            ("", ["+n", "+!n"], "1-"),
+            ("", ["+d", "!+"], "01"),
+            ("quiescent = true", ["+", "!"], "10"),
+            ("quiescent = true\nprotocol = 'udp'", ["+d", "!"], "--"),
+            ("scheduler = 'sh'", ["+", "!"], "10"),
+            ("scheduler = 'dh'", ["+", "+d"], "1-"),
+            ("fallback = '127.0.0.1'", ["+", "!"], "1--"),
+            ("fallback = '127.0.0.1'", ["+d", "!"], "0-1"),
+            ("fallback = '10.0.0.2'", ["!", "!"], "-1"),
+        ] {
+            assert_eq!(table(settings, results), expected, "{settings} {results:?}");
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! Reports, problems and log events about the virtual services.
+use super::plan::{ServerPlan, ServicePlan, position};
+use super::{BalanceState, Balancer, DirectorRole, peers};
+use latido_api::Level;
+use latido_api::balance::{
+    BalanceReport, BalanceSummary, RealServerReport, RealServerState, VirtualServiceReport,
+};
+use latido_config::VirtualService;
+use latido_messages::{Message, MessageTable, msg};
+use latido_platform::ipvs::{IpvsServer, TrafficCounts};
+use latido_platform::thread::lock;
+
+/// A message names at most this many servers, and the status this many services.
+const NAMED_MAX: usize = 4;
+/// For this long, the connections of a group without a director may continue with the next one.
+const TAKEOVER: std::time::Duration = std::time::Duration::from_secs(60);
+
+/// Some servers of a service, for one message.
+struct ServerList {
+    service: String,
+    names: String,
+    count: usize,
+    /// The reason for the state of the first.
+    why: Message,
+}
+
+fn list(
+    (plan, service): (&ServicePlan, &VirtualService),
+    wanted: fn(&ServerPlan) -> bool,
+) -> Option<ServerList> {
+    let those = plan.servers.iter().zip(&service.servers).filter(|(it, _)| wanted(it));
+    let (why, count) = (those.clone().next()?.0.why(), those.clone().count());
+    let names = Vec::from_iter(those.take(NAMED_MAX).map(|(_, it)| it.rule.address.to_string()));
+    let names = names.join(", ") + if count > NAMED_MAX { ", …" } else { "" };
+    Some(ServerList { service: service.rule.key.to_string(), names, count, why })
+}
+
+fn is_down(server: &ServerPlan) -> bool {
+    server.state() == RealServerState::Down
+}
+
+fn down(ServerList { service, names, count, why }: ServerList) -> Message {
+    msg!(balance_servers_down, service, names, count, why)
+}
+
+/// The problem, if no server of a service accepts connections.
+pub(super) fn unserved(plan: &ServicePlan, service: &VirtualService) -> Option<Message> {
+    plan.weights(service).iter().all(|weight| *weight == 0).then(|| {
+        let fallback = service.fallback.map(|it| it.address.to_string());
+        msg!(balance_no_server, service = service.rule.key.to_string(), fallback)
+    })
+}
+
+/// The servers that have failed or recovered since the last call, with their groups. Only the
+/// director logs them.
+pub(super) fn changes(
+    shared: &Balancer,
+    state: &mut BalanceState,
+) -> Vec<(Level, String, Message)> {
+    let mut events = Vec::new();
+    for (plan, service) in state.services.iter_mut().zip(&shared.config.services) {
+        let group = &state.groups[plan.group];
+        if group.applied != DirectorRole::Director {
+            continue;
+        }
+        let failed = list((plan, service), |it| is_down(it) && !it.logged_down);
+        events.extend(failed.map(|those| (Level::Warning, group.name.clone(), down(those))));
+        let back = list((plan, service), |it| it.logged_down && it.state() == RealServerState::Up);
+        events.extend(back.map(|ServerList { service, names, count, .. }| {
+            (Level::Notice, group.name.clone(), msg!(balance_servers_up, service, names, count))
+        }));
+        plan.servers.iter_mut().for_each(|server| server.logged_down = is_down(server));
+    }
+    events
+}
+
+impl Balancer {
+    fn problems(&self, state: &BalanceState) -> Vec<Message> {
+        let all = || state.services.iter().zip(&self.config.services);
+        let mut problems = state.problems.clone();
+        for failure in state.groups.iter().filter_map(|group| group.failure.as_ref()) {
+            problems.extend((!problems.contains(failure)).then(|| failure.clone()));
+        }
+        problems.extend(all().filter_map(|it| list(it, is_down)).take(NAMED_MAX).map(down));
+        let broken = all().filter_map(|it| list(it, ServerPlan::has_broken_check)).take(NAMED_MAX);
+        problems.extend(
+            broken.map(|it| msg!(balance_check_broken, service = it.service, why = it.why)),
+        );
+        problems
+    }
+
+    /// The totals and the problems, for the status.
+    pub fn summary(&self, messages: &mut MessageTable) -> BalanceSummary {
+        let state = lock(&self.state);
+        let problems = messages.add_all(&self.problems(&state));
+        let mut summary = BalanceSummary { problems, ..BalanceSummary::default() };
+        for (plan, service) in state.services.iter().zip(&self.config.services) {
+            for (server, weight) in plan.servers.iter().zip(plan.weights(service)) {
+                summary.servers += 1;
+                summary.available += u32::from(weight > 0);
+                summary.down += u32::from(is_down(server));
+                summary.drained += u32::from(server.state() == RealServerState::Drained);
+            }
+        }
+        summary
+    }
+
+    /// Every service and server. The counters are up to a second old.
+    pub fn report(&self) -> BalanceReport {
+        let (peers, mut messages) = (*lock(&self.peers), MessageTable::default());
+        let state = lock(&self.state);
+        let services = state.services.iter().zip(&self.config.services).map(|(plan, service)| {
+            let director = state.groups[plan.group].applied == DirectorRole::Director;
+            service_report((plan, service), director, &mut messages)
+        });
+        let services = services.collect();
+        let digest = state.drains.digest();
+        let behind = peers::running(&peers).filter(|(_, note)| note.drains_digest != digest);
+        let is_moving = state.services.iter().any(|it| state.directed >> it.group & 1 == 0)
+            && state.director_lost.is_some_and(|at| at.elapsed() < TAKEOVER);
+        let elsewhere =
+            peers::running(&peers).map(|(_, note)| note.draining).fold(0, u32::saturating_add);
+        let obstacles = state.groups.iter().filter_map(|group| group.obstacle.as_ref());
+        BalanceReport {
+            ok: true,
+            schema: latido_api::report::SCHEMA,
+            node: self.nodes[self.me].clone(),
+            services,
+            sync: self.config.sync.as_ref().map(|sync| sync.interface.clone()),
+            unconfirmed: behind.filter_map(|(node, _)| self.nodes.get(node).cloned()).collect(),
+            draining_elsewhere: (!is_moving).then_some(elsewhere),
+            problems: messages.add_all(obstacles.chain(&self.problems(&state))),
+            messages,
+        }
+    }
+}
+
+fn service_report(
+    (plan, service): (&ServicePlan, &VirtualService),
+    director: bool,
+    messages: &mut MessageTable,
+) -> VirtualServiceReport {
+    let mut is_listed = vec![false; plan.kernel.len()];
+    let mut servers = Vec::new();
+    for (index, entry) in plan.entries(service).into_iter().enumerate() {
+        let at = position(&plan.kernel, entry.rule().address).inspect(|at| is_listed[*at] = true);
+        // A director shows the kernel's weights, and a standby those that it would set.
+        let weight = if director { 0 } else { entry.rule().weight };
+        let absent = (IpvsServer { weight, ..entry.rule() }, TrafficCounts::default());
+        let mut report =
+            server_report(at.map_or(absent, |at| plan.kernel[at]), RealServerState::Fallback);
+        if let Some(known) = plan.servers.get(index) {
+            (report.state, report.healthy) = (known.state().into(), known.healthy());
+            report.why = messages.add(&known.why());
+        }
+        servers.push(report);
+    }
+    let removed = plan.kernel.iter().zip(is_listed).filter(|(_, is_listed)| !is_listed);
+    servers.extend(removed.map(|(entry, _)| server_report(*entry, RealServerState::Removed)));
+    VirtualServiceReport {
+        name: service.rule.key.to_string(),
+        group: service.group.clone(),
+        scheduler: service.rule.scheduler.clone(),
+        director,
+        available: plan.weights(service).into_iter().map(|weight| u32::from(weight > 0)).sum(),
+        servers,
+    }
+}
+
+fn server_report(
+    (rule, counts): (IpvsServer, TrafficCounts),
+    state: RealServerState,
+) -> RealServerReport {
+    let TrafficCounts { active, inactive, connections, bytes_in, bytes_out } = counts;
+    RealServerReport {
+        address: rule.address.to_string(),
+        method: rule.method.word().to_owned(),
+        state: state.into(),
+        healthy: None,
+        why: String::new(),
+        weight: rule.weight,
+        active,
+        inactive,
+        connections,
+        bytes_in,
+        bytes_out,
+    }
+}

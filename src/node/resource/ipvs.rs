@@ -1,0 +1,73 @@
+//! A group's part in load balancing. Wherever its `ipvs` resource is listed, the table is installed
+//! before the first resource starts and removed after the last one stops: an address without the
+//! table would reset the clients' connections.
+use super::Resources;
+use super::script::ScriptStatus;
+use super::serving::ResourceFailure;
+use super::status::ResourceHealth;
+use super::worker::Worker;
+use crate::balance::{Balancer, DirectorRole};
+use latido_api::Level;
+use latido_config::{IpvsPart, Resource, ResourceSpec};
+use latido_platform::clock;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// How long a start and a stop wait for the table.
+const START_WAIT: Duration = Duration::from_secs(5);
+const STOP_WAIT: Duration = Duration::from_millis(500);
+/// Interval at which a waiting start looks for a stop.
+const LOOK: Duration = Duration::from_millis(10);
+
+impl Resources {
+    /// Connects the workers to the load balancer. Call this before the first job.
+    pub fn balance_with(&self, balancer: Arc<Balancer>) {
+        let _ = self.shared.balancer.set(balancer);
+    }
+}
+
+fn is_ipvs(resource: &Resource) -> bool {
+    matches!(resource.kind, ResourceSpec::Ipvs(_))
+}
+
+impl Worker {
+    pub(super) fn install_table(&self) {
+        let Some(balancer) = self.shared.balancer.get() else { return };
+        let until = Instant::now() + START_WAIT;
+        while !balancer.set_role(self.id, DirectorRole::Director, LOOK) {
+            if self.slots.stop_waits() || Instant::now() >= until {
+                return;
+            }
+        }
+    }
+
+    pub(super) fn remove_table(&self) {
+        let Some(balancer) = self.shared.balancer.get() else { return };
+        // The stop must be reported before the lease ends.
+        let lease = self.shared.lease_until(self.id.index()).unwrap_or(u64::MAX);
+        let spare = Duration::from_micros(lease.saturating_sub(clock::now().micros()) / 2);
+        balancer.set_role(self.id, DirectorRole::Standby, STOP_WAIT.min(spare));
+    }
+
+    /// The table follows the other resources, so it counts in a probe only if there are none.
+    pub(super) fn probe_table(&self) -> Option<ScriptStatus> {
+        let is_there = self.shared.balancer.get().is_some_and(|it| it.has_inherited(self.id));
+        let status = if is_there { ScriptStatus::Running } else { ScriptStatus::Stopped };
+        self.group.resources.iter().all(is_ipvs).then_some(status)
+    }
+
+    /// Makes the resource fail while a service has no server. A restart would not help.
+    pub(super) fn judge_table(&mut self) {
+        let is_table = |it: &Resource| it.kind == ResourceSpec::Ipvs(IpvsPart::Table);
+        let Some(balancer) = self.shared.balancer.get().filter(|_| self.up) else { return };
+        let Some(index) = self.group.resources.iter().position(is_table) else { return };
+        let (failure, serving) = (balancer.failure_of(self.id), &mut self.watched[index].serving);
+        serving.runs = failure.is_none();
+        if let Some(why) = failure.filter(|why| serving.failure().is_none_or(|it| it.why != *why)) {
+            serving.fail(ResourceFailure { by_check: true, ..ResourceFailure::now(why.clone()) });
+            self.shared.board.explain((self.id.index(), index), &why, true);
+            self.log(Level::Error, index, &why);
+            self.board(index, ResourceHealth::Runs);
+        }
+    }
+}

@@ -1,0 +1,172 @@
+//! The kernel's connection table, and the messages of its sync daemons (version 1).
+//!
+//! The master daemon sends a connection seconds late, and never to a backup that started later.
+//! Latido fills these gaps by sending the table in the same format.
+use super::{Forwarding, ServiceKey};
+use socket2::{Domain, Socket, Type};
+use std::fs::File;
+use std::io::{self, BufRead, BufReader};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+/// Where backup daemons listen.
+const GROUP: (Ipv4Addr, u16) = (Ipv4Addr::new(224, 0, 0, 81), 8848);
+/// A message is sent when it has this many bytes; one more entry still fits an MTU of 1,280.
+const MESSAGE_BYTES: usize = 1100;
+/// After each message, so that the receiver's socket buffer does not overflow.
+const PAUSE: Duration = Duration::from_micros(200);
+/// `IP_VS_CONN_F_*`.
+const NO_OUTPUT: u32 = 0x80;
+const INACTIVE: u32 = 0x100;
+const TEMPLATE: u32 = 0x1000;
+const TCP: u8 = 6;
+const UDP: u8 = 17;
+const ESTABLISHED: u16 = 1;
+
+/// An open connection, a UDP flow, or the persistence entry of a client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct IpvsConnection {
+    /// Its destination. Only a persistence entry shows a firewall mark.
+    pub service: ServiceKey,
+    /// Its real server.
+    pub server: SocketAddr,
+    /// It came from another director.
+    pub synced: bool,
+    protocol: u8,
+    client: SocketAddr,
+    destination: SocketAddr,
+    state: u16,
+    expires_s: u32,
+}
+
+impl IpvsConnection {
+    /// Reads the table as the iterator advances.
+    ///
+    /// # Errors
+    /// IPVS is not loaded.
+    pub fn all() -> io::Result<impl Iterator<Item = IpvsConnection>> {
+        let lines = BufReader::new(File::open("/proc/thread-self/net/ip_vs_conn_sync")?).lines();
+        Ok(lines.map_while(Result::ok).filter_map(|line| IpvsConnection::parse(&line)))
+    }
+
+    /// `None` for the heading, closed connections and other protocols.
+    fn parse(line: &str) -> Option<IpvsConnection> {
+        let mut words = line.split_ascii_whitespace();
+        let protocol = words.next()?;
+        let mut address = || {
+            let (ip, port) = (words.next()?, words.next()?);
+            let ipv4 = u32::from_str_radix(ip, 16).map(|bits| IpAddr::V4(bits.into())).ok();
+            let ip = ipv4.or_else(|| ip.parse().ok())?;
+            Some(SocketAddr::new(ip, u16::from_str_radix(port, 16).ok()?))
+        };
+        let (client, destination, server) = (address()?, address()?, address()?);
+        let (protocol, service) = match (protocol, destination.ip()) {
+            ("TCP", _) => (TCP, ServiceKey::Tcp(destination)),
+            ("UDP", _) => (UDP, ServiceKey::Udp(destination)),
+            ("IP", IpAddr::V4(mark)) => (0, ServiceKey::Mark(mark.into())),
+            ("IP", IpAddr::V6(mark)) => (0, ServiceKey::Mark6((mark.to_bits() >> 96) as u32)),
+            _ => return None,
+        };
+        let state = match words.next()? {
+            "NONE" | "UDP" => 0,
+            "ESTABLISHED" | "ASSURED" => ESTABLISHED,
+            "SYN_RECV" => 3,
+            "FIN_WAIT" => 4,
+            "CLOSE_WAIT" => 7,
+            _ => return None,
+        };
+        let synced = words.next()? == "SYNC";
+        let expires_s = words.next()?.parse().ok().filter(|left| *left > 0)?;
+        let entry = IpvsConnection {
+            service,
+            server,
+            synced,
+            protocol,
+            client,
+            destination,
+            state,
+            expires_s,
+        };
+        (server.is_ipv6() == client.is_ipv6()).then_some(entry)
+    }
+
+    /// Appends `struct ip_vs_sync_v4` or `ip_vs_sync_v6`.
+    fn encode(&self, method: Forwarding, mark: u32, out: &mut Vec<u8>) {
+        let mut flags = method as u32 | if method == Forwarding::Nat { 0 } else { NO_OUTPUT };
+        if self.client.port() == 0 {
+            flags |= TEMPLATE;
+        } else if self.state != ESTABLISHED {
+            flags |= INACTIVE;
+        }
+        let (is_ipv6, ends) = (self.client.is_ipv6(), [self.client, self.destination, self.server]);
+        out.extend_from_slice(&[is_ipv6.into(), self.protocol, 0, if is_ipv6 { 72 } else { 36 }]);
+        out.extend_from_slice(&flags.to_be_bytes());
+        out.extend_from_slice(&self.state.to_be_bytes());
+        ends.iter().for_each(|end| out.extend_from_slice(&end.port().to_be_bytes()));
+        out.extend_from_slice([mark, self.expires_s].map(u32::to_be_bytes).as_flattened());
+        for end in ends {
+            match end.ip() {
+                IpAddr::V4(ip) => out.extend_from_slice(&ip.octets()),
+                IpAddr::V6(ip) => out.extend_from_slice(&ip.octets()),
+            }
+        }
+    }
+}
+
+/// A sender of sync messages.
+pub struct ConnectionSender {
+    socket: Socket,
+    id: u8,
+    entries: Vec<u8>,
+    count: u8,
+}
+
+impl ConnectionSender {
+    /// Sends to the backup daemons on an interface. `to_self`: also to this machine's.
+    ///
+    /// # Errors
+    /// The interface does not exist.
+    pub fn open(interface: &str, id: u8, to_self: bool) -> io::Result<ConnectionSender> {
+        let socket = Socket::new(Domain::IPV4, Type::DGRAM, None)?;
+        socket.bind_device(Some(interface.as_bytes()))?;
+        socket.set_multicast_loop_v4(to_self)?;
+        socket.set_write_timeout(Some(Duration::from_secs(1)))?;
+        Ok(ConnectionSender { socket, id, entries: Vec::new(), count: 0 })
+    }
+
+    /// Queues a connection of this service.
+    ///
+    /// # Errors
+    /// As for [`flush`](Self::flush).
+    pub fn add(
+        &mut self,
+        entry: &IpvsConnection,
+        service: ServiceKey,
+        method: Forwarding,
+    ) -> io::Result<()> {
+        let mark = match service {
+            ServiceKey::Mark(mark) | ServiceKey::Mark6(mark) => mark,
+            ServiceKey::Tcp(_) | ServiceKey::Udp(_) => 0,
+        };
+        entry.encode(method, mark, &mut self.entries);
+        self.count += 1;
+        if self.entries.len() < MESSAGE_BYTES { Ok(()) } else { self.flush() }
+    }
+
+    /// Sends the queued connections.
+    ///
+    /// # Errors
+    /// The interface is down, or a firewall rejects the message.
+    pub fn flush(&mut self) -> io::Result<()> {
+        const VERSION: u8 = 1;
+        if self.count > 0 {
+            let [.., high, low] = (8 + self.entries.len()).to_be_bytes();
+            let count = std::mem::take(&mut self.count);
+            let mut message = vec![0, self.id, high, low, count, VERSION, 0, 0];
+            message.append(&mut self.entries);
+            self.socket.send_to(&message, &SocketAddr::from(GROUP).into())?;
+            std::thread::sleep(PAUSE);
+        }
+        Ok(())
+    }
+}
