@@ -10,7 +10,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 /// Where backup daemons listen.
-const GROUP: (Ipv4Addr, u16) = (Ipv4Addr::new(224, 0, 0, 81), 8848);
+pub const SYNC_GROUP: (Ipv4Addr, u16) = (Ipv4Addr::new(224, 0, 0, 81), 8848);
 /// A message is sent when it has this many bytes; one more entry still fits an MTU of 1,280.
 const MESSAGE_BYTES: usize = 1100;
 /// After each message, so that the receiver's socket buffer does not overflow.
@@ -164,7 +164,7 @@ impl ConnectionSender {
             let count = std::mem::take(&mut self.count);
             let mut message = vec![0, self.id, high, low, count, VERSION, 0, 0];
             message.append(&mut self.entries);
-            self.socket.send_to(&message, &SocketAddr::from(GROUP).into())?;
+            self.socket.send_to(&message, &SocketAddr::from(SYNC_GROUP).into())?;
             std::thread::sleep(PAUSE);
         }
         Ok(())

@@ -106,14 +106,19 @@ fn complaints(
     manager: Option<FirewallManager>,
 ) -> Vec<(String, String)> {
     let mut found = Vec::new();
-    for link in &config.links {
+    let sync = config.balance.sync.as_ref().map(|sync| {
+        let (interface, (group, port)) = (sync.interface.clone(), latido_platform::ipvs::SYNC_GROUP);
+        Link::new(&sync.interface, Medium::Multicast { interface, port, group: group.into(), ttl: 1 })
+    });
+    let sync = sync.iter().map(|link| ("IPVS sync messages", link));
+    for (traffic, link) in config.links.iter().map(|link| ("heartbeats", link)).chain(sync) {
         let dropped = packets(link).into_iter().find_map(|packet| {
             tables.iter().find_map(|table| Some((table, table.dropped(&packet)?, packet.clone())))
         });
         if let Some((table, chain, packet)) = dropped {
             let way = if packet.input { "incoming" } else { "outgoing" };
             let what = format!(
-                "{way} heartbeats on {} may be dropped: no rule allows UDP port {} (chain {} of \
+                "{way} {traffic} on {} may be dropped: no rule allows UDP port {} (chain {} of \
                  {})",
                 link.name, packet.port, chain.name, table.name
             );
