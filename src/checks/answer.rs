@@ -1,6 +1,6 @@
 //! The result of a check, as text that is safe to show.
 use super::connect::Egress;
-use latido_config::format_duration;
+use latido_config::{PerlRegex, format_duration};
 use latido_messages::{Message, msg};
 use std::io;
 use std::time::{Duration, Instant};
@@ -80,6 +80,12 @@ pub(super) fn bad<T>(why: impl Into<Message>) -> Result<T, CheckError> {
 /// It could not be asked.
 pub(super) fn not_asked<T>(why: impl Into<Message>) -> Result<T, CheckError> {
     Err(CheckError::NotAsked(why.into()))
+}
+
+/// Compiles the `matches` of a check.
+pub(super) fn regex(pattern: &str) -> Result<PerlRegex, CheckError> {
+    PerlRegex::new(pattern, "")
+        .or_else(|why| not_asked(msg!(answer_bad_option, key = "matches", why)))
 }
 
 /// Text from outside, fit for a log, a terminal and a page: one line without anything that steers a

@@ -83,28 +83,31 @@ fn seconds(year: i16, month: i8, day: i8, [hour, minute, second]: [i8; 3]) -> Op
 /// While the server is silent, this is what it showed last.
 pub(super) fn of_server(
     url: &str,
+    name: Option<&str>,
     verdict: CheckVerdict,
     user: Option<&User>,
     limit: CheckLimit,
 ) -> Option<i64> {
     let target = HttpTarget::of_any(url).filter(|_| url.starts_with("https://"))?;
-    let known = lock(&READ).get(url).copied();
+    // A server may have a certificate for each name.
+    let key = format!("{url} {}", name.unwrap_or_default());
+    let known = lock(&READ).get(&key).copied();
     let before = known.and_then(|known| known.expires);
     let is_fresh = known.is_some_and(|it| it.verdict == verdict && it.at.elapsed() < READ_EVERY);
     if is_fresh || verdict == CheckVerdict::NotAsked || limit.left().is_err() {
         return before;
     }
-    let expires = read(target.site, user, limit).or(before);
+    let expires = read(target.site, name, user, limit).or(before);
     let mut all = lock(&READ);
     all.retain(|_, reading| reading.at.elapsed() < FORGET);
-    all.insert(url.to_owned(), CertificateReading { at: Instant::now(), verdict, expires });
+    all.insert(key, CertificateReading { at: Instant::now(), verdict, expires });
     expires
 }
 
 /// `curl` shows a certificate only if it accepts it, so this is a connection of its own that
 /// accepts any. Neither the login nor the path of the check goes over it.
-fn read(site: &str, user: Option<&User>, limit: CheckLimit) -> Option<i64> {
-    let mut command = curl::command(&format!("https://{site}/"), limit).ok()?;
+fn read(site: &str, name: Option<&str>, user: Option<&User>, limit: CheckLimit) -> Option<i64> {
+    let mut command = curl::command(&format!("https://{site}/"), name, limit).ok()?;
     command.args(["--insecure", "--verbose", "--head", "--output", "/dev/null"]);
     let mut output = connect::reader(CheckProcess::start(command, user, limit).ok()?);
     let mut lines = std::iter::from_fn(|| connect::line(&mut output).ok().flatten());

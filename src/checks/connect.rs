@@ -119,6 +119,11 @@ impl TimedStream {
         }
     }
 
+    /// Closes the sending side. If the connection is broken, the next read shows it.
+    pub(super) fn finish_sending(&self) {
+        let _ = self.stream.shutdown(std::net::Shutdown::Write);
+    }
+
     /// Our own end of it.
     pub(super) fn local(&self) -> IpAddr {
         self.stream.local_addr().map_or(Ipv4Addr::LOCALHOST.into(), |address| address.ip())

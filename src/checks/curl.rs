@@ -5,11 +5,15 @@ use super::http::HttpTarget;
 use std::net::{IpAddr, SocketAddr};
 use std::process::Command;
 
-/// Asks for `url` within the limit.
+/// Asks for `url` within the limit. `name` replaces its host in the `Host` header and for TLS.
 ///
 /// The name is looked up here: with a silent name server `curl` would run out of time just as with
 /// a silent web server, and the service would be restarted for it.
-pub(super) fn command(url: &str, limit: CheckLimit) -> Result<Command, CheckError> {
+pub(super) fn command(
+    url: &str,
+    name: Option<&str>,
+    limit: CheckLimit,
+) -> Result<Command, CheckError> {
     let mut command = Command::new("curl");
     // The first one: what somebody has in ~/.curlrc is not meant for this.
     command.args(["--disable", "--silent", "--http1.1"]);
@@ -23,7 +27,12 @@ pub(super) fn command(url: &str, limit: CheckLimit) -> Result<Command, CheckErro
         let found: Vec<String> = connect::find(host, port, limit)?.iter().map(written).collect();
         command.args(["--resolve", &format!("{host}:{port}:{}", found.join(","))]);
     }
-    command.args(["--max-time", &limit.left()?.as_secs_f64().to_string(), "--url", url]);
+    let mut url = url.to_owned();
+    if let (Some(name), Some(target)) = (name, HttpTarget::of_any(&url)) {
+        command.args(["--connect-to", &format!("::{}", target.with_port(target.port))]);
+        url = format!("{}://{}{name}{}", target.scheme, target.login, target.path);
+    }
+    command.args(["--max-time", &limit.left()?.as_secs_f64().to_string(), "--url", &url]);
     Ok(command)
 }
 
@@ -41,7 +50,8 @@ mod tests {
     #[test]
     fn curl_is_given_the_addresses_of_a_name() {
         let resolved = |url| {
-            let command = command(url, CheckLimit::within(Duration::from_secs(20))).expect(url);
+            let command =
+                command(url, None, CheckLimit::within(Duration::from_secs(20))).expect(url);
             let mut words = command.get_args().skip_while(|word| *word != "--resolve");
             words.nth(1).map(|word| word.to_string_lossy().into_owned())
         };

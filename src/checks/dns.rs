@@ -1,5 +1,5 @@
 //! DNS checks (RFC 1035).
-use super::answer::{CheckError, CheckLimit, CheckResult, bad, not_asked};
+use super::answer::{CheckError, CheckLimit, CheckResult, bad, not_asked, regex};
 use super::connect;
 use latido_messages::msg;
 use rustix::rand::{GetRandomFlags, getrandom};
@@ -55,11 +55,12 @@ pub fn records(
     Ok(Records { refusal, authoritative, is_empty, is_cut: cut, addresses, others })
 }
 
-/// Resolves a name; the addresses must include `wanted`.
+/// Resolves a name; the addresses must include `wanted`, and one that matches `pattern`.
 pub(super) fn ask(
     (host, port): (&str, u16),
     name: &str,
     wanted: Option<&str>,
+    pattern: Option<&str>,
     limit: CheckLimit,
 ) -> CheckResult {
     let address = match wanted.map(str::parse::<IpAddr>) {
@@ -79,7 +80,13 @@ pub(super) fn ask(
         (DnsRcode::NoError, Some(address)) if !reply.addresses.contains(&address) && !reply.cut => {
             bad(msg!(answer_not_wanted, said, wanted = address))
         }
-        (DnsRcode::NoError, _) => Ok(said),
+        (DnsRcode::NoError, _) => {
+            // A truncated response may lack the record.
+            let Some(pattern) = pattern.filter(|_| !reply.cut) else { return Ok(said) };
+            let regex = regex(pattern)?;
+            let is_found = named.iter().any(|address| regex.is_in(address.as_bytes()));
+            if is_found { Ok(said) } else { bad(msg!(answer_no_match, said, pattern)) }
+        }
         (code, _) => Err(refusal(code, name)),
     }
 }
@@ -215,6 +222,14 @@ mod tests {
         wanted: Option<&str>,
         answer: impl Fn(&[u8]) -> Vec<Vec<u8>> + Send + 'static,
     ) -> CheckResult {
+        matched(wanted, None, answer)
+    }
+
+    fn matched(
+        wanted: Option<&str>,
+        pattern: Option<&str>,
+        answer: impl Fn(&[u8]) -> Vec<Vec<u8>> + Send + 'static,
+    ) -> CheckResult {
         let server = UdpSocket::bind("127.0.0.1:0").expect("a port of loopback");
         let port = server.local_addr().expect("its address").port();
         server.set_read_timeout(Some(Duration::from_secs(10))).expect("a limit");
@@ -228,7 +243,7 @@ mod tests {
             server
         });
         let limit = CheckLimit::within(Duration::from_millis(300));
-        let answer = ask(("127.0.0.1", port), "www.example.org", wanted, limit);
+        let answer = ask(("127.0.0.1", port), "www.example.org", wanted, pattern, limit);
         serving.join().expect("no panic");
         crate::mock::english(answer)
     }
@@ -240,6 +255,9 @@ mod tests {
         assert!(asked(Some("192.0.2.7"), fine).is_ok());
         let other = asked(Some("192.0.2.8"), fine);
         assert_eq!(other, bad("www.example.org resolves to 192.0.2.7, expected 192.0.2.8"));
+        assert!(matched(None, Some(r"^192\.0\.2\.\d$"), fine).is_ok());
+        let other = matched(None, Some("example"), fine);
+        assert_eq!(other, bad("www.example.org resolves to 192.0.2.7: does not match `example`"));
         for (code, word) in [(2, "SERVFAIL"), (3, "NXDOMAIN"), (5, "REFUSED")] {
             let answer = asked(None, move |question| vec![answered(question, code)]);
             assert!(

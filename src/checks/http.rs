@@ -1,17 +1,23 @@
 //! HTTP checks. Plain HTTP is fetched directly; other URLs use the system's `curl`, because the
 //! build without the web companion supports these checks but has no TLS library.
-use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked};
+use super::answer::{CheckError, CheckLimit, CheckResult, bad, clean, not_asked, regex};
 use super::connect::{self, TimedStream};
 use super::curl;
 use super::program::CheckProcess;
+use super::redirect::HttpHop;
+use latido_config::CheckOptions;
 use latido_messages::msg;
 use latido_platform::user::User;
-use std::io::{self, BufRead, Write};
+use std::io::{self, BufRead, Read, Write};
 
 /// Maximum number of header lines in a response.
 const HEAD_MAX: usize = 256;
 /// Maximum number of body bytes searched.
 const PAGE_MAX: u64 = 8 << 20;
+/// The same for a regular expression, which needs them in memory.
+const MATCHED_MAX: usize = 1 << 20;
+/// Maximum number of redirects followed.
+const REDIRECTS_MAX: usize = 7;
 /// Exit codes of curl(1) that indicate a local problem, not a server failure: it cannot start,
 /// cannot resolve the name or finds no CA certificates.
 const OWN_TROUBLES: [&str; 5] = ["(2)", "(3)", "(5)", "(6)", "(77)"];
@@ -25,60 +31,106 @@ pub(super) struct HttpCheck<'a> {
     pub(super) verify: bool,
     /// A redirect counts as success.
     pub(super) may_redirect: bool,
+    pub(super) options: &'a CheckOptions,
+}
+
+/// The parts of a response header that matter.
+struct ResponseHead {
+    status: u16,
+    /// The status code and its text.
+    said: String,
+    length: BodyLength,
+    location: String,
 }
 
 /// Requests a page. `curl` runs as `user`.
 pub(super) fn ask(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -> CheckResult {
-    match HttpTarget::parse(page.url) {
-        Some(address) => {
-            let mut connection = TimedStream::open(address.host, address.port, limit)?;
-            connection.write_all(address.request().as_bytes()).map_err(|it| limit.judge(&it))?;
-            judge(page, &mut connect::reader(connection), limit)
+    let first = HttpHop { url: page.url.to_owned(), name: page.options.host.clone() };
+    if let Some(name) = first.name.as_ref().filter(|name| !CheckOptions::is_host(name)) {
+        return not_asked(msg!(answer_bad_option, key = "host", why = clean(name.as_bytes())));
+    }
+    let (mut next, mut count) = (None, 0);
+    loop {
+        let hop = next.as_ref().unwrap_or(&first);
+        let mut answer = connect::reader(send(page, hop, user, limit)?);
+        let head = head(&mut answer, limit)?;
+        if !page.options.follow_redirects || !matches!(head.status, 301..=303 | 307 | 308) {
+            return judge(page, head, &mut answer, limit);
         }
-        None => by_curl(page, user, limit),
+        let ResponseHead { said, location, .. } = head;
+        if count == REDIRECTS_MAX {
+            return bad(msg!(answer_redirect_loop, said, count));
+        }
+        (next, count) = (hop.redirected(&location, &first), count + 1);
+        if next.is_none() {
+            return bad(msg!(answer_redirect_invalid, said, location = clean(location.as_bytes())));
+        }
     }
 }
 
+/// Sends one request, and returns the raw response.
+fn send(
+    page: HttpCheck<'_>,
+    hop: &HttpHop,
+    user: Option<&User>,
+    limit: CheckLimit,
+) -> Result<Box<dyn Read>, CheckError> {
+    let Some(target) = HttpTarget::parse(&hop.url) else { return by_curl(page, hop, user, limit) };
+    let mut connection = TimedStream::open(target.host, target.port, limit)?;
+    let method = if page.options.head { "HEAD" } else { "GET" };
+    let request = target.request(method, hop.name.as_deref());
+    connection.write_all(request.as_bytes()).map_err(|it| limit.judge(&it))?;
+    Ok(Box::new(connection))
+}
+
 /// A parsed URL.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct HttpTarget<'a> {
+    pub(super) scheme: &'a str,
+    /// `user:password@`, or empty.
+    pub(super) login: &'a str,
     pub(super) host: &'a str,
     pub(super) port: u16,
     /// Host and port as written in the URL.
     pub(super) site: &'a str,
-    path: &'a str,
+    pub(super) path: &'a str,
 }
 
 impl HttpTarget<'_> {
     /// `None` unless the URL is plain HTTP without credentials, which would need much more code.
     fn parse(url: &str) -> Option<HttpTarget<'_>> {
-        let target = HttpTarget::of_any(url).filter(|_| url.is_ascii())?;
-        let has_login = url.strip_prefix("http://")?.split(['/', '?', '#']).next()?.contains('@');
-        (!has_login).then_some(target)
+        HttpTarget::of_any(url)
+            .filter(|it| url.is_ascii() && it.scheme == "http" && it.login.is_empty())
     }
 
-    /// Parses any `http` or `https` URL, dropping credentials.
+    /// Parses any `http` or `https` URL.
     pub(super) fn of_any(url: &str) -> Option<HttpTarget<'_>> {
         let (scheme, rest) = url.split_once("://")?;
         let rest = rest.split('#').next()?;
         let (site, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        let site = site.rsplit('@').next()?;
+        let (login, site) = site.split_at(site.rfind('@').map_or(0, |at| at + 1));
         let (host, port) = match site.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             Some((host, port)) => (host, port.strip_prefix(':')),
             None => site.split_once(':').map_or((site, None), |(host, port)| (host, Some(port))),
         };
         let usual = if scheme == "https" { 443 } else { 80 };
         let port = port.map_or(Some(usual), |port| port.parse().ok())?;
-        (!host.is_empty()).then_some(HttpTarget { host, port, site, path })
+        (!host.is_empty()).then_some(HttpTarget { scheme, login, host, port, site, path })
     }
 
-    fn request(&self) -> String {
+    /// Its host with this port, as in a URL.
+    pub(super) fn with_port(&self, port: u16) -> String {
+        let host = self.host;
+        if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+    }
+
+    fn request(&self, method: &str, name: Option<&str>) -> String {
         let root = if self.path.starts_with('/') { "" } else { "/" };
         format!(
-            "GET {root}{} HTTP/1.1\r\nHost: {}\r\nUser-Agent: latido/{}\r\nAccept: */*\r\n\
+            "{method} {root}{} HTTP/1.1\r\nHost: {}\r\nUser-Agent: latido/{}\r\nAccept: */*\r\n\
              Connection: close\r\n\r\n",
             self.path,
-            self.site,
+            name.unwrap_or(self.site),
             env!("CARGO_PKG_VERSION")
         )
     }
@@ -94,28 +146,54 @@ enum BodyLength {
     Chunked,
 }
 
-/// Reads a response and checks that it is the expected one.
-fn judge(page: HttpCheck<'_>, answer: &mut impl BufRead, limit: CheckLimit) -> CheckResult {
-    let (status, said, length) = head(answer, limit)?;
+/// Checks that the response is the expected one.
+fn judge(
+    page: HttpCheck<'_>,
+    head: ResponseHead,
+    answer: &mut impl BufRead,
+    limit: CheckLimit,
+) -> CheckResult {
+    let ResponseHead { status, said, length, .. } = head;
     match (page.status, status) {
         (Some(wanted), _) if status != wanted => return bad(msg!(answer_not_wanted, said, wanted)),
         (None, 400..) => return bad(said),
+        (None, ..200 | 300..) if page.options.follow_redirects => {
+            return bad(msg!(answer_not_wanted, said, wanted = "2xx"));
+        }
         (None, 300..) if !page.may_redirect => return bad(msg!(answer_page_redirects, said)),
         _ => {}
     }
-    let Some(part) = page.contains.filter(|part| !part.is_empty()) else { return Ok(said.into()) };
-    match find(answer, length, part.as_bytes()) {
-        Ok(true) => Ok(msg!(answer_page_contains, said, part)),
-        Ok(false) => bad(msg!(answer_page_lacks, said, part)),
-        Err(error) => Err(limit.judge(&error)),
+    let part = page.contains.unwrap_or_default();
+    let pattern = page.options.matches.as_deref().unwrap_or_default();
+    if part.is_empty() && pattern.is_empty() {
+        return Ok(said.into());
+    }
+    let length = if page.options.head { BodyLength::Bytes(0) } else { length };
+    let wanted = if pattern.is_empty() { 0 } else { MATCHED_MAX };
+    let (mut start, mut kept, mut is_found) = (Vec::new(), Vec::new(), part.is_empty());
+    let mut take = |bytes: &[u8]| {
+        start.extend_from_slice(&bytes[..bytes.len().min(wanted - start.len())]);
+        if !is_found {
+            kept.extend_from_slice(bytes);
+            is_found = kept.windows(part.len()).any(|window| window == part.as_bytes());
+            kept.drain(..kept.len().saturating_sub(part.len() - 1));
+        }
+        is_found && start.len() == wanted
+    };
+    read_body(answer, length, &mut take).map_err(|error| limit.judge(&error))?;
+    if !is_found {
+        bad(msg!(answer_page_lacks, said, part))
+    } else if pattern.is_empty() {
+        Ok(msg!(answer_page_contains, said, part))
+    } else if regex(pattern)?.is_in(&start) {
+        Ok(msg!(answer_matches, said, pattern))
+    } else {
+        bad(msg!(answer_page_no_match, said, pattern))
     }
 }
 
-/// Reads the header: status code, status text and body length.
-fn head(
-    answer: &mut impl BufRead,
-    limit: CheckLimit,
-) -> Result<(u16, String, BodyLength), CheckError> {
+/// Reads the header.
+fn head(answer: &mut impl BufRead, limit: CheckLimit) -> Result<ResponseHead, CheckError> {
     let mut line = || match connect::line(answer) {
         Ok(Some(line)) => Ok(line),
         Ok(None) => bad(msg!(answer_hung_up)),
@@ -128,7 +206,7 @@ fn head(
         let said = text.strip_prefix("HTTP/").and_then(|rest| rest.split_once(' '));
         let status = said.and_then(|(_, said)| said.get(..3)?.parse::<u16>().ok());
         let (Some((_, said)), Some(status)) = (said, status) else { return Err(no_answer(&text)) };
-        let mut length = BodyLength::Open;
+        let (mut length, mut location) = (BodyLength::Open, String::new());
         for number in 0.. {
             let field = line()?;
             let field = String::from_utf8_lossy(&field);
@@ -143,10 +221,12 @@ fn head(
                 length = BodyLength::Chunked;
             } else if name.eq_ignore_ascii_case("content-length") && length == BodyLength::Open {
                 length = value.trim().parse().map_or(BodyLength::Open, BodyLength::Bytes);
+            } else if name.eq_ignore_ascii_case("location") {
+                location = value.trim().to_owned();
             }
         }
         if !(100..200).contains(&status) || status == 101 {
-            return Ok((status, clean(said.as_bytes()), length));
+            return Ok(ResponseHead { status, said: clean(said.as_bytes()), length, location });
         }
     }
 }
@@ -163,9 +243,13 @@ fn no_answer(text: &str) -> CheckError {
     CheckError::Bad(said.into())
 }
 
-/// Whether the body contains `part`. Keeps only the length of `part` in memory between reads.
-fn find(page: &mut impl BufRead, length: BodyLength, part: &[u8]) -> io::Result<bool> {
-    let (mut kept, mut read) = (Vec::new(), 0);
+/// Passes the body to `take` piece by piece, until that returns true.
+fn read_body(
+    page: &mut impl BufRead,
+    length: BodyLength,
+    take: &mut dyn FnMut(&[u8]) -> bool,
+) -> io::Result<()> {
+    let mut read = 0;
     loop {
         let mut left = match length {
             BodyLength::Open => u64::MAX,
@@ -173,24 +257,19 @@ fn find(page: &mut impl BufRead, length: BodyLength, part: &[u8]) -> io::Result<
             BodyLength::Chunked => chunk(page)?,
         };
         if left == 0 {
-            return Ok(false);
+            return Ok(());
         }
         while left > 0 {
             let bytes = page.fill_buf()?;
             let count = bytes.len().min(usize::try_from(left).unwrap_or(usize::MAX));
-            if count == 0 || read > PAGE_MAX {
-                return Ok(false);
+            if count == 0 || read > PAGE_MAX || take(&bytes[..count]) {
+                return Ok(());
             }
-            kept.extend_from_slice(&bytes[..count]);
             page.consume(count);
             (left, read) = (left - count as u64, read + count as u64);
-            if kept.windows(part.len()).any(|window| window == part) {
-                return Ok(true);
-            }
-            kept.drain(..kept.len().saturating_sub(part.len() - 1));
         }
         if length != BodyLength::Chunked {
-            return Ok(false);
+            return Ok(());
         }
         connect::line(page)?;
     }
@@ -205,14 +284,22 @@ fn chunk(page: &mut impl BufRead) -> io::Result<u64> {
 }
 
 /// Fetches with `curl`, which passes the raw response through.
-fn by_curl(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -> CheckResult {
-    let mut command = curl::command(page.url, limit)?;
+fn by_curl(
+    page: HttpCheck<'_>,
+    hop: &HttpHop,
+    user: Option<&User>,
+    limit: CheckLimit,
+) -> Result<Box<dyn Read>, CheckError> {
+    let mut command = curl::command(&hop.url, hop.name.as_deref(), limit)?;
     command.args(["--show-error", "--include", "--raw"]);
+    if page.options.head {
+        command.arg("--head");
+    }
     if !page.verify {
         command.arg("--insecure");
     }
     match CheckProcess::start(command, user, limit) {
-        Ok(running) => judge(page, &mut connect::reader(running), limit),
+        Ok(running) => Ok(Box::new(running)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => not_asked(msg!(answer_no_curl)),
         Err(error) => not_asked(msg!(answer_cannot_run, program = "`curl`", error)),
     }
@@ -227,7 +314,9 @@ mod tests {
     fn asked(acts: &[Act], status: Option<u16>, contains: Option<&str>) -> (CheckResult, String) {
         let mock = Mock::start(acts);
         let url = format!("http://127.0.0.1:{}?a=b#c", mock.port());
-        let page = HttpCheck { url: &url, status, contains, verify: true, may_redirect: true };
+        let options = &CheckOptions::default();
+        let page =
+            HttpCheck { url: &url, status, contains, verify: true, may_redirect: true, options };
         let answer = ask(page, None, CheckLimit::within(Duration::from_millis(300)));
         (crate::mock::english(answer), mock.heard())
     }
@@ -236,10 +325,20 @@ mod tests {
     fn an_address_is_taken_apart() {
         let whole = HttpTarget::parse("http://[2001:db8::1]:8080/a?b#c");
         let site = "[2001:db8::1]:8080";
-        let known = HttpTarget { host: "2001:db8::1", port: 8080, site, path: "/a?b" };
+        let known = HttpTarget {
+            scheme: "http",
+            login: "",
+            host: "2001:db8::1",
+            port: 8080,
+            site,
+            path: "/a?b",
+        };
         assert_eq!(whole, Some(known));
         let short = HttpTarget::parse("http://web");
-        assert_eq!(short, Some(HttpTarget { host: "web", port: 80, site: "web", path: "" }));
+        assert_eq!(
+            short,
+            Some(HttpTarget { host: "web", port: 80, site: "web", path: "", ..known })
+        );
         for other in ["https://web/", "http://me:secret@web/", "http://wéb/", "http://web:x/"] {
             assert_eq!(HttpTarget::parse(other), None, "{other}");
         }

@@ -16,7 +16,9 @@ mod http;
 mod mock;
 mod ntp;
 mod program;
+mod redirect;
 mod rise_fall;
+mod tcp;
 mod transport;
 
 pub use answer::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict, plain};
@@ -27,7 +29,7 @@ pub use echo::round_trip;
 pub use rise_fall::RiseFall;
 pub use transport::{Dialogue, converse, exchange};
 
-use latido_config::{Check, Protocol, Question};
+use latido_config::{Check, CheckOptions, Protocol, Question};
 use latido_platform::user::User;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -38,7 +40,11 @@ const DNS_PORT: u16 = 53;
 /// for which nobody is named; `None`: as this process does.
 pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
     let limit = CheckLimit::within(check.timeout);
+    let options = &check.options;
     match &check.question {
+        Question::Service { protocol: Protocol::Tcp, host, port } => {
+            tcp::ask(host, *port, options, limit)
+        }
         Question::Service { protocol: Protocol::Ntp, host, port } => ntp::ask(host, *port, limit),
         Question::Service { protocol, host, port } => greeting::ask(*protocol, host, *port, limit),
         Question::Http { url, status, contains, verify } => {
@@ -50,6 +56,7 @@ pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
                     contains,
                     verify: *verify,
                     may_redirect: true,
+                    options,
                 },
                 user,
                 limit,
@@ -57,12 +64,14 @@ pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
         }
         Question::Icmp { host } => echo::ask(host, limit),
         Question::Dns { host, port, name, answer } => {
-            dns::ask((host, *port), name, answer.as_deref(), limit)
+            dns::ask((host, *port), name, answer.as_deref(), options.matches.as_deref(), limit)
         }
-        Question::Exec { command, user: None } => program::ask(command, user, limit),
+        Question::Exec { command, user: None } => {
+            program::ask(command, options.strict, user, limit)
+        }
         Question::Exec { command, user: Some(name) } => {
             let user = User::lookup(name, None).map_err(CheckError::NotAsked)?;
-            program::ask(command, Some(&user), limit)
+            program::ask(command, options.strict, Some(&user), limit)
         }
     }
 }
@@ -72,7 +81,9 @@ pub fn examine(check: &Check, user: Option<&User>) -> CheckOutcome {
     let limit = CheckLimit::within(check.timeout);
     let mut outcome = CheckOutcome::timed(|| ask(check, user));
     if let Question::Http { url, .. } = &check.question {
-        outcome.certificate_expires = certificate::of_server(url, outcome.verdict, user, limit);
+        let name = check.options.host.as_deref();
+        outcome.certificate_expires =
+            certificate::of_server(url, name, outcome.verdict, user, limit);
     }
     outcome
 }
@@ -98,6 +109,8 @@ pub fn ask_echo(machine: Ipv4Addr, limit: CheckLimit) -> CheckResult {
 /// Asks for a plain page (`http://…`) with this text in it. Who leads to another page is not well:
 /// so do those who want a login first.
 pub fn ask_page(url: &str, contains: Option<&str>, limit: CheckLimit) -> CheckResult {
-    let page = http::HttpCheck { url, status: None, contains, verify: true, may_redirect: false };
+    let options = &CheckOptions::default();
+    let page =
+        http::HttpCheck { url, status: None, contains, verify: true, may_redirect: false, options };
     http::ask(page, None, limit)
 }

@@ -67,8 +67,13 @@ impl Drop for CheckProcess {
     }
 }
 
-/// Runs a plug-in, as `user` if given. Exit codes 0 and 1 (warning) pass; all others fail.
-pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) -> CheckResult {
+/// Runs a plug-in, as `user` if given. Exit code 0 passes, and 1 (warning) unless `strict`.
+pub(super) fn ask(
+    command: &[String],
+    strict: bool,
+    user: Option<&User>,
+    limit: CheckLimit,
+) -> CheckResult {
     let Some((program, arguments)) = command.split_first() else {
         return not_asked(msg!(answer_no_program));
     };
@@ -101,7 +106,7 @@ pub(super) fn ask(command: &[String], user: Option<&User>, limit: CheckLimit) ->
     let with = |exit| if said.is_empty() { exit } else { msg!(answer_with_exit, said, exit) };
     match output.get_mut().end()? {
         ChildExit::Exited(0) => Ok(said.into()),
-        ChildExit::Exited(1) => Ok(with(msg!(answer_exit_warning))),
+        ChildExit::Exited(1) if !strict => Ok(with(msg!(answer_exit_warning))),
         ChildExit::Exited(code) => bad(with(msg!(answer_exit, code))),
         ChildExit::Signalled(signal) => bad(msg!(answer_killed, signal)),
     }
@@ -115,7 +120,7 @@ mod tests {
 
     fn asked(script: &str, limit: Duration) -> CheckResult {
         let command = ["/bin/sh", "-c", script].map(str::to_owned);
-        crate::mock::english(ask(&command, None, CheckLimit::within(limit)))
+        crate::mock::english(ask(&command, false, None, CheckLimit::within(limit)))
     }
 
     #[test]
@@ -133,7 +138,7 @@ mod tests {
         let asked_at = Instant::now();
         assert_eq!(asked("echo fine; sleep 5 &", soon).as_deref(), Ok("fine"));
         assert!(asked_at.elapsed() < Duration::from_secs(5), "whoever keeps the output open");
-        let missing = ask(&["/nowhere".to_owned()], None, CheckLimit::within(soon));
+        let missing = ask(&["/nowhere".to_owned()], false, None, CheckLimit::within(soon));
         assert!(matches!(missing, Err(CheckError::NotAsked(_))), "{missing:?}");
     }
 

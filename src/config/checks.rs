@@ -43,6 +43,21 @@ pub struct CheckOptions {
     pub strict: bool,
 }
 
+impl CheckOptions {
+    /// Whether this is a valid `host`: a name or an address, with an optional port.
+    pub fn is_host(text: &str) -> bool {
+        let with_port = text.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
+        let name = with_port.map_or(text, |(name, _)| name);
+        match name.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+            Some(address) => address.parse::<std::net::Ipv6Addr>().is_ok(),
+            None => {
+                let is_allowed = |c: u8| c.is_ascii_alphanumeric() || b"-._".contains(&c);
+                (1..=254).contains(&name.len()) && name.bytes().all(is_allowed)
+            }
+        }
+    }
+}
+
 /// What is asked, and whom.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Question {
@@ -173,7 +188,7 @@ impl Check {
                 *port = number.filter(|_| *port == 0).unwrap_or(*port);
             }
             Question::Icmp { host } => fill(host, name),
-            Question::Http { url, .. } if name.parse::<std::net::Ipv6Addr>().is_ok() => {
+            Question::Http { url, .. } if name.contains(':') => {
                 *url = url.replace("[{host}]", EACH_HOST);
                 fill(url, &format!("[{name}]"));
             }

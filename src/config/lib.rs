@@ -35,6 +35,7 @@ mod panel;
 mod programs;
 mod raw;
 mod references;
+mod regex;
 mod replace;
 mod resource_kinds;
 mod rotation;
@@ -91,6 +92,7 @@ pub use outline::{
 pub use panel::{Panel, Wire};
 pub use programs::Program;
 pub use references::References;
+pub use regex::PerlRegex;
 pub use replace::{Durability, NewFile, directory, replace_file};
 pub use resource_kinds::drbd_condition;
 pub use resource_kinds::{Mount, Ocf, Route, RunSpec};

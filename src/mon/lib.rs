@@ -25,7 +25,6 @@ mod listen;
 mod monitors;
 mod now;
 mod output;
-mod pattern;
 mod peers;
 mod placement;
 mod scheduler;

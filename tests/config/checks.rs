@@ -26,3 +26,25 @@ fn an_ssh_server_that_is_asked_too_often_is_warned_of() {
         assert_eq!(said(&loaded).contains("PerSourcePenaltyExemptList"), warns, "{kind} {every}");
     }
 }
+
+#[test]
+fn invalid_and_contradictory_options_are_refused() {
+    for (check, message) in [
+        ("tcp = 'a:1', matches = '(open'", "not a valid regular expression"),
+        ("http = 'a', matches = '(?=a)'", "look-around"),
+        (r#"http = 'a', host = "a\r\nCookie: b""#, "not a valid host name"),
+        ("http = 'a', host = 'b@c/d'", "not a valid host name"),
+        ("http = 'a', head = true, contains = 'b'", "`contains` needs the page"),
+        ("http = 'a', head = true, matches = 'b'", "`matches` needs the page"),
+        ("http = 'a', follow_redirects = true, status = 302", "expects a redirect"),
+        ("smtp = 'a', send = 'b'", "does not apply to smtp"),
+    ] {
+        let loaded = with(&format!("{{ {check} }}"));
+        let found = find(&loaded, message);
+        assert!(found.is_error() && found.line > 0 && !found.cure.is_empty(), "{check}");
+    }
+    for pattern in r"(?i)^a[\s\S]*?b$ (?:a|b){2,3}\b [^]a-z[:digit:]\w-] \/\-\_\@ a}] ñ|".split(' ')
+    {
+        good(&with(&format!("{{ http = 'a', host = '[::1]:81', matches = '{pattern}' }}")));
+    }
+}

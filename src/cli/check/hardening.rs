@@ -44,6 +44,7 @@ enum UnitNeed {
     Read(PathBuf),
     Write(PathBuf),
     Device(PathBuf),
+    WholeProc,
 }
 
 /// The output of `systemctl show`.
@@ -139,6 +140,10 @@ fn features(config: &NodeConfig) -> Vec<(String, String, Vec<UnitNeed>)> {
         needs.extend(config.syncs.iter().flat_map(|sync| sync.paths.iter().cloned().map(Write)));
         add("[[sync]]", "[[sync]]: no file is copied", needs);
     }
+    if config.balance.is_used() {
+        let needs = vec![Off("ProtectKernelTunables"), UnitNeed::WholeProc];
+        add("[[balance]]", "load balancing, which sets net.ipv4.vs.* and reads /proc/net", needs);
+    }
     let (sends_mail, programs) = programs(config);
     if sends_mail {
         let spools = SPOOLS.iter().map(|name| Path::new("/var/spool").join(name));
@@ -187,7 +192,7 @@ fn programs(config: &NodeConfig) -> (bool, Vec<String>) {
     }
     let plan = super::super::mon::plan(config);
     let resources = config.groups.iter().flat_map(|group| &group.resources);
-    let checks = resources.flat_map(|resource| &resource.checks);
+    let checks = resources.flat_map(|resource| &resource.checks).chain(config.balance.checks());
     for check in checks.chain(plan.services().filter_map(|(_, service)| service.check.as_ref())) {
         if let Question::Exec { command, .. } = &check.question {
             programs.extend(command.first().cloned());
@@ -246,6 +251,9 @@ impl UnitSettings {
                 let name = path.display();
                 lines.extend(self.protects(path).then(|| format!("ReadWritePaths=\"-{name}\"")));
                 lines
+            }
+            UnitNeed::WholeProc => {
+                line(self.values("ProcSubset").eq(["pid"]), "ProcSubset=all".to_owned())
             }
             UnitNeed::Device(path) => {
                 line(!self.allows(path), format!("DeviceAllow={} rw", path.display()))

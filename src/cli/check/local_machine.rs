@@ -105,6 +105,7 @@ pub(in crate::cli) fn look(
     }
     found.extend(serial::missing(config));
     found.extend(programs::missing(config));
+    found.extend(programs::of_real_servers(config));
     found.extend(programs::untrusted(config));
     found.extend(super::hardening::look(config));
     found.extend(sync::look(config));

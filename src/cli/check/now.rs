@@ -1,21 +1,23 @@
-//! `latido check --now`: runs every check once, at the same time, from this process.
+//! `latido check --now`: runs every check once, in parallel, from this process.
 use crate::cli::show;
 use latido_checks::companion::{CheckError, CheckResult, ask};
 use latido_config::{Check, ConfigSource, Loaded, format_duration};
-use latido_messages::msg;
 use latido_platform::sort::SharedSort;
 use latido_platform::thread;
 use latido_platform::user::User;
 use std::fmt::Write as _;
 use std::process::ExitCode;
 use std::sync::mpsc::channel;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 const STACK: usize = 256 << 10;
+/// Checks that run at the same time. They must fit into the usual limit of 1,024 open files.
+const AT_ONCE: usize = 128;
 
 /// A check with its result and duration.
 struct TimedCheck {
-    /// The group and the resource.
+    /// The group and the resource; for a real server also its address.
     name: String,
     check: Check,
     answer: CheckResult,
@@ -37,6 +39,12 @@ pub(super) fn run(read: &[(ConfigSource, Loaded)], json: bool) -> ExitCode {
                 checks.extend(resource.checks.iter().map(named));
             }
         }
+        for service in &config.balance.services {
+            for server in &service.servers {
+                let name = format!("{}/balance {}", service.group, server.rule.address);
+                checks.extend(service.checks_of(server).into_iter().map(|it| (name.clone(), it)));
+            }
+        }
     }
     let asked = ask_all(checks);
     let printed = show(&if json { in_json(&asked) } else { text(&asked) });
@@ -50,22 +58,18 @@ fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
     let is_root = rustix::process::geteuid().is_root();
     let user = if is_root { User::without_rights().ok() } else { None };
     let (sender, answers) = channel();
-    for (place, (name, check)) in checks.into_iter().enumerate() {
-        let (to, user) = (sender.clone(), user.clone());
-        let (asked_name, asked_check) = (name.clone(), check.clone());
-        let question = move || {
-            let begun = Instant::now();
-            let answer = ask(&asked_check, user.as_ref());
-            let asked =
-                TimedCheck { name: asked_name, check: asked_check, answer, took: begun.elapsed() };
-            _ = to.send((place, asked));
-        };
-        if let Err(error) = thread::start("check", STACK, question) {
-            let answer = Err(CheckError::NotAsked(msg!(answer_no_thread, error)));
-            _ = sender.send((place, TimedCheck { name, check, answer, took: Duration::ZERO }));
-        }
-    }
-    drop(sender);
+    let threads = checks.len().min(AT_ONCE);
+    let queue = Arc::new(Mutex::new(checks.into_iter().enumerate()));
+    let work = move || loop {
+        let Some((place, (name, check))) = thread::lock(&queue).next() else { break };
+        let begun = Instant::now();
+        let answer = ask(&check, user.as_ref());
+        _ = sender.send((place, TimedCheck { name, check, answer, took: begun.elapsed() }));
+    };
+    // If a thread cannot start, the others do its work.
+    (1..threads).for_each(|_| _ = thread::start("check", STACK, work.clone()));
+    work();
+    drop(work);
     let mut asked: Vec<(usize, TimedCheck)> = answers.into_iter().collect();
     asked.shared_sort_by_key(|(place, _)| *place);
     asked.into_iter().map(|(_, asked)| asked).collect()

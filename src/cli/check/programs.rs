@@ -2,6 +2,8 @@
 use super::local_machine::HostFinding;
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{NodeConfig, Question};
+use latido_messages::msg;
+use latido_node::resource::server_check_obstacle;
 use latido_platform::permissions::{reject_untrusted, reject_untrusted_command, untrusted_in_path};
 use latido_platform::sort::CollectTree;
 use latido_platform::user::User;
@@ -46,6 +48,32 @@ pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
             let path = program.command.first().map_or("", String::as_str);
             let cure = "create the user or choose another, or the program cannot start";
             found.push(HostFinding::warning(user, format!("{path}: {why}"), cure));
+        }
+    }
+    found
+}
+
+/// Warns about checks of real servers that cannot run here.
+pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<HostFinding> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let has_curl = std::env::split_paths(&path).any(|dir| dir.join("curl").is_file());
+    let mut found: Vec<HostFinding> = Vec::new();
+    for check in config.balance.checks() {
+        let (word, why) = match &check.question {
+            Question::Exec { command, user } => (
+                command.first().map_or("", String::as_str),
+                server_check_obstacle(command, user.as_deref()),
+            ),
+            Question::Http { url, .. } if !has_curl && url.starts_with("https:") => {
+                ("https", Some(msg!(answer_no_curl)))
+            }
+            _ => continue,
+        };
+        let Some(why) = why else { continue };
+        let message = format!("real servers cannot be checked: {why}");
+        if !found.iter().any(|known| known.message == message) {
+            let fix = "repair this node or correct the check; otherwise failed servers stay in use";
+            found.push(HostFinding::warning(word, message, fix));
         }
     }
     found

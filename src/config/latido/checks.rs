@@ -3,7 +3,7 @@ use super::super::balance::server_check;
 use super::super::checks::EACH_PORT;
 use super::super::diagnostic::{Diagnostics, Located};
 use super::super::monitor::EACH_HOST;
-use super::super::{Check, CheckOptions, Protocol, Question, values};
+use super::super::{Check, CheckOptions, PerlRegex, Protocol, Question, values};
 use super::table::TomlTable;
 use std::time::Duration;
 use toml::de::DeValue;
@@ -93,6 +93,7 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
         CheckSubject::Resource | CheckSubject::Watch => Check::new(question),
     };
     check.options = options(table, report);
+    validate_options(&check, table, report);
     for (key, place) in [("every", &mut check.every), ("timeout", &mut check.timeout)] {
         let Some(span) = table.duration(key, report) else { continue };
         if span.value < Duration::from_millis(100) || span.value > Duration::from_secs(86_400) {
@@ -120,6 +121,30 @@ fn options(table: &TomlTable, report: &mut Diagnostics) -> CheckOptions {
     let [head, follow_redirects, strict] =
         ["head", "follow_redirects", "strict"].map(|key| table.boolean(key, report) == Some(true));
     CheckOptions { matches, send, host, head, follow_redirects, strict }
+}
+
+fn validate_options(check: &Check, table: &TomlTable, report: &mut Diagnostics) {
+    let options = &check.options;
+    if let Some(Err(why)) = options.matches.as_ref().map(|it| PerlRegex::new(it, "")) {
+        let message = format!("`matches` is not a valid regular expression: {why}");
+        let fix = r"use single quotes and escape special characters: `matches = 'OK \(\d+\)'`";
+        report.error(table.at("matches"), message, fix);
+    }
+    let Question::Http { status, .. } = &check.question else { return };
+    if options.host.as_ref().is_some_and(|host| !CheckOptions::is_host(host)) {
+        let fix = "write an ASCII name with an optional port: `host = \"www.example.org\"`";
+        report.error(table.at("host"), "`host` is not a valid host name", fix);
+    }
+    for key in ["contains", "matches"] {
+        if options.head && table.has(key) {
+            let message = format!("`{key}` needs the page, but a HEAD request returns none");
+            report.error(table.at(key), message, format!("remove `head` or `{key}`"));
+        }
+    }
+    if options.follow_redirects && matches!(status, Some(301..=303 | 307 | 308)) {
+        let message = "`status` expects a redirect, but redirects are followed";
+        report.error(table.at("status"), message, "remove `follow_redirects` or `status`");
+    }
 }
 
 fn question(

@@ -4,11 +4,11 @@ pub(super) mod commands;
 mod lists;
 
 use super::listen;
-use super::pattern::PerlRegex;
 use super::trap::TrapFilter;
 use super::watcher::{Watcher, say};
 use commands::MonSession;
 use latido_api::watched::at_socket;
+use latido_config::PerlRegex;
 use latido_config::monitor::{MON_PORT, MonSettings};
 use latido_messages::msg;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -61,7 +61,7 @@ pub(super) fn serve_network(watcher: &Arc<Watcher>) {
 fn is_allowed(patterns: Option<&str>, from: IpAddr) -> bool {
     let fits = |pattern: &str| {
         let dots = pattern.replace("\\.", ".").replace('.', "\\.");
-        let regex = PerlRegex::new(&format!("^({dots})$"), "");
+        let regex = PerlRegex::new(&format!("^({dots})$"), "").ok();
         regex.is_some_and(|it| it.is_in(from.to_string().as_bytes()))
     };
     patterns.is_none_or(|patterns| patterns.split_whitespace().any(fits))

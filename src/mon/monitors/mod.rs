@@ -10,7 +10,7 @@ mod snmp;
 use super::scheduler::RunResult;
 use latido_checks::CheckVerdict;
 use latido_checks::{CheckError, CheckLimit, CheckResult};
-use latido_config::monitor::{BuiltinCall, EACH_HOST, MonitorKind, Service, words};
+use latido_config::monitor::{BuiltinCall, MonitorKind, Service, words};
 use latido_config::{Check, Question};
 use latido_messages::Message;
 use latido_messages::msg;
@@ -116,7 +116,7 @@ fn by_builtin(call: &BuiltinCall, subjects: &[String], measures: &CheckMeasures)
 
 /// Whether a check is asked of each host.
 pub(super) fn is_for_each(check: &Check) -> bool {
-    check.question != for_host(check, "").question
+    check.question != check.for_host("", None).question
 }
 
 /// `user`: whom a program runs as for which nobody is named.
@@ -124,23 +124,9 @@ pub(super) fn by_check(check: &Check, hosts: &[String], user: Option<&User>) -> 
     let alone = [check.question.text()];
     let subjects = if is_for_each(check) { hosts } else { &alone };
     let measures = CheckMeasures::default();
-    let ask = |host: &str| measures.ask(&for_host(check, host), user);
+    let ask = |host: &str| measures.ask(&check.for_host(host, None), user);
     let answers = if is_for_each(check) { each_host(hosts, &ask) } else { each(subjects, &ask) };
     measures.add_to(sum_up(subjects, &answers))
-}
-
-fn for_host(check: &Check, name: &str) -> Check {
-    let mut check = check.clone();
-    match &mut check.question {
-        Question::Service { host, .. } | Question::Icmp { host } | Question::Dns { host, .. } => {
-            *host = host.replace(EACH_HOST, name);
-        }
-        Question::Http { url, .. } => *url = url.replace(EACH_HOST, &in_url(name)),
-        Question::Exec { command, .. } => {
-            command.iter_mut().for_each(|word| *word = word.replace(EACH_HOST, name));
-        }
-    }
-    check
 }
 
 /// An IPv6 address stands in brackets.

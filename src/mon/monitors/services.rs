@@ -1,8 +1,8 @@
 //! Per-host monitors for pages, greetings, prompts and echoes.
-use super::super::pattern::PerlRegex;
 use super::super::service_state::one_line;
 use super::{CheckMeasures, bad, dialogues, in_url};
 use latido_checks::{CheckError, CheckLimit, CheckResult, Dialogue};
+use latido_config::PerlRegex;
 use latido_config::monitor::{Builtin, MonitorKind};
 use latido_config::{Check, Protocol, Question, format_duration};
 use latido_messages::Message;
@@ -58,7 +58,7 @@ pub(super) fn ask(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> Ch
 
 fn compile(pattern: &str, flags: &str) -> Result<PerlRegex, CheckError> {
     let none = || CheckError::NotAsked(msg!(monitor_bad_pattern, pattern));
-    PerlRegex::new(pattern, flags).ok_or_else(none)
+    PerlRegex::new(pattern, flags).map_err(|_| none())
 }
 
 fn status((mut talk, request): (Dialogue, &[u8])) -> CheckResult {

@@ -60,7 +60,7 @@ pub use preflight::{
     find_own_address, missing, own_address, processes_of, refuse_own, started_at_boot,
 };
 pub use promotable::Roles;
-pub use readiness::{Inspection, Obstacle, obstacles};
+pub use readiness::{Inspection, Obstacle, obstacles, server_check_obstacle};
 pub use recover::RepeatedFailure;
 pub use route::remove_stale as remove_stale_routes;
 pub use serving::CheckAnswer;

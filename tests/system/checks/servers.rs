@@ -61,3 +61,79 @@ fn postscreen_is_waited_for_and_named() {
     let hasty = ["BAD", "10.77.0.1:25", "postscreen"];
     until_answered(&scene(checks, POSTFIX), &[["OK", "127.0.0.1:25", "mail.test"], hasty]);
 }
+
+/// Only the name `web.test` gets the site, and only over TLS with that server name.
+const NGINX: &str = r#"openssl req -x509 -newkey ed25519 -nodes -subj /CN=web.test -keyout key -out cert
+cat > nginx.conf <<'END'
+pid nginx.pid; events {}
+http { access_log off; ssl_certificate cert; ssl_certificate_key key;
+  server { listen 81; listen 443 ssl; ssl_reject_handshake on; return 404; }
+  server { listen 81; listen 443 ssl; server_name web.test;
+    location / { return 200 "$scheme load 17\n"; }
+    location /head { if ($request_method = HEAD) { return 200 page; } return 405; }
+    location /old { return 301 http://web.test/secure; }
+    location /secure { return 302 https://web.test/; }
+    location /loop { absolute_redirect off; return 307 /loop; }
+    location /cached { return 304; }
+} }
+END
+/usr/sbin/nginx -p "$PWD" -c nginx.conf -e error.log"#;
+
+#[test]
+fn nginx_is_checked_by_name_with_patterns_and_redirects() {
+    let (mut checks, mut expected) = (String::new(), Vec::new());
+    for site in ["http://127.0.0.1:81", "https://localhost"] {
+        for (path, options, verdict, text) in [
+            ("/a", r"contains = 'load', matches = ' \d+$'", "OK ", "200 OK, matches"),
+            ("/b", "matches = '^load'", "BAD", "does not match `^load`"),
+            ("/c", "contains = 'idle', matches = 'load'", "BAD", "does not contain `idle`"),
+            ("/head", "head = true", "OK ", "200 OK"),
+            ("/secure", "follow_redirects = true, matches = '^https'", "OK ", "OK, matches"),
+            ("/loop", "follow_redirects = true", "BAD", "more than 7 redirects"),
+            ("/cached", "follow_redirects = true", "BAD", "expected 2xx"),
+        ] {
+            let url = format!("{site}{path}");
+            checks +=
+                &format!("{{ http = '{url}', host = 'web.test', verify = false, {options} }},");
+            expected.push((verdict, url, text));
+        }
+    }
+    checks += r#"{ http = "127.0.0.1:81/old", host = "web.test", verify = false, follow_redirects = true },
+        { http = "127.0.0.1:81/unnamed" }, { exec = ["/bin/false"], strict = true },
+        { tcp = "127.0.0.1:81", send = "GET / HTTP/1.0\r\n\r\n", matches = "^Server: nginx" }"#;
+    let mut expected = Vec::from_iter(expected.iter().map(|(a, url, b)| [*a, url.as_str(), *b]));
+    expected.extend([
+        ["OK ", "/old", "200 OK"],
+        ["BAD", "/unnamed", "404"],
+        ["BAD", "/bin/false", "exit code 1"],
+        ["OK ", "tcp 127", "matches"],
+    ]);
+    until_answered(&scene(&checks, NGINX), &expected);
+}
+
+#[test]
+fn latido_check_covers_the_checks_of_real_servers() {
+    let scene = Scene::pair();
+    let servers = (0..1998).map(|it| format!("'10.77.0.1:{}',", 2000 + it)).collect::<String>();
+    scene.toml(&format!(
+        "{PAIR}resources = [{{ address = '10.77.0.100/24', interface = 'eth0' }}]
+[[balance]]
+listen = '10.77.0.100:80'
+method = 'nat'
+servers = [{servers}
+  {{ address = '10.77.0.2:1', check = {{ exec = ['/nowhere', '{{host}}'] }} }},
+  {{ address = '10.77.0.2:2', check = {{ https = '{{host}}' }} }}]
+"
+    ));
+    let [option, path] = scene.config_args("pi");
+    let pi = scene.lab.node("pi");
+    let (exit, text) = pi.run([PROGRAM, "check", "--now", &option, &path], SOON).expect("it ends");
+    assert_eq!((exit, text.lines().count()), (Exit::Code(1), 2000), "{text}");
+    assert!(text.starts_with("BAD       web/balance 10.77.0.1:2000  tcp 10.77.0.1:2000"), "{text}");
+    let without_curl = ["env", "PATH=/nowhere", PROGRAM, "check", &option, &path];
+    let (_, text) = pi.run(without_curl, SOON).expect("it ends");
+    for missing in ["/nowhere", "`curl`"] {
+        let warns = |line: &str| line.contains("cannot be checked") && line.contains(missing);
+        assert!(text.lines().any(warns), "{text}");
+    }
+}

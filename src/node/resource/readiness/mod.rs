@@ -52,6 +52,12 @@ pub fn obstacles(group: &GroupConfig, all: &[GroupConfig], how: Inspection) -> V
     found
 }
 
+/// Why the program of a real server's check cannot run. It must not depend on any resource, because
+/// standbys run it too.
+pub fn server_check_obstacle(command: &[String], user: Option<&str>) -> Option<Message> {
+    programs::check(command, user, &EarlierResources::default()).err()
+}
+
 fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection) -> Readiness {
     match (&resource.kind, how) {
         (ResourceSpec::Mount(mount), _) => storage::mount(mount, earlier, how),

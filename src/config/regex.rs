@@ -1,27 +1,29 @@
-//! Regular expressions that match as Perl's do. The configuration leaves those that would not to
-//! mon's own monitors.
+//! Regular expressions in Perl's syntax, for checks and for the built-in monitors.
 use regex_lite::{Regex, RegexBuilder};
 
 /// A compiled regular expression.
-pub(super) struct PerlRegex(Regex);
+pub struct PerlRegex(Regex);
 
 impl PerlRegex {
-    /// `None`: it is invalid. Of Perl's `flags`, `i` and `s` count.
-    pub(super) fn new(pattern: &str, flags: &str) -> Option<PerlRegex> {
+    /// Of Perl's `flags`, `i` and `s` count.
+    ///
+    /// # Errors
+    /// Why the pattern is invalid or unsupported.
+    pub fn new(pattern: &str, flags: &str) -> Result<PerlRegex, String> {
         let mut builder = RegexBuilder::new(&bytewise(pattern.as_bytes()));
         builder.case_insensitive(flags.contains('i')).dot_matches_new_line(flags.contains('s'));
-        builder.build().ok().map(PerlRegex)
+        builder.build().map(PerlRegex).map_err(|error| error.to_string())
     }
 
     /// Whether it is found anywhere in a text.
-    pub(super) fn is_in(&self, text: &[u8]) -> bool {
+    pub fn is_in(&self, text: &[u8]) -> bool {
         let text = bytewise(text);
         // Perl's `$` also matches before a final newline.
         self.0.is_match(&text) || text.strip_suffix('\n').is_some_and(|text| self.0.is_match(text))
     }
 }
 
-/// A character for each byte: mon's monitors do not decode what they read.
+/// A character for each byte: responses are not decoded.
 fn bytewise(bytes: &[u8]) -> String {
     bytes.iter().copied().map(char::from).collect()
 }
@@ -46,6 +48,6 @@ mod tests {
             let regex = PerlRegex::new(pattern, flags).expect(pattern);
             assert_eq!(regex.is_in(text.as_bytes()), found, "{pattern}");
         }
-        assert!(PerlRegex::new("(open", "").is_none());
+        assert!(PerlRegex::new("(open", "").is_err());
     }
 }
