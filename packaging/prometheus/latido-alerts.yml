@@ -92,6 +92,13 @@ groups:
         annotations:
           summary: "The watched service {{ $labels.watch }}/{{ $labels.service }} is failing"
           description: "Run `latido monitor list` for the cause."
+      - alert: LatidoRealServersDown
+        expr: count by (group, service) (min by (group, service, server) (latido_balance_server_up unless latido_balance_server_drained == 1) == 0)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Real servers of {{ $labels.service }} are down: {{ $value }}"
+          description: "Run `latido balance status` on each node for the cause."
       - alert: LatidoProblem
         expr: latido_problems > 0
         for: 15m

@@ -13,8 +13,8 @@ use tokio::sync::{Mutex, mpsc};
 
 /// The engine answers within two seconds, even if it hangs.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Longest line of an answer, in bytes.
-const LINE_MAX: u64 = 1 << 20;
+/// Longest line of an answer, in bytes: enough for a report on 2,000 real servers.
+const LINE_MAX: u64 = 4 << 20;
 
 /// Who asks; one question at a time.
 pub(super) struct EngineClient {

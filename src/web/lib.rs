@@ -13,6 +13,7 @@
 //!            page, metrics ◄───┼───► notify ──► mail, webhooks, brokers, programs
 //!                              └───► names ──► DNS providers
 //! ```
+mod balance;
 mod body;
 mod clock;
 mod commands;

@@ -1,4 +1,5 @@
 //! Metrics in the Prometheus format. docs/metrics.md lists them all.
+mod balance;
 mod services;
 
 use super::state::WebState;
@@ -99,6 +100,8 @@ pub(super) async fn text(desk: &WebState, open: bool) -> String {
         files(&mut figures, report);
         uplinks(&mut figures, report);
         served(&mut figures, desk, report);
+        let balance = super::balance::report(desk).await;
+        balance::write(&mut figures, balance.as_ref().map_or(&[], |it| &it.services));
     }
     figures.family(
         "latido_desk_up",

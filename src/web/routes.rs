@@ -5,7 +5,7 @@ use super::page::{self, FormAction, WatchFilter, WatchesPage};
 use super::proxy::RequestOrigin;
 use super::state::WebState;
 use super::view::View;
-use super::{commands, exchange, metrics, watches};
+use super::{balance, commands, exchange, metrics, watches};
 use http_body_util::{BodyExt, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::header::{
@@ -163,7 +163,8 @@ impl WebRequest<'_> {
             _ if self.must_log_in() => self.go("/login"),
             "/" => {
                 self.desk.refresh().await;
-                self.html(StatusCode::OK, page::whole(&self.view(), self.language))
+                let view = View { balance: balance::report(self.desk).await, ..self.view() };
+                self.html(StatusCode::OK, page::whole(&view, self.language))
             }
             "/watches" if self.desk.known.watches => {
                 let (view, known) = (self.view(), watches::look(self.desk).await);
@@ -237,7 +238,10 @@ impl WebRequest<'_> {
                 }
                 let view = view(&desk, session.as_ref());
                 let part = match &filter {
-                    None => page::part(&view, language),
+                    None => page::part(
+                        &View { balance: balance::report(&desk).await, ..view },
+                        language,
+                    ),
                     Some(filter) => {
                         let known = watches::look(&desk).await;
                         WatchesPage { view: &view, known: &known, filter }.part(language)

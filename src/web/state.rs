@@ -1,5 +1,6 @@
 //! The web companion's state: of this node from its engine, of the others from their web
 //! companions.
+use super::balance::BalanceCache;
 use super::ddns::DdnsState;
 use super::engine::EngineClient;
 use super::engine_requests;
@@ -69,6 +70,7 @@ pub(super) struct WebState {
     pub(super) names: DdnsState,
     /// How the watched services were a moment ago.
     pub(super) watches: OverviewCache,
+    pub(super) balance: BalanceCache,
     /// Lets people in.
     pub(super) door: Authenticator,
     /// Sessions that were ended, on any node.
@@ -152,6 +154,7 @@ impl WebState {
             notices,
             names,
             watches: OverviewCache::default(),
+            balance: BalanceCache::default(),
             door,
             users,
             certificate: PageCertificate::default(),

@@ -1,5 +1,6 @@
 //! Everything that a page shows, gathered at one moment.
 use super::state::WebState;
+use latido_api::balance::BalanceReport;
 use latido_api::history::{Availability, Day, Objective, Record, Span, availability};
 use latido_api::report::Report;
 use latido_messages::Message;
@@ -32,6 +33,8 @@ pub(super) struct View {
     pub(super) age: Duration,
     /// When each group got its health, in seconds since 1970: the same from report to report.
     pub(super) health_since: BTreeMap<String, f64>,
+    /// The real servers; only for the main page.
+    pub(super) balance: Option<Arc<BalanceReport>>,
     /// The other nodes.
     pub(super) others: Vec<PeerView>,
     /// The last events of all nodes, newest first.

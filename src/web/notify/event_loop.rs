@@ -40,6 +40,7 @@ const RECIPIENT_PAUSES: [u64; 7] = [10, 60, 300, 600, 900, 1800, 3600];
 pub(in super::super) async fn run(desk: Arc<WebState>) {
     let notices = &desk.notices;
     notices.ways.iter().for_each(|way| start(&desk, way));
+    tokio::spawn(super::real_servers::run(desk.clone()));
     let mut events = desk.events();
     let (started, mut kept) = (Instant::now(), StateSaver::default());
     loop {

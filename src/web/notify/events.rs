@@ -1,5 +1,6 @@
 //! The effect of each kind of event on notifications. Outages are handled in a separate module.
 use super::incident::{EventClass, EventWeight, IncidentEvent};
+use super::real_servers::{self, DOWN, UP};
 use latido_api::history::Record;
 use latido_platform::sort::SharedSort;
 
@@ -80,6 +81,7 @@ pub(super) fn effects(record: &Record) -> Vec<Effect> {
         "notified" if cause == "certificate" => {
             vec![Moment(format!("certificate:{}", record.node), event(&own(), Node, Serious))]
         }
+        "notified" if [DOWN, UP].contains(&cause) => vec![real_servers::effect(record)],
         // The watch's alert period has already decided to notify, and also controls repeats.
         "watch" => {
             let subject = format!("watch:{}", record.peer.as_deref().unwrap_or_default());

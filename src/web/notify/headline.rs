@@ -3,6 +3,7 @@ use super::incident::Incident;
 use super::message::{Importance, seconds};
 use super::outage::OutageFacts;
 use super::pending::IncidentUpdate;
+use super::real_servers;
 use super::snapshot::ServingSnapshot;
 use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
@@ -17,6 +18,7 @@ pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance,
         (_, Some(facts)) => outage(part, facts, scene),
         ("node", _) => node(part, name, scene),
         ("group", _) => group(incident, name, scene),
+        (real_servers::KIND, _) => real_servers::headline(incident),
         ("link", _) => {
             let (ends, link) = name.split_once('/').unwrap_or(("", name));
             msg!(notify_link, link, ends = Vec::from_iter(ends.split(' ')), over)

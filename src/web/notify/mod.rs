@@ -17,6 +17,7 @@ mod mqtt;
 mod outage;
 mod pending;
 mod program;
+mod real_servers;
 mod retained;
 mod sender_election;
 mod snapshot;

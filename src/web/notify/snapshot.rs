@@ -86,6 +86,9 @@ impl StatusView<'_> {
         match incident.kind() {
             ("node", name) => self.node(name).is_some(),
             ("group", name) => self.group(name).is_some(),
+            (super::real_servers::KIND, name) => {
+                self.group(name).is_some() && self.0.balance.is_some()
+            }
             // Links of two other nodes are theirs.
             ("link", name) if name.split([' ', '/']).any(|end| end == self.0.node) => {
                 let own = name.split_once('/').map_or("", |(_, link)| link);

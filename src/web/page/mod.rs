@@ -13,6 +13,7 @@ macro_rules! say {
 }
 
 mod availability;
+mod balance;
 mod certificates;
 mod chart;
 mod conditions;
@@ -143,6 +144,7 @@ fn content(view: &View, language: Language, groups: &[GroupView], verdict: &Head
         (verdict::section(view, language, groups, verdict))
         (groups::section(view, language, groups))
         div.nodes {
+            (balance::section(view, language))
             @if let Some(status) = &view.status {
                 (network::section(view, language, groups, status))
             }

@@ -3,6 +3,7 @@
 use super::{FormAction, WatchFilter, WatchesPage};
 use crate::view::{GroupUptime, PeerView, View};
 use latido_api::ConditionReport;
+use latido_api::balance::{BalanceReport, RealServerReport, VirtualServiceReport};
 use latido_api::health::{HealthReport, HealthState};
 use latido_api::history::{Objective, Record, RecordTerm};
 use latido_api::report::{
@@ -32,6 +33,7 @@ pub(super) fn all() -> Vec<(&'static str, View)> {
         ("logged-in", logged_in()),
         ("first-day", first_day()),
         ("eight", eight(8)),
+        ("balance", balanced(3)),
     ]
 }
 
@@ -393,6 +395,38 @@ pub(super) fn logged_in() -> View {
         open: vec![("link eth1".into(), "link eth1 broadcast is down on pi".into())],
         ..view(own, vec![other], &history())
     }
+}
+
+/// Real servers in every state, after `up` healthy ones; and a service of the other director.
+pub(super) fn balanced(up: usize) -> View {
+    let mut report = BalanceReport { node: "pi".into(), ..BalanceReport::default() };
+    let refused = report.messages.add(&msg!(answer_refused));
+    let states = std::iter::repeat_n("up", up).chain([
+        "drained",
+        "down",
+        "unchecked",
+        "fallback",
+        "removed",
+    ]);
+    let server = |(number, state): (usize, &str)| RealServerReport {
+        address: format!("[2001:db8::{}]:25", number + 31),
+        state: state.into(),
+        why: if state == "down" { refused.clone() } else { String::new() },
+        weight: (state == "up").into(),
+        active: if ["up", "drained", "removed"].contains(&state) { 17 } else { 0 },
+        ..RealServerReport::default()
+    };
+    let service = |name: &str, group: &str, count| VirtualServiceReport {
+        name: name.into(),
+        group: group.into(),
+        director: group == "mail",
+        available: up as u32,
+        servers: states.clone().enumerate().map(server).take(count).collect(),
+        ..VirtualServiceReport::default()
+    };
+    report.services =
+        vec![service("fwmark6 7", "web", up), service("tcp [2001:db8::21]:25", "mail", up + 5)];
+    View { balance: Some(Arc::new(report)), ..well() }
 }
 
 /// Nothing has happened yet, and there is one node.

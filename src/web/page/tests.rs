@@ -280,3 +280,22 @@ fn watched_services_stand_in_minotaurs_order_and_can_be_filtered() {
     assert!(page(&[]).contains("recovered") && !page(&[("hours", "1")]).contains("recovered"));
     assert!(page(&[]).contains("href=\"http://www.lan/\"") && !page(&[]).contains("javascript:"));
 }
+
+#[test]
+fn of_a_thousand_real_servers_the_failed_one_comes_first() {
+    let view = samples::balanced(997);
+    let page = whole(&view, English);
+    assert!(page.len() + STYLE.len() + SCRIPT.len() < WHOLE_MAX, "{}", page.len());
+    let text = shown(&page);
+    let (director, standby) = text.split_once("fwmark6 7").expect("both services");
+    for part in [
+        "Servers available: 997 of 1000. [2001:db8::1029]:25 down: connection refused",
+        "drained Weight 0. Connections: 17 active",
+        "And 938 more: see latido balance status",
+    ] {
+        assert!(director.contains(part), "{part}: {director}");
+    }
+    assert!(standby.contains("pi is not the director") && !standby.contains("17 active"));
+    assert!(whole(&view, Spanish).contains("caído: conexión rechazada"));
+    assert!(!whole(&samples::well(), English).contains("Load balancing"));
+}

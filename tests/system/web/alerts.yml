@@ -120,3 +120,25 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 11m
         exp_samples: []
+  - name: two real servers fail; one recovers, and the other is drained
+    interval: 1m
+    input_series:
+      - series: 'latido_engine_up{instance="pi"}'
+        values: 1x30
+      - series: 'latido_balance_server_up{instance="pi",group="web",service="fwmark 7",server="a"}'
+        values: 0x9 1x20
+      - series: 'latido_balance_server_up{instance="pi",group="web",service="fwmark 7",server="b"}'
+        values: 0x30
+      - series: 'latido_balance_server_drained{instance="pi",group="web",service="fwmark 7",server="b"}'
+        values: 0x9 1x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="LatidoRealServersDown"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples: []

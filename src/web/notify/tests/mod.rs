@@ -1,5 +1,6 @@
 //! Tests with two web companions and a simulated clock: which one notifies of what, and how often.
 mod outages;
+mod real_servers;
 
 use super::super::http::HttpError;
 use super::channels::NotifyChannel;

@@ -1,0 +1,33 @@
+//! The engine's report on load balancing. It can be large, so it is fetched only on demand.
+use super::state::WebState;
+use latido_api::balance::{BalanceReport, RealServerReport, RealServerState};
+use latido_api::{ControlRequest, Order};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::Mutex;
+
+/// Minimum time between two requests to the engine.
+const FRESH: Duration = Duration::from_secs(1);
+/// A hung engine must not stall an open page, which reconnects after 3 s.
+const TIMEOUT: Duration = Duration::from_millis(1500);
+
+/// The last result, and its time.
+#[derive(Default)]
+pub(super) struct BalanceCache(Mutex<Option<(Option<Arc<BalanceReport>>, Instant)>>);
+
+/// `None`: there is no load balancing, or the engine does not respond.
+pub(super) async fn report(desk: &WebState) -> Option<Arc<BalanceReport>> {
+    desk.status()?.0.balance.as_ref()?;
+    let mut cached = desk.balance.0.lock().await;
+    if cached.as_ref().is_none_or(|(_, at)| at.elapsed() >= FRESH) {
+        let request = ControlRequest::of(Order::Balance);
+        let report = tokio::time::timeout(TIMEOUT, desk.engine.ask(&request)).await;
+        *cached = Some((report.ok().and_then(Result::ok).map(Arc::new), Instant::now()));
+    }
+    cached.as_ref()?.0.clone()
+}
+
+/// Whether it is among the `servers` of the configuration.
+pub(super) fn is_configured(server: &RealServerReport) -> bool {
+    !matches!(server.state.known(), Some(RealServerState::Fallback | RealServerState::Removed))
+}
