@@ -9,7 +9,7 @@ page-balance-standby = { $node } is not the director: it checks the servers, but
 page-balance-state = { $state ->
         [up] up
         [down] down
-        [unchecked] not checked
+        [unchecked] unchecked
         [drained] drained
         [removed] removed
         [fallback] fallback, not in use

@@ -7,11 +7,11 @@ page-balance-servers = { $more ->
     }
 page-balance-standby = { $node } no es el director: comprueba los servidores, pero no cuenta las conexiones.
 page-balance-state = { $state ->
-        [up] funciona
+        [up] activo
         [down] caído
-        [unchecked] sin comprobar
+        [unchecked] sin probar
         [drained] drenado
-        [removed] eliminado
+        [removed] retirado
         [fallback] de reserva, sin usar
         [serving] de reserva, en uso
        *[other] { $state }

@@ -142,9 +142,8 @@ fn content(view: &View, language: Language, groups: &[GroupView], verdict: &Head
     html! {
         (top(view, language, "/"))
         (verdict::section(view, language, groups, verdict))
-        (groups::section(view, language, groups))
+        div { (groups::section(view, language, groups)) (balance::section(view, language)) }
         div.nodes {
-            (balance::section(view, language))
             @if let Some(status) = &view.status {
                 (network::section(view, language, groups, status))
             }

@@ -3,7 +3,7 @@
 use super::{FormAction, WatchFilter, WatchesPage};
 use crate::view::{GroupUptime, PeerView, View};
 use latido_api::ConditionReport;
-use latido_api::balance::{BalanceReport, RealServerReport, VirtualServiceReport};
+use latido_api::balance::{BalanceReport, BalanceSummary, RealServerReport, VirtualServiceReport};
 use latido_api::health::{HealthReport, HealthState};
 use latido_api::history::{Objective, Record, RecordTerm};
 use latido_api::report::{
@@ -426,7 +426,12 @@ pub(super) fn balanced(up: usize) -> View {
     };
     report.services =
         vec![service("fwmark6 7", "web", up), service("tcp [2001:db8::21]:25", "mail", up + 5)];
-    View { balance: Some(Arc::new(report)), ..well() }
+    let (mut own, service) = (self::report("pi"), &report.services[1]);
+    let (names, why) = (&service.servers[up + 1].address, msg!(answer_refused));
+    let down = msg!(balance_servers_down, service = service.name, names, count = 1, why);
+    let problems = vec![own.messages.add(&down)];
+    own.balance = Some(BalanceSummary { problems, ..BalanceSummary::default() });
+    View { balance: Some(Arc::new(report)), status: Some(Arc::new(own)), ..well() }
 }
 
 /// Nothing has happened yet, and there is one node.
