@@ -57,7 +57,11 @@ prefer = ["pi", "laptop"]
 resources = [
   { mount = "/mnt", device = "none", type = "tmpfs" },
   { script = "/etc/site/web" },
+  { address = "10.88.0.100/24", interface = "eth0" },
 ]
+[[balance]]
+listen = "10.88.0.100:80"
+servers = ["10.88.0.9"]
 [[link]]
 serial = "/dev/ttymxc0"
 baud = 115200
@@ -189,6 +193,7 @@ fn check_names_what_the_hardening_breaks() {
     let lasting = ["breaks mount /mnt", "may break /etc/site/web"];
     let fixable = [
         "breaks the device /dev/ttymxc0",
+        "breaks load balancing",
         "breaks writing to /srv",
         "breaks mail via `sendmail`",
         "breaks reading /home/notify",
