@@ -2,7 +2,7 @@
 use super::super::diagnostic::{At, Diagnostics};
 use super::super::raw::{Raw, RawGroup, RawResource};
 use super::super::suggest::did_you_mean;
-use super::super::{Medium, Monitoring, ResourceSpec, files, name_hash};
+use super::super::{Check, Medium, Monitoring, ResourceSpec, files, name_hash};
 use super::{BalanceConfig, ConnectionSync, IpvsPart, SERVERS_MAX, SERVICES_MAX, VirtualService};
 use latido_platform::ipvs::{Forwarding, IpvsServer, ServiceKey};
 use std::path::{Path, PathBuf};
@@ -189,10 +189,10 @@ fn check_servers(written: &RawVirtualService, report: &mut Diagnostics) {
         if service.servers[..index].iter().any(|other| other.rule.address == address) {
             report.error(*at, format!("server {address} appears twice"), "list it once");
         }
-        let mut checks = service.check_templates(server).iter();
-        if address.port() == 0 && checks.any(|check| check.question.text().contains("{port}")) {
+        let needs_port = |check: &Check| check.for_host("", Some(1)) != check.for_host("", None);
+        if address.port() == 0 && service.check_templates(server).iter().any(needs_port) {
             let message = format!("server {} has no port for its check", address.ip());
-            report.error(*at, message, "name the port in the check");
+            report.error(*at, message, "name the port in the check (ldirectord.cf: `checkport`)");
         }
     }
 }
