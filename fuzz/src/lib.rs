@@ -62,6 +62,11 @@ pub fn lsyncd(data: &[u8]) {
     bodies::lsyncd(data)
 }
 
+/// Any bytes as `ldirectord.cf`.
+pub fn ldirectord_cf(data: &[u8]) {
+    bodies::ldirectord_cf(data)
+}
+
 /// Any bytes as mon's `mon.cf` and `auth.cf`.
 pub fn mon_cf(data: &[u8]) {
     bodies::mon_cf(data)

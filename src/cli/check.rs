@@ -75,6 +75,10 @@ pub struct CheckArgs {
     /// Check a mon.cf and its auth.cf instead
     #[arg(long, value_name = "FILE", conflicts_with_all = ["config", "ha_dir", "incron", "lsyncd"])]
     pub mon: Option<PathBuf>,
+    /// Check an ldirectord.cf instead
+    #[arg(long, value_name = "FILE")]
+    #[arg(conflicts_with_all = ["config", "ha_dir", "incron", "lsyncd", "mon", "now"])]
+    pub ldirectord: Option<PathBuf>,
     /// With --ha-dir: check as for `latido run --prefer-scripts`
     #[arg(long, requires = "ha_dir")]
     pub prefer_scripts: bool,
@@ -244,6 +248,9 @@ fn check_as(sources: Vec<ConfigSource>, node: Option<&str>) -> ConfigCheck {
 pub fn run(args: CheckArgs) -> ExitCode {
     if let Some(path) = &args.mon {
         return super::mon::check(path, args.json);
+    }
+    if let Some(path) = &args.ldirectord {
+        return super::ldirectord::check(path, args.json);
     }
     let copiers = super::copiers::files(&args.incron, &args.lsyncd);
     if !copiers.is_empty() {

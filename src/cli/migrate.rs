@@ -1,5 +1,5 @@
-//! `latido migrate`: conversion of Heartbeat's files to a `latido.toml`, and of incron, lsyncd and
-//! mon configurations to sections of one.
+//! `latido migrate`: conversion of Heartbeat's files to a `latido.toml`, and of incron, lsyncd, mon
+//! and ldirectord configurations to sections of one.
 pub use crate::released::program::cli_migrate::*;
 
 use super::keygen;
@@ -10,7 +10,7 @@ use latido_config::{
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// Convert a Heartbeat, incron, lsyncd or mon configuration to latido.toml format and print it.
+/// Convert a Heartbeat, incron, lsyncd, mon or ldirectord configuration to latido.toml format.
 #[derive(clap::Args, Debug)]
 pub struct MigrateArgs {
     /// The Heartbeat directory (ha.cf, haresources, authkeys); default /etc/ha.d
@@ -38,7 +38,12 @@ pub struct MigrateArgs {
     /// Convert a mon.cf to `[monitor]` and `[[watch]]` tables instead
     #[arg(long, value_name = "FILE", conflicts_with_all = ["ha_dir", "keys", "incron", "lsyncd"])]
     pub mon: Option<PathBuf>,
-    /// With --incron or --lsyncd: the group whose owner has the authoritative files
+    /// Convert an ldirectord.cf to `[[balance]]` tables instead
+    #[arg(long, value_name = "FILE")]
+    #[arg(conflicts_with_all = ["ha_dir", "keys", "incron", "lsyncd", "mon"])]
+    pub ldirectord: Option<PathBuf>,
+    /// With --incron or --lsyncd: the group whose owner has the authoritative files. With
+    /// --ldirectord: the group whose owner is the director
     #[arg(long, value_name = "NAME", conflicts_with = "ha_dir")]
     pub group: Option<String>,
 }
@@ -47,6 +52,9 @@ pub struct MigrateArgs {
 pub fn run(args: MigrateArgs) -> ExitCode {
     if let Some(path) = &args.mon {
         return super::mon::migrate(path);
+    }
+    if let Some(path) = &args.ldirectord {
+        return super::ldirectord::migrate(path, args.group.as_deref());
     }
     let copiers = super::copiers::files(&args.incron, &args.lsyncd);
     if !copiers.is_empty() {
@@ -59,6 +67,7 @@ pub fn run(args: MigrateArgs) -> ExitCode {
         eprintln!("latido: {} has errors: correct them first", dir.display());
         return ExitCode::FAILURE;
     };
+    loaded.config.iter().for_each(super::ldirectord::suggest_built_in);
     let keys = loaded.config.as_ref().map(|config| &config.keys).filter(|keys| keys.authenticated);
     match (keys, &args.keys) {
         (Some(keys), Some(path)) => {

@@ -22,6 +22,7 @@ mod image;
 mod init;
 mod key;
 pub mod keygen;
+mod ldirectord;
 mod link;
 mod maintenance;
 pub mod migrate;

@@ -28,21 +28,32 @@ pub(super) fn check(path: &Path, json: bool) -> ExitCode {
     let errors = found.iter().filter(|found| found.is_error()).count();
     let text = if json {
         let services = plan.services().map(|(watch, it)| format!("{}/{}", watch.name, it.name));
-        let file = serde_json::json!({
-            "source": path.to_string_lossy(),
-            "kind": "mon",
-            "ok": errors == 0,
-            "services": services.collect::<Vec<_>>(),
-            "diagnostics": found.iter().map(Diagnostic::json).collect::<Vec<_>>(),
-        });
-        let all = serde_json::json!({ "schema": 1, "ok": errors == 0, "configurations": [file] });
-        format!("{all:#}\n")
+        file_json(path, "mon", services.collect(), &found)
     } else {
         let styled = colours(&std::io::stdout());
         let said: String = found.iter().map(|found| found.render(styled) + "\n\n").collect();
         said + &lines(&plan, auth.as_ref()) + &verdict(path, &found)
     };
     if super::show(&text) && errors == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// The output of `latido check --json` for a file of another program.
+pub(super) fn file_json(
+    path: &Path,
+    kind: &str,
+    services: Vec<String>,
+    found: &[Diagnostic],
+) -> String {
+    let ok = !found.iter().any(Diagnostic::is_error);
+    let file = serde_json::json!({
+        "source": path.to_string_lossy(),
+        "kind": kind,
+        "ok": ok,
+        "services": services,
+        "diagnostics": found.iter().map(Diagnostic::json).collect::<Vec<_>>(),
+    });
+    let all = serde_json::json!({ "schema": 1, "ok": ok, "configurations": [file] });
+    format!("{all:#}\n")
 }
 
 /// `latido migrate --mon`: the tables go to stdout, everything else to stderr.

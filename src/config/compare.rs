@@ -104,7 +104,9 @@ pub fn describe(resource: &Resource) -> String {
 /// file may still use the script.
 fn compared(resource: &Resource) -> String {
     match &resource.replaces {
-        Some(script) => with_limits(resource, format!("script {script}")),
+        Some(script) => {
+            with_limits(resource, format!("{} {script}", super::digest::replaced_kind(resource)))
+        }
         None => describe(resource),
     }
 }

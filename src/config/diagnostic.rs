@@ -268,6 +268,34 @@ impl Diagnostics {
         self.add((Severity::Warning, true), at, message, cure.into());
     }
 
+    /// A warning that is kept however many there are.
+    pub(super) fn essential_warning(&mut self, at: At, message: &str, cure: &str) {
+        let others = std::mem::take(&mut self.items);
+        self.warning(at, message, cure);
+        self.items.extend(others);
+    }
+
+    /// Removes the warnings about exactly this place.
+    pub(super) fn withdraw_warnings(&mut self, at: At) {
+        self.items.retain(|(place, found)| *place != at || found.is_error());
+    }
+
+    /// The numbers of files and errors so far, for [`Self::confine_errors`].
+    pub(super) fn progress(&self) -> (usize, usize) {
+        (self.files.len(), self.errors)
+    }
+
+    /// Turns the errors in the files registered since [`Self::progress`] into warnings with
+    /// [`Diagnostic::stops_group`]. Returns whether there were any.
+    pub(super) fn confine_errors(&mut self, (files, errors): (usize, usize)) -> bool {
+        for (at, found) in &mut self.items {
+            if at.file >= files && found.is_error() {
+                (found.severity, found.stops_group) = (Severity::Warning, true);
+            }
+        }
+        std::mem::replace(&mut self.errors, errors) > errors
+    }
+
     /// How many errors there are so far.
     pub(super) fn errors(&self) -> usize {
         self.errors

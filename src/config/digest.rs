@@ -227,7 +227,9 @@ fn what(resource: &Resource) -> (String, u64) {
     const ADDRESS_LIMIT: u64 = 5;
     const SERVICE_LIMIT: u64 = 60;
     match &resource.kind {
-        _ if resource.replaces.is_some() => (format!("script {}", resource.name), SERVICE_LIMIT),
+        _ if resource.replaces.is_some() => {
+            (format!("{} {}", replaced_kind(resource), resource.name), SERVICE_LIMIT)
+        }
         ResourceSpec::Address(one) => (address(one), ADDRESS_LIMIT),
         ResourceSpec::Service { name, .. } => (format!("service {name}"), SERVICE_LIMIT),
         ResourceSpec::Script { script, args, .. } => {
@@ -244,6 +246,13 @@ fn what(resource: &Resource) -> (String, u64) {
         ResourceSpec::Source(address) => (format!("source {address}"), ADDRESS_LIMIT),
         ResourceSpec::Ipvs(part) => (format!("ipvs {}", part.word()), ADDRESS_LIMIT),
     }
+}
+
+/// What a resource with `replaces` is on a node that does not replace it. In haresources, a name
+/// without arguments is a service.
+pub(super) fn replaced_kind(resource: &Resource) -> &'static str {
+    let is_bare = matches!(resource.kind, ResourceSpec::Ipvs(_)) && !resource.name.contains("::");
+    if is_bare { "service" } else { "script" }
 }
 
 fn resource(resource: &Resource) -> String {

@@ -125,7 +125,7 @@ pub fn group_setting(what: &str) -> Option<(&str, &str)> {
 /// releases: it never changes.
 pub fn identity(resource: &Resource) -> String {
     if let Some(script) = &resource.replaces {
-        return format!("script {}", script.replace("::", " "));
+        return format!("{} {}", super::digest::replaced_kind(resource), script.replace("::", " "));
     }
     match &resource.kind {
         ResourceSpec::Address(address) => address.address.to_string(),

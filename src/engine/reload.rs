@@ -64,6 +64,7 @@ impl Reload {
             self.config = now;
         }
         let loaded = latido_config::load_as(&self.options.source, self.options.node.as_deref());
+        let loaded = loaded.for_reload(&self.config);
         latido_config::log_all(&loaded.diagnostics);
         let Some(new) = loaded.config else {
             let error = |found: &&latido_config::Diagnostic| {

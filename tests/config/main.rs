@@ -1,6 +1,7 @@
 //! Real-world configurations, and the mistakes that can be made in them.
 
 mod addresses;
+mod balance;
 mod characters;
 mod checks;
 mod commands;
@@ -10,6 +11,8 @@ mod fencing;
 mod fixtures;
 mod hardware;
 mod heartbeat;
+mod ldirectord;
+mod ldirectord_resources;
 mod per_node;
 mod properties;
 mod providers;

@@ -297,7 +297,7 @@ const MANUAL: [&str; 9] = [
 ];
 
 #[track_caller]
-fn is_written_whole(dir: &Dir, loaded: &Loaded) {
+pub(crate) fn is_written_whole(dir: &Dir, loaded: &Loaded) {
     let config = good(loaded);
     let keys = dir.write("written.keys", key_file(&config.keys));
     let written = migrate_with_keys(config, &keys);

@@ -13,6 +13,7 @@ fn fuzz_kept_files() {
     kept("authkeys", bodies::authkeys);
     kept("incron", bodies::incron);
     kept("lsyncd", bodies::lsyncd);
+    kept("ldirectord_cf", bodies::ldirectord_cf);
     kept("mon_cf", bodies::mon_cf);
 }
 
@@ -66,6 +67,11 @@ proptest! {
     #[test]
     fn fuzz_incron(data in text("incron")) {
         bodies::incron(&data);
+    }
+
+    #[test]
+    fn fuzz_ldirectord_cf(data in text("ldirectord_cf")) {
+        bodies::ldirectord_cf(&data);
     }
 
     #[test]

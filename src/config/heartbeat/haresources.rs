@@ -437,7 +437,7 @@ fn is_unit(name: &str) -> bool {
     UNIT_DIRS.iter().any(|dir| Path::new(dir).join(&unit).exists())
 }
 
-fn is_service(name: &str, scripts: &Scripts) -> bool {
+pub(super) fn is_service(name: &str, scripts: &Scripts) -> bool {
     !name.contains('/') && (scripts.has(name) || is_unit(name))
 }
 

@@ -7,6 +7,7 @@ pub(super) mod authkeys;
 mod directives;
 mod hacf;
 mod haresources;
+mod load_balancing;
 mod media;
 mod references;
 mod script_replacements;
@@ -48,7 +49,7 @@ pub(super) fn read(
         "write the same file on both nodes: `node address service…`, one line for each group";
     let resources = files::text(report, &dir.join("haresources"), Syntax::Words, cure);
     let scripts = Scripts::of(dir, source.prefers_scripts());
-    let groups = match &resources {
+    let mut groups = match &resources {
         Some((file, text)) => haresources::parse(text, *file, &hacf, &scripts, report),
         None => Vec::new(),
     };
@@ -58,6 +59,8 @@ pub(super) fn read(
         KeyRing::Is(path) => authkeys::read(path, &cluster, report),
         KeyRing::Elsewhere => Some(unauthenticated()),
     };
+    let balance =
+        load_balancing::replace(&mut groups, dir, (&hacf, At::file(file)), &scripts, report);
     let timing = timing(&hacf, At::file(file), report);
     let errors = report.errors();
     let watchdog = watchdog(&hacf, timing.dead.value);
@@ -89,7 +92,7 @@ pub(super) fn read(
         desk: super::WebConfig::default(),
         syncs: Vec::new(),
         uplinks: Vec::new(),
-        balance: Default::default(),
+        balance,
         monitor: super::monitor::MonPlan::default(),
         programs: hacf.programs,
         environment: hacf.environment,

@@ -28,7 +28,7 @@ pub(super) struct Scripts {
     /// Where scripts are searched, in this order.
     pub(super) dirs: Vec<PathBuf>,
     /// Always run a script if it exists.
-    preferred: bool,
+    pub(super) preferred: bool,
     agents: PathBuf,
 }
 

@@ -68,6 +68,24 @@ pub(crate) fn mon_cf(data: &[u8]) {
     });
 }
 
+/// Parses arbitrary bytes as `ldirectord.cf`, without DNS. The result must survive a round trip
+/// through `latido.toml`, the format in which a daemon saves its configuration.
+pub(crate) fn ldirectord_cf(data: &[u8]) {
+    with_scratch(|dir| {
+        let path = dir.write("ldirectord.cf", data);
+        let lookup = |name: &str, _| vec![[10, 0, 0, name.len() as u8].into()];
+        let (balance, found) = latido_config::read_ldirectord_cf(&path, lookup);
+        assert!(found.iter().all(|one| !one.render(true).is_empty() && !one.cure.is_empty()));
+        assert_eq!(balance.is_none(), found.iter().any(|one| one.is_error()), "{found:?}");
+        let Some(mut balance) = balance else { return };
+        balance.services.iter_mut().for_each(|service| service.group = "ftp".to_owned());
+        dir.write("keys", KEYS);
+        let text = [TOML, balance.tables().as_bytes()].concat();
+        let loaded = load(&ConfigSource::Latido(dir.write("latido.toml", &text)));
+        assert_eq!(loaded.config.map(|it| it.balance), Some(balance), "{:?}", loaded.diagnostics);
+    });
+}
+
 /// Checks that the imported settings can be written to a configuration file and read back.
 fn copier(copier: Copier, data: &[u8]) {
     with_scratch(|dir| {

@@ -14,7 +14,7 @@ mod witness;
 
 pub(crate) use cluster::cluster;
 pub(crate) use files::{
-    authkeys, ha_cf, haresources, incron, key_file, latido_toml, lsyncd, mon_cf,
+    authkeys, ha_cf, haresources, incron, key_file, latido_toml, ldirectord_cf, lsyncd, mon_cf,
 };
 pub(crate) use flight::flight;
 pub(crate) use frame::frame;

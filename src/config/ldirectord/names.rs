@@ -1,0 +1,134 @@
+//! Host and port names in `ldirectord.cf`.
+use super::super::diagnostic::{At, Diagnostics};
+use super::super::{files, values};
+use latido_platform::thread;
+use std::io::{Read, Write};
+use std::net::{IpAddr, ToSocketAddrs};
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+/// For all names together. During a reload, the daemon answers no other command.
+const LOOKUP_TIME: Duration = Duration::from_secs(3);
+const LOOKUP_STACK: usize = 256 << 10;
+/// The values of `service` and their ports, in the format of services(5).
+const SERVICES: &str = "ftp 21\nsmtp 25 mail\ndns 53 domain\nhttp 80 www\npop 110 pop3 pop-3\n\
+    nntp 119\nimap 143 imap2\nldap 389\nhttps 443\nsubmission 587\nldaps 636\nimaps 993\n\
+    pops 995 pop3s\noracle 1521\nradius 1812\nhttp_proxy 3128 squid\nmysql 3306\nsip 5060\n\
+    pgsql 5432 postgresql postgres";
+/// More ports for machines without /etc/services.
+const OTHER_PORTS: &str = "ftp-data 20\nssh 22\ntelnet 23\ntftp 69\nntp 123\nsmtps 465 ssmtp \
+    submissions\nsyslog 514\nradius-acct 1813\nredis 6379\nhttp-alt 8080 webcache";
+
+/// Returns the addresses of a host name within the given time, or none.
+pub type HostLookup = fn(&str, Duration) -> Vec<IpAddr>;
+
+/// The [`HostLookup`] that uses /etc/hosts and DNS.
+pub fn system_lookup(name: &str, limit: Duration) -> Vec<IpAddr> {
+    let (name, mut text) = (name.to_owned(), String::new());
+    // getaddrinfo(3) has no timeout. A socket pair takes less code than another type of channel.
+    let read = UnixStream::pair().and_then(|(mut ours, mut theirs)| {
+        ours.set_read_timeout(Some(limit))?;
+        thread::start("lookup", LOOKUP_STACK, move || {
+            for address in (&*name, 0).to_socket_addrs().into_iter().flatten() {
+                // This fails only after the reader has given up.
+                let _ = writeln!(theirs, "{}", address.ip());
+            }
+        })?;
+        ours.read_to_string(&mut text)
+    });
+    text.lines().filter(|_| read.is_ok()).filter_map(|line| line.parse().ok()).collect()
+}
+
+/// The value of `service` that a virtual port implies.
+pub(super) fn service_of(port: u16) -> Option<&'static str> {
+    let mut names = SERVICES.lines().filter_map(|line| line.split(' ').next());
+    names.find(|name| port_of(name) == Some(port))
+}
+
+/// The default port for a value of `service`.
+pub(super) fn port_of(service: &str) -> Option<u16> {
+    port_in(SERVICES, service)
+}
+
+fn port_in(table: &str, name: &str) -> Option<u16> {
+    table.lines().find_map(|line| {
+        let mut words = line.split('#').next()?.split_whitespace();
+        words.clone().find(|word| word.eq_ignore_ascii_case(name))?;
+        words.nth(1)?.split('/').next()?.parse().ok()
+    })
+}
+
+/// Splits `host[:port]`. A missing port is `None`.
+pub(super) fn split_port<'a>(
+    text: &'a str,
+    at: At,
+    report: &mut Diagnostics,
+) -> Option<(&'a str, Option<u16>)> {
+    let Some((host, name)) = text.rsplit_once(':').filter(|_| !text.ends_with(']')) else {
+        return Some((text, None));
+    };
+    if host.contains(':') && !host.ends_with(']') {
+        let fix = "write `192.168.0.31:80`, or IPv6 in brackets: `[2001:db8::31]:80`";
+        report.error(at, format!("invalid address `{text}`"), fix);
+        return None;
+    }
+    let port = name.parse().ok().or_else(|| port_of(name)).or_else(|| port_in(OTHER_PORTS, name));
+    let port = port.or_else(|| {
+        let content = files::read_up_to(Path::new("/etc/services"), 1 << 20).ok()?;
+        port_in(&String::from_utf8_lossy(&content.bytes), name)
+    });
+    if port.is_none() {
+        report.error(at, format!("unknown port `{name}`"), "write a number up to 65535");
+    }
+    port.map(|port| (host, Some(port)))
+}
+
+/// Resolves each name once, and all within [`LOOKUP_TIME`].
+pub(super) struct HostNames {
+    lookup: HostLookup,
+    time_left: Duration,
+    known: Vec<(String, Vec<IpAddr>)>,
+}
+
+impl HostNames {
+    pub(super) fn new(lookup: HostLookup) -> HostNames {
+        HostNames { lookup, time_left: LOOKUP_TIME, known: Vec::new() }
+    }
+
+    /// The address for an address or a name. `is_ipv6` selects among those of a name.
+    pub(super) fn address(
+        &mut self,
+        host: &str,
+        is_ipv6: bool,
+        at: At,
+        report: &mut Diagnostics,
+    ) -> Option<IpAddr> {
+        if let Ok(address) = host.trim_matches(['[', ']']).parse() {
+            return Some(address);
+        }
+        if values::peer(host).is_err() || !host.contains(char::is_alphabetic) {
+            let fix = "write an address such as 192.168.0.31, or a host name; a range is `A->B`";
+            let fix = values::explain_zeros(host).unwrap_or_else(|| fix.to_owned());
+            report.error(at, format!("invalid address `{host}`"), fix);
+            return None;
+        }
+        let is_first = self.known.is_empty();
+        if !self.time_left.is_zero() && self.known.iter().all(|(name, _)| name != host) {
+            let started = Instant::now();
+            self.known.push((host.to_owned(), (self.lookup)(host, self.time_left)));
+            self.time_left = self.time_left.saturating_sub(started.elapsed());
+        }
+        let all = self.known.iter().find(|(name, _)| name == host).map_or(&[][..], |it| &it.1);
+        // The lowest, so that all nodes agree although DNS rotates its answers.
+        let found = all.iter().filter(|address| address.is_ipv6() == is_ipv6).min().copied();
+        let fix = "write the address, or list the name in /etc/hosts on every node";
+        if found.is_none() {
+            let version = if is_ipv6 { 6 } else { 4 };
+            report.error(at, format!("cannot resolve `{host}` to an IPv{version} address"), fix);
+        } else if is_first {
+            report.warning(at, "host names must resolve whenever Latido starts or reloads", fix);
+        }
+        found
+    }
+}
