@@ -2,7 +2,7 @@
 use super::super::checks::EACH_PORT;
 use super::super::diagnostic::{At, Diagnostics};
 use super::super::monitor::{EACH_HOST, pattern};
-use super::super::{Check, Protocol, Question, values};
+use super::super::{Check, CheckOptions, PerlRegex, Protocol, Question, values};
 use super::names;
 use super::service::ServerLine;
 use super::syntax::CfSection;
@@ -175,10 +175,16 @@ impl CfChecks<'_> {
         let is_count = |rest: &str| rest.starts_with(|c: char| c.is_ascii_digit() || c == ',');
         let is_plain = !text.contains("\\\\") && !text.split('{').skip(1).any(is_count);
         let text = if is_plain { &escaped } else { text };
-        if pattern::needs_perl(text) || text.contains(char::REPLACEMENT_CHARACTER) {
+        // These escapes are supported too.
+        let simpler = text.replace("\\r", "\\s").replace("\\n", "\\s").replace("\\t", "\\s");
+        if pattern::needs_perl(&simpler) || text.contains(char::REPLACEMENT_CHARACTER) {
             let message = "unsupported regular expression: the reply's content is not checked";
             report.warning(at, message, "simplify it, or use `checktype=external`");
             return None;
+        }
+        if let Err(why) = PerlRegex::new(text, "") {
+            let fix = r"escape special characters, as in `\(`";
+            report.error(at, format!("invalid regular expression: {why}"), fix);
         }
         Some(text.to_owned())
     }
@@ -201,6 +207,10 @@ impl CfChecks<'_> {
         let options = &mut check.options;
         options.follow_redirects = true;
         options.host = self.section.text("virtualhost").filter(|it| !it.is_empty()).map(Into::into);
+        if options.host.as_ref().is_some_and(|host| !CheckOptions::is_host(host)) {
+            let fix = "write only a name, such as www.example.org";
+            report.error(self.section.at("virtualhost"), "invalid `virtualhost`", fix);
+        }
         options.matches = self.receive(report);
         options.head = self.section.text("httpmethod") == Some("head");
         if options.head && options.matches.take().is_some() {
