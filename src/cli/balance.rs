@@ -61,6 +61,9 @@ struct RulesArgs {
     /// A Heartbeat directory
     #[arg(long, value_name = "DIR")]
     ha_dir: Option<PathBuf>,
+    /// An ldirectord.cf
+    #[arg(long, value_name = "FILE")]
+    ldirectord: Option<PathBuf>,
 }
 
 pub(super) fn run(args: BalanceArgs) -> ExitCode {
@@ -79,6 +82,9 @@ pub(super) fn run(args: BalanceArgs) -> ExitCode {
 }
 
 fn load(args: RulesArgs) -> Option<BalanceConfig> {
+    if let Some(path) = &args.ldirectord {
+        return super::ldirectord::load(path);
+    }
     let source = ConfigSource::find(args.config, args.ha_dir).map_err(complain).ok()?;
     let loaded = load_without_keys(&source);
     print_all(&loaded.diagnostics);

@@ -105,12 +105,9 @@ impl Startup<'_> {
         let gate = self.gate(&resources);
         let (told, copier) = self.copies(&resources, inputs.clone())?;
         let (watchdog, settings) = self.watched(in_force, &gate)?;
-        let mut facts = Facts { told, ..self.facts(&gate, started) };
-        (facts.resource_board, facts.orders) = (resources.board(), Some(resources.orders()));
+        let mut facts = Facts { told, ..self.facts((&gate, &watchdog), &resources, started) };
         (facts.fences, facts.references) = (fences.board().clone(), guards.board());
         (facts.inquests, facts.gaps) = (inquest.board(), stats.board());
-        facts.takeovers = takeovers(&watchdog.counted(config), gate.silencer());
-        facts.watchdog = watchdog.board();
         let (files, copy) = (facts.files.clone(), facts.copy.clone());
         let disks = self.companions(&facts, inputs.clone())?;
         let balancer = self.balancer(&resources, inputs)?;
@@ -217,10 +214,18 @@ impl Startup<'_> {
     }
 
     /// The facts known at start-up.
-    fn facts(&self, gate: &LeaseGate, started: Instant) -> Facts {
+    fn facts(
+        &self,
+        (gate, watchdog): (&LeaseGate, &watchdog::WatchdogFeeder),
+        resources: &Resources,
+        started: Instant,
+    ) -> Facts {
         let mut facts = facts(self.config, self.teller, gate, started);
         facts.node = self.config.nodes[self.me].clone();
         (facts.defects, facts.conditions) = (self.defects.clone(), self.conditions.clone());
+        (facts.resource_board, facts.orders) = (resources.board(), Some(resources.orders()));
+        facts.takeovers = takeovers(&watchdog.counted(self.config), gate.silencer());
+        facts.watchdog = watchdog.board();
         facts.files.reserve(self.config.nodes.len());
         facts
     }

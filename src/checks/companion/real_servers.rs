@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 /// Maximum number of concurrent checks, within the usual limit of 1,024 descriptors.
 const THREADS_MAX: usize = 400;
 const STACK: usize = 128 << 10;
-/// Checks start in batches of this size, which saves wake-ups. Batches are spread over the interval.
+/// Checks start in batches of this size, which saves wake-ups.
 const BATCH: usize = 25;
 /// The time between the first runs of two batches, at most.
 const STAGGER: Duration = Duration::from_millis(50);

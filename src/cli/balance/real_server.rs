@@ -3,6 +3,7 @@ use crate::cli::command::CommandError;
 use crate::cli::show;
 use latido_config::{Durability, replace_file};
 use latido_platform::netlink::{Flags, IfAddress, NetlinkSocket, Scope};
+use latido_platform::permissions::admit;
 use latido_platform::sysctl;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
@@ -146,7 +147,8 @@ fn update_unit(ip: IpAddr, args: &RealServerArgs) -> io::Result<()> {
 }
 
 fn execute(words: &[&str]) -> io::Result<()> {
-    let why = match Command::new(words[0]).args(&words[1..]).status() {
+    let mut command = Command::new(words[0]);
+    let why = match admit(command.args(&words[1..])).and_then(|()| command.status()) {
         Ok(status) if status.success() => return Ok(()),
         Ok(status) => status.to_string(),
         Err(error) => error.to_string(),

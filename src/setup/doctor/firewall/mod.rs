@@ -107,8 +107,12 @@ fn complaints(
 ) -> Vec<(String, String)> {
     let mut found = Vec::new();
     let sync = config.balance.sync.as_ref().map(|sync| {
-        let (interface, (group, port)) = (sync.interface.clone(), latido_platform::ipvs::SYNC_GROUP);
-        Link::new(&sync.interface, Medium::Multicast { interface, port, group: group.into(), ttl: 1 })
+        let (interface, (group, port)) =
+            (sync.interface.clone(), latido_platform::ipvs::SYNC_GROUP);
+        Link::new(
+            &sync.interface,
+            Medium::Multicast { interface, port, group: group.into(), ttl: 1 },
+        )
     });
     let sync = sync.iter().map(|link| ("IPVS sync messages", link));
     for (traffic, link) in config.links.iter().map(|link| ("heartbeats", link)).chain(sync) {

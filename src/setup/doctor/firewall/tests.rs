@@ -153,6 +153,8 @@ fn what_the_pages_tell_each_other() {
     let sync = "[[group]]\nname = \"g\"\nresources = [{ service = \"x\" }]\n[[sync]]\npaths = \
                 [\"/srv/x\"]";
     assert_eq!(cures(&config(sync), &shut), [allow.replace("7694", "7695")]);
+    let ipvs = cures(&config("[ipvs]\nsync = 'eth1'"), &shut);
+    assert_eq!(ipvs, ["ufw allow in on eth1 to any port 8848 proto udp"]);
     let (start, _) = UFW.rsplit_once("COMMIT\n").expect("its end");
     let rule = "-A ufw-user-input -i eth0 -p tcp -m tcp --dport 7694 -j ACCEPT\nCOMMIT\n";
     let open = iptables::read(&format!("{start}{rule}"), false);
