@@ -4,6 +4,7 @@
 //! side.
 mod addresses;
 mod agents;
+mod balance;
 mod checks;
 mod copiers;
 mod ddns;

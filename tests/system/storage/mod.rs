@@ -4,7 +4,7 @@ pub(crate) mod drbd;
 mod nfs;
 pub(crate) mod pair;
 mod postgresql;
-mod recipe;
+pub(crate) mod recipe;
 mod samba;
 mod shares;
 mod site;

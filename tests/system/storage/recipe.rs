@@ -17,15 +17,15 @@ pub(super) const RUNS: &str = ": running here";
 const RESUMED: Duration = Duration::from_secs(55);
 
 /// A page of the manual.
-pub(super) struct Page(String);
+pub(crate) struct Page(String);
 
 impl Page {
-    pub(super) fn read(path: &str) -> Page {
+    pub(crate) fn read(path: &str) -> Page {
         Page(std::fs::read_to_string(repository(path)).expect("the page"))
     }
 
     /// The first fenced block after these words.
-    pub(super) fn block(&self, after: &str) -> &str {
+    pub(crate) fn block(&self, after: &str) -> &str {
         let (_, rest) =
             self.0.split_once(after).unwrap_or_else(|| panic!("no {after} on the page"));
         let block = rest.split("```").nth(1).and_then(|block| block.split_once('\n'));
@@ -33,7 +33,7 @@ impl Page {
     }
 
     /// Such a block as a script that stops at the first failure.
-    pub(super) fn commands(&self, after: &str) -> String {
+    pub(crate) fn commands(&self, after: &str) -> String {
         format!("set -e\n{}", self.block(after))
     }
 }

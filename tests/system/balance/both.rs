@@ -1,0 +1,85 @@
+//! Two machines that are both director and real server.
+use super::client::{assert_alive, counter, tally};
+use super::site::{Site, WEB, recipes};
+use crate::world::{NODES, uml};
+use rustix::process::Signal;
+
+const DNS: &str = "192.168.0.20:53";
+
+#[test]
+fn two_machines_are_director_and_server() {
+    uml::inside(&[], || {
+        scenes!(
+            Site::new(Vec::new()),
+            [
+                the_recipe,
+                a_switchover_keeps_the_connections_of_both,
+                nothing_bounces_while_the_old_owner_is_frozen,
+                a_power_cut_keeps_the_connections_of_the_survivor,
+            ]
+        );
+    });
+}
+
+/// A packet that bounces ends with the ICMP error "time exceeded".
+#[track_caller]
+fn assert_served(site: &Site, expected: &str) {
+    assert_eq!(site.requests(WEB, 40), expected);
+    let flow = site.flow(DNS);
+    assert_eq!(tally((0..40).map(|_| flow.ask())), expected);
+    for node in site.lab.nodes().iter().filter(|node| node.is_on()) {
+        assert_eq!(node.inside(|| counter("snmp", "OutTimeExcds")).unwrap(), 0, "{}", node.name());
+    }
+}
+
+fn the_recipe(site: &Site) {
+    for node in NODES {
+        site.sh(node, recipes().block("Prepare both nodes"));
+        site.start_nginx(node);
+        site.start_dnsmasq(node);
+    }
+    site.start_directors(recipes().block("## Two machines that are"));
+    site.all_up("pi");
+    assert_served(site, "laptop=20 pi=20");
+}
+
+fn a_switchover_keeps_the_connections_of_both(site: &Site) {
+    // With any service left, the old owner's IPVS keeps looking at its stale connection entries.
+    site.ipvsadm("pi", "-A -t 10.0.0.11:9 -s rr");
+    let open = site.open(WEB, 20);
+    site.move_to("laptop");
+    assert_alive(&open);
+    assert_served(site, "laptop=20 pi=20");
+    site.ipvsadm("pi", "-D -t 10.0.0.11:9");
+    site.table_is("pi", "");
+    site.move_to("pi");
+    assert_alive(&open);
+}
+
+/// Only the daemon is frozen: the servers on that machine still pass their checks.
+fn nothing_bounces_while_the_old_owner_is_frozen(site: &Site) {
+    let open = site.open(WEB, 20);
+    site.synced("laptop", &open);
+    let (pi, table) = (site.node("pi"), site.table("pi"));
+    pi.signal_family(pi.daemon().unwrap().pid, Signal::STOP);
+    site.runs_on("laptop");
+    assert_served(site, "laptop=40");
+    assert_alive(&open);
+    assert_eq!(site.table("pi"), table, "the frozen node should still have its table");
+    pi.thaw();
+    site.peer_is("laptop", "pi", "alive");
+    site.table_is("laptop", "");
+    site.runs_on("pi");
+    site.all_up("pi");
+    assert_served(site, "laptop=20 pi=20");
+}
+
+fn a_power_cut_keeps_the_connections_of_the_survivor(site: &Site) {
+    let mut open = site.open(WEB, 20);
+    open.retain(|it| it.server == "laptop");
+    site.synced("laptop", &open);
+    site.cut_power("pi");
+    site.runs_on("laptop");
+    assert_alive(&open);
+    assert_served(site, "laptop=40");
+}

@@ -1,0 +1,127 @@
+//! ldirectord's files through haresources. `EXPECT` is the table that ldirectord itself built.
+use super::client::tally;
+use super::site::{Site, eventually, lan_port};
+use crate::world::{NODES, fixture, machine, port, uml};
+use std::fs;
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+
+/// One machine with the addresses of all real servers.
+const FARM: &str = "farm";
+const HA_CF: &str = "keepalive 500ms\nwarntime 3\ndeadtime 5\ninitdead 60\nbcast eth0 eth1
+auto_failback on\nnode pi laptop\n";
+const NGINX: &str = r#"events {}
+http {
+    access_log off;
+    ssl_certificate farm.pem;
+    ssl_certificate_key farm.pem;
+    server {
+        listen 80;
+        listen 10587;
+        location = / { return 200 "<$server_addr>"; }
+        location = /alive.html { return 200 "Still here"; }
+        location = /status { return 200 "BUSY"; }
+    }
+    server { listen 443 ssl default_server; return 404; }
+    server { listen 443 ssl; server_name www.example.org; return 200 "Still here"; }
+}"#;
+
+#[test]
+fn the_kernel_gets_the_same_tables_as_from_ldirectord() {
+    uml::inside(&[], || {
+        let farm = machine(FARM, vec![lan_port(31), port("private", "eth1", [10, 0, 0, 31])]);
+        scenes!(Site::new(vec![farm]), [set_up, web_gate, mail_masq, shop_fwmark, dns_pair]);
+    });
+}
+
+fn set_up(site: &Site) {
+    for (machine, hosts) in [("pi", "11"), ("laptop", "12"), (FARM, "31 32 33 41 42")] {
+        let add = "a add 192.168.50.$n/24 dev eth0\na add 192.168.60.$n/24 dev eth1";
+        site.sh(machine, &format!("for n in {hosts}; do echo \"{add}\"; done | ip -batch -"));
+    }
+    let add = "address add 192.168.50.100/24 dev eth0".split(' ');
+    let add = || std::process::Command::new("ip").args(add).status().unwrap();
+    assert!(site.lab.client(latido_lab::CLIENT).run(add).success());
+    let tls = rcgen::generate_simple_self_signed([FARM.to_owned()]).unwrap();
+    fs::write("/etc/nginx/farm.pem", tls.cert.pem() + &tls.signing_key.serialize_pem()).unwrap();
+    fs::write("/etc/nginx/nginx.conf", NGINX).unwrap();
+    site.start_nginx(FARM);
+}
+
+/// A mail server that greets, and gives the same reply to every command.
+fn start_mail_server(site: &Site, port: u16, greeting: &'static str, reply: &'static str) {
+    let listener = site.node(FARM).inside(move || TcpListener::bind(("0.0.0.0", port)));
+    let listener = listener.unwrap().unwrap();
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let replies = BufReader::new(&stream).lines().map_while(Result::ok).map(|_| reply);
+            for line in std::iter::once(greeting).chain(replies) {
+                let _ = (&stream).write_all(line.as_bytes());
+            }
+        }
+    });
+}
+
+/// Runs a fixture on the pair, and calls `look` once `pi` has the expected table.
+fn run_fixture(site: &Site, name: &str, look: impl FnOnce()) {
+    let dir = fixture("ldirectord").join(name);
+    for node in NODES {
+        site.write(node, "ha.d/ha.cf", HA_CF);
+        site.write(node, "ha.d/authkeys", "auth 1\n1 sha1 a-secret-for-this-test-only\n");
+        // For the fixture that has none.
+        site.write(node, "ha.d/haresources", "pi 192.168.50.23/24/eth0 ldirectord\n");
+        site.ha_dir(node, &dir, |_, text| text.replace("norte", "pi"));
+        site.start(node);
+    }
+    let expected = fs::read_to_string(dir.join("EXPECT")).unwrap();
+    eventually("the group", "running", || site.status("pi")["groups"][0]["state"].clone());
+    // Unchecked servers would be in the table too.
+    site.states_are("pi", &vec!["up"; expected.matches("\n-a ").count()]);
+    site.table_is("pi", &expected);
+    site.table_is("laptop", "");
+    look();
+    for node in ["laptop", "pi"] {
+        site.command(node, "stop");
+        eventually("the daemon runs", false, || site.node(node).daemon().is_some());
+    }
+    site.table_is("pi", "");
+}
+
+fn web_gate(site: &Site) {
+    site.sh(FARM, "latido balance real-server 192.168.50.20 --temporary");
+    run_fixture(site, "web-gate", || site.synced("laptop", &site.open("192.168.50.20:80", 4)));
+}
+
+fn mail_masq(site: &Site) {
+    start_mail_server(site, 25, "220 farm ESMTP\r\n", "250 OK\r\n");
+    start_mail_server(site, 143, "* OK farm\r\n", "* BYE\r\n");
+    site.sh("pi", "sysctl net.ipv4.ip_forward=1");
+    site.sh(FARM, "ip route add 192.168.50.100 via 192.168.60.1");
+    run_fixture(site, "mail-masq", || {
+        assert_eq!(site.requests("192.168.50.21:587", 4), "192.168.60.31=2 192.168.60.32=2");
+    });
+}
+
+fn shop_fwmark(site: &Site) {
+    let script = r#"mkdir -p /usr/local/lib/ha; cd /usr/local/lib/ha
+printf '#!/bin/sh\ntest "$1 $2 ${3%%?} $4" = "192.168.50.23 6379 192.168.50.4 6379"' >ask-cache
+chmod 755 ask-cache"#;
+    site.sh("pi", script);
+    run_fixture(site, "shop-fwmark", || {
+        fs::write("/var/tmp/192.168.50.33", "").unwrap();
+        eventually("a server in maintenancedir has weight 0", true, || {
+            site.ipvsadm("pi", "-Sn").contains("192.168.50.33:0 -g -w 0")
+        });
+    });
+}
+
+fn dns_pair(site: &Site) {
+    for node in NODES {
+        site.sh(node, "latido balance real-server 192.168.50.22 --temporary");
+        site.start_dnsmasq(node);
+    }
+    run_fixture(site, "dns-pair", || {
+        let flow = site.flow("192.168.50.22:53");
+        assert_eq!(tally((0..30).map(|_| flow.ask())), "laptop=20 pi=10");
+    });
+}

@@ -1,0 +1,77 @@
+//! Open connections and persistence when the director changes.
+use super::client::{assert_alive, spread};
+use super::drain;
+use super::site::{MANUAL_GROUP, Site, WEB, eventually, web_service};
+use crate::world::{NODES, uml};
+
+const PERSISTENT: &str = "192.168.0.20:8080";
+
+#[test]
+fn connections_and_drains_survive_takeovers() {
+    uml::inside(&[], || {
+        let group = MANUAL_GROUP.replace("manual", "auto");
+        let persistent =
+            web_service("persistence = \"10m\"\nnetmask = 25").replace(WEB, PERSISTENT);
+        scenes!(
+            Site::direct(&format!("{group}{}{persistent}", web_service(""))),
+            [
+                a_power_cut_and_an_immediate_failback_under_1000_connections,
+                drain::mistakes_are_refused,
+                drain::a_drain_survives_a_takeover_and_reports_the_last_connection,
+                drain::a_drain_reaches_a_node_that_was_off,
+                mh_keeps_connections_without_sync,
+            ]
+        );
+    });
+}
+
+/// Clients ask in another order than at first, so that round robin cannot make the same choices
+/// again by chance.
+#[track_caller]
+fn assert_persistent(site: &Site, clients: &[(u8, &String)]) {
+    for (host, server) in clients {
+        let from = format!("192.168.0.{host}:0");
+        assert_eq!(site.request(Some(&from), PERSISTENT), **server, "from {from}");
+    }
+}
+
+fn a_power_cut_and_an_immediate_failback_under_1000_connections(site: &Site) {
+    site.all_up("pi");
+    let [low, high] =
+        &["192.168.0.100:0", "192.168.0.200:0"].map(|from| site.request(Some(from), PERSISTENT));
+    assert!(low != high && low.starts_with("web") && high.starts_with("web"), "{low}, {high}");
+    let clients = [(201, high), (200, high), (101, low), (102, low)];
+    assert_persistent(site, &clients);
+    let mut open = site.open(WEB, 1000);
+    assert_eq!(spread(&open), "web1=500 web2=500");
+    site.synced("laptop", &open);
+
+    site.cut_power("pi");
+    site.runs_on("laptop");
+    // Round robin must not find the right servers by chance.
+    open.sort_by(|a, b| a.server.cmp(&b.server));
+    assert_alive(&open);
+    assert_persistent(site, &clients);
+    open.extend(site.open(WEB, 20));
+
+    // The connections are idle, so the kernel alone would not send them to the returning node.
+    site.boot("pi");
+    site.runs_on("pi");
+    assert_alive(&open);
+    assert_persistent(site, &clients);
+    site.table_is("laptop", "");
+}
+
+fn mh_keeps_connections_without_sync(site: &Site) {
+    let service = web_service("scheduler_flags = [\"mh-port\"]").replace("\"rr\"", "\"mh\"");
+    site.reload_services(&format!("{service}[ipvs]\nsync = false"));
+    for node in NODES {
+        eventually("the sync daemons", "", || site.ipvsadm(node, "-L --daemon"));
+        site.states_are(node, &["up", "up"]);
+    }
+    let open = site.open(WEB, 60);
+    assert!(open.iter().any(|it| it.server != open[0].server), "{}", spread(&open));
+    site.cut_power("pi");
+    site.runs_on("laptop");
+    assert_alive(&open);
+}
