@@ -170,9 +170,6 @@ impl IpvsService {
     /// Its line in `ipvsadm -Sn`.
     pub fn line(&self) -> String {
         let mut line = format!("-A {} -s {}", self.key.options(), self.scheduler);
-        if self.flags != SchedulerFlags::default() {
-            line += &format!(" -b {}", self.flags.words(&self.scheduler).join(","));
-        }
         if let Some(persistence) = self.persistence {
             line += &format!(" -p {}", persistence.seconds);
             match persistence.prefix {
@@ -181,7 +178,13 @@ impl IpvsService {
                 _ => line += &format!(" -M {}", persistence.netmask()),
             }
         }
-        line + if self.one_packet { " -o\n" } else { "\n" }
+        if self.one_packet {
+            line += " -o";
+        }
+        if self.flags != SchedulerFlags::default() {
+            line += &format!(" -b {}", self.flags.words(&self.scheduler).join(","));
+        }
+        line + "\n"
     }
 }
 
@@ -208,12 +211,13 @@ impl IpvsServer {
 
     /// Its line in `ipvsadm -Sn`, which omits the connection limits.
     pub fn line(&self, service: ServiceKey) -> String {
-        let method = match self.method {
-            Forwarding::Nat => 'm',
-            Forwarding::Tunnel => 'i',
-            Forwarding::Direct => 'g',
+        let (method, tunnel) = match self.method {
+            Forwarding::Nat => ('m', ""),
+            Forwarding::Tunnel => ('i', " --tun-type ipip"),
+            Forwarding::Direct => ('g', ""),
         };
-        format!("-a {} -r {} -{method} -w {}\n", service.options(), self.address, self.weight)
+        let IpvsServer { address, weight, .. } = self;
+        format!("-a {} -r {address} -{method} -w {weight}{tunnel}\n", service.options())
     }
 }
 
