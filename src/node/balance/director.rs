@@ -32,6 +32,8 @@ const INSPECT: Duration = Duration::from_secs(5);
 const RESEND_WAIT: Duration = Duration::from_millis(150);
 /// After this time, a peer that has joined or given up the group can receive connections.
 const PEER_READY: Duration = Duration::from_secs(1);
+/// The time beyond `dead` that a restarted engine may need to start its groups again.
+const RECLAIM: Duration = Duration::from_secs(5);
 
 /// Where the director keeps its files.
 #[derive(Clone, Copy, Debug)]
@@ -62,6 +64,9 @@ struct DirectedGroup {
     name: String,
     /// The role in the last update.
     role: DirectorRole,
+    /// Until when the previous engine's table is kept although the group is stopped. Its addresses
+    /// expire during a slow restart, and deleting the table would end all connections.
+    keep_until: Option<Instant>,
     /// It has just become the director, and the inherited connections are being linked.
     linking: Option<(Resending, Instant)>,
     /// When to send its connections to the peers, and the last time's progress.
@@ -111,7 +116,9 @@ pub(super) fn start(
     let services = &shared.config.services;
     let groups = GroupId::all().zip(&config.groups).filter_map(|(id, group)| {
         let name = services.iter().find(|it| it.group == group.name)?.group.clone();
-        Some(DirectedGroup { id, name, ..DirectedGroup::default() })
+        let keep_until =
+            shared.has_inherited(id).then(|| Instant::now() + config.timing.dead + RECLAIM);
+        Some(DirectedGroup { id, name, keep_until, ..DirectedGroup::default() })
     });
     let spreads = shared.config.checks().map(|it| (it.every + it.timeout) * it.rise.max(it.fall));
     let mut director = Director {
@@ -262,8 +269,10 @@ impl Director {
             if before == DirectorRole::Director && !directs {
                 resend(&self.shared, id, ResendFor::Peers).wait(RESEND_WAIT);
             }
-            let takes_over =
-                directs && before == DirectorRole::Standby && self.daemons.index.is_some();
+            let had_no_table = before == DirectorRole::Standby && group.keep_until.is_none();
+            let has_director = directs || self.peers.directed >> id & 1 == 1;
+            group.keep_until.take_if(|until| has_director || Instant::now() >= *until);
+            let takes_over = directs && had_no_table && self.daemons.index.is_some();
             group
                 .linking
                 .take_if(|(work, until)| Instant::now() >= *until && work.wait(Duration::ZERO));
@@ -331,14 +340,15 @@ impl Director {
         for (at, (service, table)) in all.filter(|(_, (it, _))| it.group == group.name) {
             let found = found.iter().find(|it| it.key == service.rule.key);
             let updated = match group.role {
-                DirectorRole::Unknown => found.map_or(Ok(TableUpdate::default()), |it| {
-                    TableUpdate::unchanged(socket, it.key)
-                }),
-                DirectorRole::Standby => {
+                DirectorRole::Standby if group.keep_until.is_none() => {
                     *table = ServiceTable::default();
                     let deleted = found.map(|it| socket.edit_service(TableEdit::Delete, it));
                     deleted.transpose().map(|_| TableUpdate::default())
                 }
+                DirectorRole::Unknown | DirectorRole::Standby => found
+                    .map_or(Ok(TableUpdate::default()), |it| {
+                        TableUpdate::unchanged(socket, it.key)
+                    }),
                 DirectorRole::Director => {
                     let state = lock(&self.shared.state);
                     let plan = &state.services[at];
@@ -402,8 +412,7 @@ impl Director {
         if std::mem::replace(&mut self.note, note) != note {
             events.push(BalanceEvent::Note(note));
         }
-        let directed = super::peers::running(&lock(&self.shared.peers))
-            .fold(note.directed, |all, (_, peer)| all | peer.directed);
+        let directed = note.directed | self.peers.directed;
         if std::mem::replace(&mut state.directed, directed) & !directed != 0 {
             state.director_lost = Some(Instant::now());
         }

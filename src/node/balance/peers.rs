@@ -21,6 +21,8 @@ pub(super) struct PeerExchange {
     pub(super) dead_servers: Vec<(usize, u32)>,
     /// The groups whose servers some peer reaches.
     pub(super) served: u32,
+    /// The groups whose director is a peer.
+    pub(super) directed: u32,
     /// A bit for each running peer.
     running: u32,
     /// Since when a peer has had other drain counters.
@@ -32,7 +34,7 @@ pub(super) struct PeerExchange {
 impl PeerExchange {
     pub(super) fn new(interval: Duration, dead_servers: Vec<(usize, u32)>) -> PeerExchange {
         let turn = (interval * 2).max(Duration::from_millis(100));
-        PeerExchange { dead_servers, served: 0, running: 0, differing: None, turn }
+        PeerExchange { dead_servers, served: 0, directed: 0, running: 0, differing: None, turn }
     }
 
     /// Reads the peers' notes. Returns whether a peer has joined.
@@ -48,10 +50,11 @@ impl PeerExchange {
             self.dead_servers.extend(servers.iter().filter(|it| **it != 0).map(|it| (node, *it)));
         }
         let before = std::mem::take(&mut self.running);
-        self.served = 0;
+        (self.served, self.directed) = (0, 0);
         for (node, note) in running(peers) {
             self.running |= 1 << node;
             self.served |= note.served;
+            self.directed |= note.directed;
             note.drains.into_iter().for_each(|counter| drains.merge(counter));
         }
         let digest = drains.digest();
