@@ -30,9 +30,8 @@ pub(super) fn spread(connections: &[Connection]) -> String {
 /// Asserts that each connection still reaches its server.
 #[track_caller]
 pub(super) fn assert_alive(connections: &[Connection]) {
-    for (index, Connection { stream, server }) in connections.iter().enumerate() {
-        let answer = get(stream, "keep-alive").map_err(|why| why.to_string());
-        assert_eq!(answer.as_ref(), Ok(server), "{index} of {}: {stream:?}", connections.len());
+    for (index, it) in connections.iter().enumerate() {
+        assert_eq!(it.ask(), it.server, "{index} of {}: {:?}", connections.len(), it.stream);
     }
 }
 
@@ -77,6 +76,13 @@ pub(super) struct Connection {
     stream: TcpStream,
     /// The server that answered its first request.
     pub(super) server: String,
+}
+
+impl Connection {
+    /// The server that answers another request, or the error.
+    pub(super) fn ask(&self) -> String {
+        get(&self.stream, "keep-alive").unwrap_or_else(|why| why.kind().to_string())
+    }
 }
 
 /// DNS queries from one source port.

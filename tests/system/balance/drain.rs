@@ -1,10 +1,9 @@
 //! Scenes of `latido balance drain` and `enable`.
 use super::client::assert_alive;
-use super::site::{Site, WEB, throughout, web_service};
+use super::site::{Site, WEB, throughout};
 use crate::world::ms;
 
 pub(super) fn mistakes_are_refused(site: &Site) {
-    site.reload_services(&web_service(""));
     site.all_up("pi");
     let (code, text) = site.latido("pi", &["balance", "drain", "192.168.0.39"]);
     assert!(code == 1 && text.contains("192.168.0.39"), "{code}: {text}");
@@ -29,7 +28,7 @@ pub(super) fn a_drain_survives_a_takeover_and_reports_the_last_connection(site: 
 
     // The new director must count connections of which it has not seen a packet yet.
     let (code, text) = site.latido("laptop", &["balance", "drain", "192.168.0.31", "--timeout=1s"]);
-    assert!(code == 1 && text.contains("3 "), "{code}: {text}");
+    assert!(code == 1 && text.contains("still open: 3"), "{code}: {text}");
     assert_alive(&open);
     std::thread::scope(|scope| {
         let drain = scope.spawn(|| site.command("laptop", "balance drain 192.168.0.31"));
@@ -37,18 +36,18 @@ pub(super) fn a_drain_survives_a_takeover_and_reports_the_last_connection(site: 
         throughout(ms(2000), false, || drain.is_finished());
         open.clear();
         let text = drain.join().unwrap();
-        assert!(text.lines().last().unwrap().contains("no connections"), "{text}");
+        assert!(text.contains("its last connection has ended"), "{text}");
     });
 }
 
 /// `pi` is off, and has saved the drain of the other server.
 pub(super) fn a_drain_reaches_a_node_that_was_off(site: &Site) {
     site.command("laptop", "balance enable 192.168.0.31");
-    site.command("laptop", "balance drain 192.168.0.32");
+    site.command("laptop", "balance drain 192.168.0.32 --no-wait");
     site.boot("pi");
-    site.states_are("pi", &["up", "drained"]);
-    site.move_to("pi");
+    site.runs_on("pi");
     assert_eq!(site.requests(WEB, 6), "web1=6");
+    site.states_are("pi", &["up", "drained", "up", "drained"]);
     site.command("pi", "balance enable 192.168.0.32");
     assert_eq!(site.requests(WEB, 6), "web1=3 web2=3");
 }

@@ -1,9 +1,10 @@
 //! Failures of real servers, of the route to them, and of Latido's own processes.
-use super::client::assert_alive;
+use super::client::{assert_alive, tally};
 use super::scheduling;
-use super::site::{MANUAL_GROUP, SERVERS, Site, WEB, eventually, throughout, web_service};
+use super::site::{
+    MANUAL_GROUP, SERVERS, Site, WEB, eventually, lan_servers, throughout, web_service,
+};
 use crate::world::{ms, uml};
-use rustix::process::Signal;
 
 const DNS_SERVICE: &str = r#"[[balance]]
 listen = "192.168.0.20:53"
@@ -17,8 +18,10 @@ check = { dns = "{host}", name = "www.example.org", every = "1s" }
 #[test]
 fn servers_and_checks_fail() {
     uml::inside(&[], || {
+        let site = Site::new(lan_servers());
+        SERVERS.into_iter().for_each(|server| site.start_dnsmasq(server));
         scenes!(
-            Site::direct(&format!("{MANUAL_GROUP}{}", web_service(""))),
+            site.with_direct_routing(&format!("{MANUAL_GROUP}{}", web_service(DNS_SERVICE))),
             [
                 a_crashed_server_is_removed_and_returns,
                 scheduling::reused_ports_connect_at_the_first_attempt,
@@ -27,7 +30,7 @@ fn servers_and_checks_fail() {
                 a_killed_check_process_changes_nothing,
                 without_a_healthy_server_the_group_fails_but_stays,
                 an_owner_that_alone_cannot_reach_the_servers_hands_over,
-                a_killed_engine_leaves_one_table,
+                a_restarted_engine_removes_the_table_of_a_lost_group,
             ]
         );
     });
@@ -51,7 +54,7 @@ fn a_crashed_server_is_removed_and_returns(site: &Site) {
     open.retain(|it| it.server == "web2");
     site.kill("web1", "nginx");
     site.weights_are("pi", &["192.168.0.32=1"]);
-    site.states_are("laptop", &["down", "up"]);
+    site.states_are("laptop", &["down", "up", "up", "up"]);
     site.logged("pi", 0, &["web/balance", "192.168.0.31", "down"]);
     assert_eq!(site.requests(WEB, 4), "web2=4");
     health_is(site, "pi", "serving");
@@ -63,9 +66,6 @@ fn a_crashed_server_is_removed_and_returns(site: &Site) {
 
 /// With weight 0, as `quiescent` asks for, the flow would stay on the failed server.
 fn a_udp_flow_leaves_its_failed_server(site: &Site) {
-    SERVERS.into_iter().for_each(|server| site.start_dnsmasq(server));
-    site.reload_services(&web_service(DNS_SERVICE));
-    site.all_up("pi");
     let flow = site.flow("192.168.0.20:53");
     let first = flow.ask();
     assert_eq!(flow.ask(), first);
@@ -77,7 +77,7 @@ fn a_udp_flow_leaves_its_failed_server(site: &Site) {
     // The kernel may drop the packet with which it expires the old entry.
     flow.ask();
     assert_eq!(flow.ask(), if first == "web1" { "web2" } else { "web1" });
-    site.reload_services(&web_service(""));
+    site.start_dnsmasq(&first);
 }
 
 fn a_killed_check_process_changes_nothing(site: &Site) {
@@ -119,16 +119,17 @@ fn an_owner_that_alone_cannot_reach_the_servers_hands_over(site: &Site) {
     assert_eq!(site.requests(WEB, 4), "web1=2 web2=2");
     site.table_is("pi", "");
     site.sh("pi", &routes("delete"));
-    site.states_are("pi", &["up", "up"]);
+    site.states_are("pi", &["up"; 4]);
 }
 
-fn a_killed_engine_leaves_one_table(site: &Site) {
+fn a_restarted_engine_removes_the_table_of_a_lost_group(site: &Site) {
     let open = site.open(WEB, 10);
     site.synced("pi", &open);
-    let laptop = site.node("laptop");
-    laptop.signal(laptop.engine().unwrap().pid, Signal::KILL).unwrap();
-    site.runs_on("pi");
+    site.without_engine("laptop", || site.runs_on("pi"));
     site.table_is("laptop", "");
-    site.all_up("pi");
     assert_alive(&open);
+    // Inherited connections also end when their server fails, so that their clients reconnect.
+    site.set_healthy("web1", false);
+    site.weights_are("pi", &["192.168.0.32=1"]);
+    assert_eq!(tally(open.iter().map(|it| it.ask())), "connection reset=5 web2=5");
 }

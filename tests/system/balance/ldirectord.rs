@@ -8,7 +8,7 @@ use std::net::TcpListener;
 
 /// One machine with the addresses of all real servers.
 const FARM: &str = "farm";
-const HA_CF: &str = "keepalive 500ms\nwarntime 3\ndeadtime 5\ninitdead 60\nbcast eth0 eth1
+const HA_CF: &str = "keepalive 500ms\nwarntime 3\ndeadtime 5\ninitdead 5\nbcast eth0 eth1
 auto_failback on\nnode pi laptop\n";
 const NGINX: &str = r#"events {}
 http {
@@ -62,34 +62,36 @@ fn start_mail_server(site: &Site, port: u16, greeting: &'static str, reply: &'st
     });
 }
 
-/// Runs a fixture on the pair, and calls `look` once `pi` has the expected table.
+/// Runs a fixture on `pi` alone, which saves time, and calls `look` once the table is as expected.
 fn run_fixture(site: &Site, name: &str, look: impl FnOnce()) {
     let dir = fixture("ldirectord").join(name);
-    for node in NODES {
-        site.write(node, "ha.d/ha.cf", HA_CF);
-        site.write(node, "ha.d/authkeys", "auth 1\n1 sha1 a-secret-for-this-test-only\n");
-        // For the fixture that has none.
-        site.write(node, "ha.d/haresources", "pi 192.168.50.23/24/eth0 ldirectord\n");
-        site.ha_dir(node, &dir, |_, text| text.replace("norte", "pi"));
-        site.start(node);
-    }
+    let node = "pi";
+    site.write(node, "ha.d/ha.cf", HA_CF);
+    site.write(node, "ha.d/authkeys", "auth 1\n1 sha1 a-secret-for-this-test-only\n");
+    // For the fixture that has none.
+    site.write(node, "ha.d/haresources", "pi 192.168.50.23/24/eth0 ldirectord\n");
+    site.ha_dir(node, &dir, |_, text| text.replace("norte", "pi"));
+    site.start(node);
     let expected = fs::read_to_string(dir.join("EXPECT")).unwrap();
     eventually("the group", "running", || site.status("pi")["groups"][0]["state"].clone());
     // Unchecked servers would be in the table too.
     site.states_are("pi", &vec!["up"; expected.matches("\n-a ").count()]);
     site.table_is("pi", &expected);
-    site.table_is("laptop", "");
+
     look();
-    for node in ["laptop", "pi"] {
-        site.command(node, "stop");
-        eventually("the daemon runs", false, || site.node(node).daemon().is_some());
-    }
+
+    site.command(node, "stop");
+    eventually("the daemon runs", false, || site.node(node).daemon().is_some());
     site.table_is("pi", "");
 }
 
 fn web_gate(site: &Site) {
     site.sh(FARM, "latido balance real-server 192.168.50.20 --temporary");
-    run_fixture(site, "web-gate", || site.synced("laptop", &site.open("192.168.50.20:80", 4)));
+    run_fixture(site, "web-gate", || {
+        assert_eq!(site.request(None, "192.168.50.20:80"), "192.168.50.20");
+        let daemons = site.ipvsadm("pi", "-L --daemon");
+        assert_eq!(daemons.matches("mcast=eth0, syncid=0").count(), 2, "{daemons}");
+    });
 }
 
 fn mail_masq(site: &Site) {

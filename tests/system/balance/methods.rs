@@ -18,17 +18,15 @@ fn direct_routing_tunnels_and_schedulers() {
         machines
             .extend(REMOTE.iter().zip(31..).map(|(it, n)| machine(it, vec![remote("eth0", n)])));
         scenes!(
-            Site::new(machines),
+            Site::new(machines).without_takeovers(),
             [
                 the_direct_routing_recipe,
-                scheduling::round_robin_ignores_weights,
-                scheduling::weighted_round_robin_follows_weights,
-                scheduling::least_connections_refills_the_idle_server,
-                scheduling::weighted_least_connections_refills_by_weight,
+                scheduling::rules_prints_what_ipvsadm_prints,
+                scheduling::schedulers_follow_weights_and_open_connections,
                 scheduling::lblc_keeps_one_server_until_it_is_overloaded,
                 scheduling::a_full_server_gets_no_connections,
+                scheduling::hash_schedulers_redirect_the_clients_of_a_drained_server,
                 scheduling::a_firewall_mark_joins_two_ports,
-                scheduling::rules_prints_what_ipvsadm_prints,
                 the_tunnel_recipe,
                 ipv6_by_direct_routing_and_tunnel,
                 real_server_can_be_undone,
@@ -71,7 +69,7 @@ fn the_tunnel_recipe(site: &Site) {
         site.sh(server, recipes().block("Set up the tunnel"));
         site.start_nginx(server);
     }
-    site.reload_services(recipes().block("### Tunnels"));
+    site.reload_director(recipes().block("### Tunnels"));
     site.all_up("pi");
     assert_eq!(site.requests(WEB, 20), "far1=10 far2=10");
 }

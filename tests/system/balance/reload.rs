@@ -1,6 +1,6 @@
 //! The kernel's table through reloads, outside changes and a stop.
 use super::client::assert_alive;
-use super::site::{MANUAL_GROUP, Site, WEB, eventually, throughout, web_service};
+use super::site::{MANUAL_GROUP, Site, WEB, eventually, lan_servers, throughout, web_service};
 use crate::world::{NODES, ms, uml};
 
 const BOTH: [&str; 2] = ["192.168.0.31=1", "192.168.0.32=1"];
@@ -12,11 +12,14 @@ const FOREIGN: &str = "-A -t 192.168.0.20:9000 -s lc
 fn the_table_follows_the_configuration() {
     uml::inside(&[], || {
         scenes!(
-            Site::direct(&format!("{MANUAL_GROUP}{}", web_service(""))),
+            Site::new(lan_servers())
+                .without_takeovers()
+                .with_direct_routing(&format!("{MANUAL_GROUP}{}", web_service(""))),
             [
                 outside_changes_are_repaired,
                 another_program_adds_a_service,
                 a_bad_reload_changes_nothing,
+                a_slow_restart_of_the_engine_keeps_the_connections,
                 a_removed_server_drains_under_load,
                 a_removed_server_that_had_failed_is_gone,
                 the_fallback_stays_through_a_reload,
@@ -75,10 +78,18 @@ fn a_bad_reload_changes_nothing(site: &Site) {
     assert_alive(&open);
 }
 
+fn a_slow_restart_of_the_engine_keeps_the_connections(site: &Site) {
+    let open = site.open(WEB, 4);
+    let has_address = || site.holders([192, 168, 0, 20].into()).contains(&"pi".to_owned());
+    site.without_engine("pi", || eventually("pi has the address", false, has_address));
+    site.runs_on("pi");
+    assert_alive(&open);
+}
+
 fn a_removed_server_drains_under_load(site: &Site) {
     let open = site.open(WEB, 4);
     let answers = site.under_load(WEB, || {
-        site.reload_services(&without_web2(&web_service("")));
+        site.reload_director(&without_web2(&web_service("")));
         site.states_are("pi", &["up", "removed"]);
         throughout(ms(1500), ["192.168.0.31=1", "192.168.0.32=0"], || site.weights("pi"));
         assert_alive(&open);
@@ -90,13 +101,13 @@ fn a_removed_server_drains_under_load(site: &Site) {
 
 fn a_removed_server_that_had_failed_is_gone(site: &Site) {
     let service = web_service("quiescent = true");
-    site.reload_services(&service);
+    site.reload_director(&service);
     site.weights_are("pi", &BOTH);
     let open = site.open(WEB, 4);
     site.set_healthy("web2", false);
     site.weights_are("pi", &["192.168.0.31=1", "192.168.0.32=0"]);
     assert_alive(&open);
-    site.reload_services(&without_web2(&service));
+    site.reload_director(&without_web2(&service));
     site.weights_are("pi", &BOTH[..1]);
     site.set_healthy("web2", true);
 }
@@ -104,11 +115,11 @@ fn a_removed_server_that_had_failed_is_gone(site: &Site) {
 fn the_fallback_stays_through_a_reload(site: &Site) {
     site.start_nginx("pi");
     let service = web_service("fallback = \"127.0.0.1\"").replace("/health", "/wrong");
-    site.reload_services(&service);
+    site.reload_director(&service);
     site.weights_are("pi", &["127.0.0.1=1"]);
     let open = site.open(WEB, 2);
     let answers = site.under_load(WEB, || {
-        site.reload_services(&service.replace("\"rr\"", "\"wrr\""));
+        site.reload_director(&service.replace("\"rr\"", "\"wrr\""));
         throughout(ms(1500), ["127.0.0.1=1"], || site.weights("pi"));
     });
     assert_eq!(answers, ["pi"]);
@@ -117,14 +128,14 @@ fn the_fallback_stays_through_a_reload(site: &Site) {
 }
 
 fn a_corrected_check_brings_the_servers_back(site: &Site) {
-    site.reload_services(&web_service("fallback = \"127.0.0.1\""));
+    site.reload_director(&web_service("fallback = \"127.0.0.1\""));
     site.weights_are("pi", &BOTH);
     assert_eq!(site.requests(WEB, 4), "web1=2 web2=2");
 }
 
 fn added_persistence_reaches_the_kernel(site: &Site) {
     let open = site.open(WEB, 4);
-    site.reload_services(&web_service("persistence = \"10m\"\nnetmask = \"255.255.255.0\""));
+    site.reload_director(&web_service("persistence = \"10m\"\nnetmask = \"255.255.255.0\""));
     let rule = format!("-A -t {WEB} -s rr -p 600 -M 255.255.255.0");
     eventually("the service", rule, || site.table("pi").remove(0));
     let answers = site.requests(WEB, 4);

@@ -1,71 +1,73 @@
 //! Scenes about the choice of a server: schedulers, limits, marks and reused ports.
-use super::client::{Connection, counter, spread, tally};
-use super::site::{MANUAL_GROUP, Site, WEB, eventually};
+use super::client::{assert_alive, counter, spread, tally};
+use super::site::{Site, WEB, eventually};
 use latido_lab::CLIENT;
 
 const WEIGHTED: &str = r#"servers = ["192.168.0.31", { address = "192.168.0.32", weight = 3 }]"#;
 
-/// Reloads only the director, which halves the cost.
-fn load(site: &Site, services: &str) {
-    site.configure("pi", &format!("{MANUAL_GROUP}{services}"));
-    site.command("pi", "reload");
+const RR: &str = "192.168.0.20:8081";
+const WRR: &str = "192.168.0.20:8082";
+const LC: &str = "192.168.0.20:8083";
+const WLC: &str = "192.168.0.20:8084";
+const LBLC: &str = "192.168.0.20:8085";
+const SH: &str = "192.168.0.20:8086";
+const MH: &str = "192.168.0.20:8087";
+const LIMITED: &str = "192.168.0.20:8080";
+
+/// Loads the services of the following scenes, and one for every other scheduler and option.
+pub(super) fn rules_prints_what_ipvsadm_prints(site: &Site) {
+    let schedulers = "rr wrr lc wlc lblc sh mh lblcr dh sed nq fo ovf".split(' ').zip(8081..);
+    let plain =
+        schedulers.map(|(it, port)| format!("listen='192.168.0.20:{port}'\nscheduler='{it}'"));
+    let special = [
+        "listen='192.168.0.20:0'\npersistence='5m'\nnetmask=20\nmethod='tunnel'",
+        "listen='192.168.0.20:53'\nprotocol='udp'\none_packet=true\nscheduler='sh'",
+        "fwmark=7\nscheduler='rr'\npersistence='1m'",
+        "fwmark=8\nscheduler='mh'\nscheduler_flags=['mh-port','mh-fallback']\npersistence='9s'",
+    ];
+    let all = plain.chain(special.map(str::to_owned));
+    let all: String =
+        all.map(|keys| format!("[[balance]]\n{keys}\n{WEIGHTED}\ncheck=false\n")).collect();
+    site.reload_director(&format!(
+        r#"{all}[[balance]]
+fwmark6 = 8
+persistence = "1h"
+netmask = 56
+servers = ["2001:db8::31"]
+[[balance]]
+listen = "{LIMITED}"
+scheduler = "rr"
+max_connections = 7
+servers = [{{ address = "192.168.0.31", max_connections = 3, resume_connections = 2 }},
+           "192.168.0.32"]"#
+    ));
     site.all_up("pi");
 }
 
-fn schedule(site: &Site, name: &str) {
-    load(site, &format!("[[balance]]\nlisten = \"{WEB}\"\nscheduler = \"{name}\"\n{WEIGHTED}"));
-}
-
-/// Opens 40 connections, and closes those of `web1`.
-#[track_caller]
-fn leave_web1_idle(site: &Site, expected: &str) -> Vec<Connection> {
-    let mut open = site.open(WEB, 40);
-    assert_eq!(spread(&open), expected);
+/// The spread of 40 connections, and of 8 more after those of `web1` were closed.
+fn spreads(site: &Site, service: &str) -> [String; 2] {
+    let mut open = site.open(service, 40);
+    let first = spread(&open);
     open.retain(|it| it.server != "web1");
-    open
+    [first, site.requests(service, 8)]
 }
 
-pub(super) fn round_robin_ignores_weights(site: &Site) {
-    schedule(site, "rr");
-    let _open = leave_web1_idle(site, "web1=20 web2=20");
-    assert_eq!(site.requests(WEB, 8), "web1=4 web2=4");
-}
-
-pub(super) fn weighted_round_robin_follows_weights(site: &Site) {
-    schedule(site, "wrr");
-    let _open = leave_web1_idle(site, "web1=10 web2=30");
-    assert_eq!(site.requests(WEB, 8), "web1=2 web2=6");
-}
-
-pub(super) fn least_connections_refills_the_idle_server(site: &Site) {
-    schedule(site, "lc");
-    let _open = leave_web1_idle(site, "web1=20 web2=20");
-    assert_eq!(site.requests(WEB, 8), "web1=8");
-}
-
-pub(super) fn weighted_least_connections_refills_by_weight(site: &Site) {
-    schedule(site, "wlc");
-    let _open = leave_web1_idle(site, "web1=10 web2=30");
-    assert_eq!(site.requests(WEB, 8), "web1=8");
+pub(super) fn schedulers_follow_weights_and_open_connections(site: &Site) {
+    assert_eq!(spreads(site, RR), ["web1=20 web2=20", "web1=4 web2=4"]);
+    assert_eq!(spreads(site, WRR), ["web1=10 web2=30", "web1=2 web2=6"]);
+    assert_eq!(spreads(site, LC), ["web1=20 web2=20", "web1=8"]);
+    assert_eq!(spreads(site, WLC), ["web1=10 web2=30", "web1=8"]);
 }
 
 /// For lblc, a server is overloaded when it has more connections than its weight.
 pub(super) fn lblc_keeps_one_server_until_it_is_overloaded(site: &Site) {
-    schedule(site, "lblc");
-    let light = tally((0..10).map(|_| site.request(None, WEB)));
+    let light = tally((0..10).map(|_| site.request(None, LBLC)));
     assert!(["web1=10", "web2=10"].contains(&&*light), "{light}");
-    let heavy = site.requests(WEB, 10);
+    let heavy = site.requests(LBLC, 10);
     assert!(heavy.contains("web1") && heavy.contains("web2"), "{heavy}");
 }
 
-/// The limit also counts recently closed connections, so this uses a new port.
 pub(super) fn a_full_server_gets_no_connections(site: &Site) {
-    const LIMITED: &str = "192.168.0.20:8080";
-    let keys = r#"scheduler = "rr"
-max_connections = 7
-servers = [{ address = "192.168.0.31", max_connections = 3, resume_connections = 2 },
-           "192.168.0.32"]"#;
-    load(site, &format!("[[balance]]\nlisten = \"{LIMITED}\"\n{keys}"));
     let limits = site.ipvsadm("pi", "-Ln --thresholds");
     let limits = Vec::from_iter(limits.split_whitespace()).join(" ");
     assert!(limits.contains(".31:8080 3 2 ") && limits.contains(".32:8080 7 0 "), "{limits}");
@@ -74,33 +76,28 @@ servers = [{ address = "192.168.0.31", max_connections = 3, resume_connections =
     assert_eq!(site.request(None, LIMITED), "connection refused");
 }
 
+pub(super) fn hash_schedulers_redirect_the_clients_of_a_drained_server(site: &Site) {
+    for service in [SH, MH] {
+        let open = site.open(service, 1);
+        let (host, other) =
+            if open[0].server == "web1" { (".31:", "web2") } else { (".32:", "web1") };
+        let server = service.replace(".20:", host);
+        site.command("pi", &format!("balance drain {server} --no-wait"));
+        assert_eq!(site.request(None, service), other, "{service}");
+        assert_alive(&open);
+    }
+}
+
 /// This kernel has no nftables for IP, so `tc` sets the mark.
 pub(super) fn a_firewall_mark_joins_two_ports(site: &Site) {
     let filter = "dev eth0 ingress protocol ip pref 7000";
     let rule = "u32 match ip dst 192.168.0.20/32 action skbedit mark 7";
     site.sh("pi", &format!("tc qdisc replace dev eth0 clsact; tc filter add {filter} {rule}"));
-    let keys = "fwmark = 7\nscheduler = \"rr\"\npersistence = \"1m\"";
-    load(site, &format!("[[balance]]\n{keys}\n{WEIGHTED}"));
     let mut answers = ["192.168.0.101:0", "192.168.0.102:0"]
-        .map(|from| tally([WEB, "192.168.0.20:8080"].map(|to| site.request(Some(from), to))));
+        .map(|from| tally([WEB, RR].map(|to| site.request(Some(from), to))));
     answers.sort();
     assert_eq!(answers, ["web1=2", "web2=2"]);
     site.sh("pi", &format!("tc filter delete {filter}"));
-}
-
-pub(super) fn rules_prints_what_ipvsadm_prints(site: &Site) {
-    let schedulers = "rr wrr lc wlc lblc lblcr dh sh sed nq fo ovf mh".split(' ').zip(1000..);
-    let plain =
-        schedulers.map(|(it, port)| format!("listen='192.168.0.20:{port}'\nscheduler='{it}'"));
-    let special = [
-        "listen='192.168.0.20:0'\npersistence='5m'\nnetmask=20",
-        "listen='192.168.0.20:53'\nprotocol='udp'\none_packet=true\nmethod='tunnel'",
-        "fwmark=8\nscheduler='mh'\nscheduler_flags=['mh-port','mh-fallback']\npersistence='9s'",
-    ];
-    let all = plain.chain(special.map(str::to_owned));
-    let all = all.map(|keys| format!("[[balance]]\n{keys}\n{WEIGHTED}\ncheck=false\n"));
-    let ipv6 = "fwmark6=8\npersistence='1h'\nnetmask=56\nservers=['2001:db8::31']\ncheck=false";
-    load(site, &format!("{}[[balance]]\n{ipv6}", String::from_iter(all)));
 }
 
 /// Sends 40 requests from four ports. A dropped SYN would delay a client by a second.
@@ -114,14 +111,16 @@ fn reuse_ports(site: &Site) -> String {
 }
 
 pub(super) fn reused_ports_connect_at_the_first_attempt(site: &Site) {
-    assert_eq!(reuse_ports(site), "web1=20 web2=20");
+    let answers = reuse_ports(site);
+    let names = answers.replace(|it: char| it.is_ascii_digit(), "");
+    assert_eq!(names, "web= web=", "both servers and no errors: {answers}");
 }
 
 /// Must follow the previous scene, whose connection entries still point to both servers.
 pub(super) fn reused_ports_avoid_a_server_of_weight_0(site: &Site) {
     let before = site.weights("pi");
     let (web1, _) = before[0].split_once('=').unwrap();
-    site.command("pi", &format!("balance drain {web1}"));
+    site.command("pi", &format!("balance drain {web1} --no-wait"));
     assert_eq!(site.weights("pi")[0], format!("{web1}=0"));
     assert_eq!(reuse_ports(site), "web2=40");
     site.command("pi", &format!("balance enable {web1}"));

@@ -99,13 +99,17 @@ pub(super) fn throughout<T: PartialEq<E> + Debug, E: Debug>(
 }
 
 /// A scene in which only [`NODES`] run the daemon.
-pub(super) struct Site(Scene);
+pub(super) struct Site {
+    scene: Scene,
+    /// The part of the configuration before the groups.
+    cluster: String,
+}
 
 impl std::ops::Deref for Site {
     type Target = Scene;
 
     fn deref(&self) -> &Scene {
-        &self.0
+        &self.scene
     }
 }
 
@@ -122,25 +126,30 @@ impl Site {
         let mut client = lan_port(100);
         client.addresses.extend([101, 102, 200, 201].map(|host| lan_port(host).addresses[0]));
         let network = |name: &str| Network { name: name.into(), switch: Switch::Bridge };
-        Site(Scene::new(&LabPlan {
+        let scene = Scene::new(&LabPlan {
             program: PROGRAM.into(),
             networks: ["lan", "private", "remote"].map(network).to_vec(),
             trunks: Vec::new(),
             nodes: NODES.into_iter().zip(11..).map(director).chain(others).collect(),
             clients: vec![machine(CLIENT, vec![client])],
             cables: Vec::new(),
-        }))
+        });
+        Site { scene, cluster: CLUSTER.to_owned() }
     }
 
-    /// A running site with direct routing to [`SERVERS`].
-    pub(super) fn direct(tables: &str) -> Site {
-        let site = Site::new(lan_servers());
+    /// Raises `dead`, so that a slow restart of the engine does not move the group.
+    pub(super) fn without_takeovers(self) -> Site {
+        Site { cluster: CLUSTER.replace("\"5s\"", "\"30s\""), ..self }
+    }
+
+    /// Starts [`SERVERS`] for direct routing, and then the directors.
+    pub(super) fn with_direct_routing(self, tables: &str) -> Site {
         for server in SERVERS {
-            site.sh(server, "latido balance real-server 192.168.0.20 --temporary");
-            site.start_nginx(server);
+            self.sh(server, "latido balance real-server 192.168.0.20 --temporary");
+            self.start_nginx(server);
         }
-        site.start_directors(tables);
-        site
+        self.start_directors(tables);
+        self
     }
 
     /// Runs a program on a machine, and returns its exit status and output.
@@ -195,6 +204,15 @@ impl Site {
         pid
     }
 
+    /// Kills a node's engine, and delays its restart until `action` returns.
+    pub(super) fn without_engine(&self, name: &str, action: impl FnOnce()) {
+        let node = self.node(name);
+        self.signal(name, Signal::STOP);
+        node.signal(node.engine().unwrap().pid, Signal::KILL).unwrap();
+        action();
+        self.signal(name, Signal::CONT);
+    }
+
     /// Makes a server's health page pass or fail. It serves clients either way.
     pub(super) fn set_healthy(&self, server: &str, healthy: bool) {
         let path = format!("/etc/nginx/failing-{server}");
@@ -202,7 +220,7 @@ impl Site {
     }
 
     pub(super) fn configure(&self, node: &str, tables: &str) {
-        self.write(node, "latido.toml", &format!("{CLUSTER}{tables}"));
+        self.write(node, "latido.toml", &format!("{}{tables}", self.cluster));
         self.write(node, "keys", &key_file());
     }
 
@@ -222,12 +240,15 @@ impl Site {
             self.configure(node, tables);
             self.command(node, "reload");
         }
+        self.runs_on("pi");
     }
 
-    /// Reloads with [`MANUAL_GROUP`] and these services.
+    /// Reloads `pi` with [`MANUAL_GROUP`] and these services. Omitting the standby saves time.
     #[track_caller]
-    pub(super) fn reload_services(&self, services: &str) {
-        self.reload(&format!("{MANUAL_GROUP}{services}"));
+    pub(super) fn reload_director(&self, services: &str) {
+        self.configure("pi", &format!("{MANUAL_GROUP}{services}"));
+        self.command("pi", "reload");
+        self.runs_on("pi");
     }
 
     /// The group in a node's status.

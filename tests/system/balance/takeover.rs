@@ -1,7 +1,7 @@
 //! Open connections and persistence when the director changes.
 use super::client::{assert_alive, spread};
 use super::drain;
-use super::site::{MANUAL_GROUP, Site, WEB, eventually, web_service};
+use super::site::{MANUAL_GROUP, Site, WEB, eventually, lan_servers, web_service};
 use crate::world::{NODES, uml};
 
 const PERSISTENT: &str = "192.168.0.20:8080";
@@ -13,7 +13,8 @@ fn connections_and_drains_survive_takeovers() {
         let persistent =
             web_service("persistence = \"10m\"\nnetmask = 25").replace(WEB, PERSISTENT);
         scenes!(
-            Site::direct(&format!("{group}{}{persistent}", web_service(""))),
+            Site::new(lan_servers())
+                .with_direct_routing(&format!("{group}{}{persistent}", web_service(""))),
             [
                 a_power_cut_and_an_immediate_failback_under_1000_connections,
                 drain::mistakes_are_refused,
@@ -63,8 +64,9 @@ fn a_power_cut_and_an_immediate_failback_under_1000_connections(site: &Site) {
 }
 
 fn mh_keeps_connections_without_sync(site: &Site) {
+    let group = MANUAL_GROUP.replace("manual", "auto");
     let service = web_service("scheduler_flags = [\"mh-port\"]").replace("\"rr\"", "\"mh\"");
-    site.reload_services(&format!("{service}[ipvs]\nsync = false"));
+    site.reload(&format!("{group}{service}[ipvs]\nsync = false"));
     for node in NODES {
         eventually("the sync daemons", "", || site.ipvsadm(node, "-L --daemon"));
         site.states_are(node, &["up", "up"]);
