@@ -82,6 +82,20 @@ struct DirectedGroup {
     has_served: bool,
 }
 
+impl DirectedGroup {
+    /// Returns the new state if it has changed. `is_alone`: only peers reach the servers now.
+    fn update_isolation(&mut self, is_alone: bool, patience: Duration) -> Option<bool> {
+        self.isolated_since = is_alone.then(|| self.isolated_since.unwrap_or_else(Instant::now));
+        // A node that has just started reports it at once, or the group would fail back to it.
+        let is_new =
+            self.role == DirectorRole::Standby && self.keep_until.is_none() && !self.has_served;
+        // A change of role must not clear it, or the group would start and stop endlessly.
+        let at_once = is_new || self.isolated == Some(true);
+        let isolated = self.isolated_since.is_some_and(|it| at_once || it.elapsed() >= patience);
+        (self.isolated.replace(isolated) != Some(isolated)).then_some(isolated)
+    }
+}
+
 struct Director {
     shared: Arc<Balancer>,
     report: Box<dyn Fn(BalanceEvent) + Send>,
@@ -390,16 +404,7 @@ impl Director {
                 note.directed |= bit;
             }
             let is_alone = failure.is_some() && self.peers.served & bit != 0;
-            group.isolated_since =
-                is_alone.then(|| group.isolated_since.unwrap_or_else(Instant::now));
-            // A node that has just started reports it at once, or the group would fail back to it.
-            let patience = if group.role == DirectorRole::Standby && !group.has_served {
-                Duration::ZERO
-            } else {
-                self.check_spread
-            };
-            let isolated = group.isolated_since.is_some_and(|since| since.elapsed() >= patience);
-            if group.isolated.replace(isolated) != Some(isolated) {
+            if let Some(isolated) = group.update_isolation(is_alone, self.check_spread) {
                 events.push(BalanceEvent::Isolated(group.name.clone(), isolated));
             }
             let known = &mut state.groups[id.index()];
@@ -417,5 +422,20 @@ impl Director {
             state.director_lost = Some(Instant::now());
         }
         events
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_stays_isolated_when_it_becomes_the_director() {
+        let mut group = DirectedGroup { role: DirectorRole::Standby, ..DirectedGroup::default() };
+        assert_eq!(group.update_isolation(true, Duration::MAX), Some(true));
+        group.role = DirectorRole::Director;
+        assert_eq!(group.update_isolation(true, Duration::MAX), None);
+        assert_eq!(group.update_isolation(false, Duration::MAX), Some(false));
+        assert_eq!(group.update_isolation(true, Duration::MAX), None);
     }
 }

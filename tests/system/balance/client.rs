@@ -153,7 +153,7 @@ impl Site {
         Flow(socket)
     }
 
-    /// Waits until the sync daemons have copied these connections to a node.
+    /// Waits until these connections are in a node's connection table.
     #[track_caller]
     pub(super) fn synced(&self, node: &str, connections: &[Connection]) {
         let sources = connections.iter().map(|it| it.stream.local_addr().unwrap().to_string());

@@ -19,10 +19,10 @@ fn the_table_follows_the_configuration() {
                 outside_changes_are_repaired,
                 another_program_adds_a_service,
                 a_bad_reload_changes_nothing,
-                a_slow_restart_of_the_engine_keeps_the_connections,
                 a_removed_server_drains_under_load,
                 a_removed_server_that_had_failed_is_gone,
                 the_fallback_stays_through_a_reload,
+                a_slow_restart_of_the_engine_keeps_the_connections,
                 a_corrected_check_brings_the_servers_back,
                 added_persistence_reaches_the_kernel,
                 a_stop_leaves_only_the_other_programs_service,
@@ -78,14 +78,6 @@ fn a_bad_reload_changes_nothing(site: &Site) {
     assert_alive(&open);
 }
 
-fn a_slow_restart_of_the_engine_keeps_the_connections(site: &Site) {
-    let open = site.open(WEB, 4);
-    let has_address = || site.holders([192, 168, 0, 20].into()).contains(&"pi".to_owned());
-    site.without_engine("pi", || eventually("pi has the address", false, has_address));
-    site.runs_on("pi");
-    assert_alive(&open);
-}
-
 fn a_removed_server_drains_under_load(site: &Site) {
     let open = site.open(WEB, 4);
     let answers = site.under_load(WEB, || {
@@ -125,6 +117,19 @@ fn the_fallback_stays_through_a_reload(site: &Site) {
     assert_eq!(answers, ["pi"]);
     assert_alive(&open);
     assert_eq!(site.group("pi")["health"]["state"], "failing");
+}
+
+/// Only the peer's checks pass at this point, which must not move the group immediately.
+fn a_slow_restart_of_the_engine_keeps_the_connections(site: &Site) {
+    let open = site.open(WEB, 4);
+
+    let has_address = || site.holders([192, 168, 0, 20].into()).contains(&"pi".to_owned());
+    site.without_engine("pi", || eventually("pi has the address", false, has_address));
+    site.runs_on("pi");
+    throughout(ms(1000), ["127.0.0.1=1"], || site.weights("pi"));
+    // A local server would answer even if IPVS had lost the connections.
+    site.synced("pi", &open);
+    assert_alive(&open);
 }
 
 fn a_corrected_check_brings_the_servers_back(site: &Site) {
