@@ -30,6 +30,9 @@ const COMPARE: Duration = Duration::from_secs(1);
 const INSPECT: Duration = Duration::from_secs(5);
 /// How long clients wait for connections to be sent when the director changes.
 const RESEND_WAIT: Duration = Duration::from_millis(150);
+/// How long an old director keeps its table for a peer that may lack even the old connections:
+/// deleting it also deletes those not yet sent. Clients wait no longer than the group's stop does.
+const FIRST_COPY_WAIT: Duration = Duration::from_secs(2);
 /// After this time, a peer that has joined or given up the group can receive connections.
 const PEER_READY: Duration = Duration::from_secs(1);
 /// The time beyond `dead` that a restarted engine may need to start its groups again.
@@ -83,6 +86,10 @@ struct DirectedGroup {
 }
 
 impl DirectedGroup {
+    fn is_resending(&self) -> bool {
+        self.resending.as_ref().is_some_and(|it| !it.wait(Duration::ZERO))
+    }
+
     /// Returns the new state if it has changed. `is_alone`: only peers reach the servers now.
     fn update_isolation(&mut self, is_alone: bool, patience: Duration) -> Option<bool> {
         self.isolated_since = is_alone.then(|| self.isolated_since.unwrap_or_else(Instant::now));
@@ -198,7 +205,13 @@ impl Director {
         let peers = *lock(&shared.peers);
         let mut state = lock(&shared.state);
         if self.peers.receive(&peers, &mut state.drains) {
-            self.groups.iter_mut().for_each(|it| it.resend_at = Some(Instant::now() + PEER_READY));
+            for group in &mut self.groups {
+                // Also now, because a failback may come before the second attempt.
+                if group.role == DirectorRole::Director && !group.is_resending() {
+                    group.resending = Some(resend(&shared, group.id.index(), ResendFor::Peers));
+                }
+                group.resend_at = Some(Instant::now() + PEER_READY);
+            }
         }
         self.exclude_servers(&mut state, &maintenance.unwrap_or_default());
         let roles: Vec<DirectorRole> = state.groups.iter().map(|group| group.role).collect();
@@ -281,7 +294,9 @@ impl Director {
             let before = std::mem::replace(&mut group.role, role);
             let directs = role == DirectorRole::Director;
             if before == DirectorRole::Director && !directs {
-                resend(&self.shared, id, ResendFor::Peers).wait(RESEND_WAIT);
+                let is_first = group.resend_at.is_some() || group.is_resending();
+                let limit = if is_first { FIRST_COPY_WAIT } else { RESEND_WAIT };
+                resend(&self.shared, id, ResendFor::Peers).wait(limit);
             }
             let had_no_table = before == DirectorRole::Standby && group.keep_until.is_none();
             let has_director = directs || self.peers.directed >> id & 1 == 1;
@@ -300,7 +315,7 @@ impl Director {
                 work.wait(RESEND_WAIT);
                 (group.linking, group.resend_at) = (Some((work, soon)), Some(soon));
             }
-            let is_free = group.resending.as_ref().is_none_or(|it| it.wait(Duration::ZERO));
+            let is_free = !group.is_resending();
             if is_free && group.resend_at.take_if(|at| Instant::now() >= *at).is_some() && directs {
                 group.resending = Some(resend(&self.shared, id, ResendFor::Peers));
             }

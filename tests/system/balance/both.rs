@@ -47,6 +47,7 @@ fn a_switchover_keeps_the_connections_of_both(site: &Site) {
     // With any service left, the old owner's IPVS keeps looking at its stale connection entries.
     site.ipvsadm("pi", "-A -t 10.0.0.11:9 -s rr");
     let open = site.open(WEB, 20);
+    site.synced("laptop", &open);
     site.move_to("laptop");
     assert_alive(&open);
     assert_served(site, "laptop=20 pi=20");
