@@ -31,6 +31,7 @@ fn servers_and_checks_fail() {
                 without_a_healthy_server_the_group_fails_but_stays,
                 an_owner_that_alone_cannot_reach_the_servers_hands_over,
                 a_restarted_engine_removes_the_table_of_a_lost_group,
+                a_restarted_engine_keeps_its_table_while_it_waits,
             ]
         );
     });
@@ -132,4 +133,15 @@ fn a_restarted_engine_removes_the_table_of_a_lost_group(site: &Site) {
     site.set_healthy("web1", false);
     site.weights_are("pi", &["192.168.0.32=1"]);
     assert_eq!(tally(open.iter().map(|it| it.ask())), "connection reset=5 web2=5");
+}
+
+/// After more than `dead`, the new engine waits for its peer before it starts the group.
+fn a_restarted_engine_keeps_its_table_while_it_waits(site: &Site) {
+    let open = site.open(WEB, 4);
+    site.cut_power("laptop");
+    site.without_engine("pi", || std::thread::sleep(ms(6000)));
+    site.states_are("pi", &["down", "up", "up", "up"]);
+    throughout(ms(1500), ["192.168.0.32=1"], || site.weights("pi"));
+    site.runs_on("pi");
+    assert_alive(&open);
 }
