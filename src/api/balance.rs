@@ -19,7 +19,7 @@ pub struct BalanceReport {
     pub sync: Option<String>,
     /// Running nodes that have not confirmed the current set of drained servers.
     pub unconfirmed: Vec<String>,
-    /// Open connections to all drained servers through other directors; none during a takeover.
+    /// Open connections to all drained servers through other directors; none if one is unknown.
     pub draining_elsewhere: Option<u32>,
     /// What needs attention. The status has these too.
     pub problems: Vec<String>,

@@ -268,7 +268,7 @@ impl NodeConfig {
     /// Whether `group` starts only once the other fenceable nodes are stopped or off. Its resources
     /// may keep running there if the daemon is killed or hangs.
     pub fn waits_for_power(&self, group: &GroupConfig) -> bool {
-        let lasts = group.resources.iter().any(|resource| !resource.is_address());
+        let lasts = group.resources.iter().any(|resource| resource.outlasts_daemon());
         let cycled = (0..self.nodes.len()).any(|node| self.is_cycled(node));
         lasts && cycled && self.watchdog.is_none()
     }

@@ -101,7 +101,7 @@ impl NodeConfig {
     /// `None`: it does not. An address needs no reset.
     pub fn reset_budget(&self, group: &GroupConfig) -> Option<Duration> {
         let asked = self.rule == Rule::Majority && self.stop_failure == StopFailure::Reset;
-        let needs = group.resources.iter().any(|resource| !resource.is_address());
+        let needs = group.resources.iter().any(|resource| resource.outlasts_daemon());
         self.reset_takes().filter(|_| asked && needs)
     }
 
@@ -304,6 +304,7 @@ mod tests {
     fn config(rule: Rule, timing: [u64; 3], groups: Vec<GroupConfig>) -> NodeConfig {
         let [interval, warn, dead] = timing.map(ms);
         NodeConfig {
+            balance: Default::default(),
             shared_digest: None,
             source: ConfigSource::Latido("latido.toml".into()),
             cluster: "test".into(),

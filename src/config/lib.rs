@@ -432,6 +432,17 @@ impl Resource {
         self.address().is_some()
     }
 
+    /// Whether it stands for load balancing. Groups that both have one do not share anything.
+    pub fn is_ipvs(&self) -> bool {
+        matches!(self.kind, ResourceSpec::Ipvs(_))
+    }
+
+    /// Whether it keeps working if the daemon hangs. An address expires, and an IPVS table gets no
+    /// clients without it.
+    pub fn outlasts_daemon(&self) -> bool {
+        !self.is_address() && !self.is_ipvs()
+    }
+
     /// Whether killing its processes stops it completely. A disk stays mounted, and some known
     /// scripts also have effects that outlast their processes.
     pub fn ends_by_kill(&self) -> bool {

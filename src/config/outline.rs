@@ -55,6 +55,7 @@ impl NodeConfig {
         let parts: Vec<u16> = group
             .resources
             .iter()
+            .filter(|resource| !resource.is_ipvs() || resource.replaces.is_some())
             .map(|resource| (name_hash(&identity(resource)) & 0xffff) as u16) // masked
             .collect();
         GroupOutline {

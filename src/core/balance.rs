@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 /// What a node's load balancer shares with its peers. Unused entries are 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BalanceNote {
+    /// The digest of its configured services and servers.
+    pub rules: u32,
     /// A bit for each group in which every virtual service has a healthy server, seen from there.
     pub served: u32,
     /// A bit for each group whose director it is.

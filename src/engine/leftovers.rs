@@ -163,6 +163,9 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
     let config = NodeConfig {
         groups: once(groups.to_vec(), Vec::new()).into_iter().map(group).collect(),
         keys: ClusterKeys { authenticated: false, active: 0, keys: Vec::new() },
+        // These refer to groups that may not be among the leftovers.
+        balance: Default::default(),
+        syncs: Vec::new(),
         ..base.clone()
     };
     file.write(&format!("{}{}", boot(), latido_config::migrate(&config)))?;
@@ -211,6 +214,18 @@ mod tests {
 
     fn group(name: &str, resources: &str) -> String {
         format!("[[group]]\nname = \"{name}\"\nresources = [{resources}]\n")
+    }
+
+    #[test]
+    fn leftovers_are_recorded_while_another_group_balances_load_or_syncs_files() {
+        let dir = TempDir::new();
+        let text = group("mail", "{ script = '/x/one' }")
+            + &group("web", "{ address = '10.0.0.9/24' }")
+            + "[[balance]]\nlisten = '10.0.0.9:80'\nservers = ['10.0.0.1']\n"
+            + "[[sync]]\ngroup = 'web'\npaths = ['/srv/www']\n";
+        let both = config(&dir, &text);
+        write(&both, &both.groups[..1], &dir).expect("written");
+        assert_eq!(read(&dir), both.groups[..1]);
     }
 
     #[test]

@@ -113,3 +113,20 @@ proptest! {
         is_written_whole(&dir, &loaded);
     }
 }
+
+#[test]
+fn a_table_is_neither_shared_between_groups_nor_a_reason_for_a_reset() {
+    let plain = "cluster = { name = 'c', nodes = ['a', 'b', 'c'] }
+        quorum = { rule = 'majority', stop_failure = 'reset' }
+        keys.authenticated = false
+        watchdog = {}
+        link = [{ udp = 'broadcast', interface = 'eth0' }]
+        group = [{ name = 'web', resources = [{ address = '10.0.0.9/24' }] }]\n";
+    let table = "balance = [{ listen = '10.0.0.9:80', servers = ['10.0.0.1'] }]";
+    let [without, with] = ["", table].map(|table| {
+        let (_, loaded) = crate::Dir::toml(&format!("{plain}{table}"));
+        let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
+        (config.outline().groups[0].parts.clone(), config.reset_budget(&config.groups[0]))
+    });
+    assert_eq!(with, without);
+}

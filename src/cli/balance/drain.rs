@@ -93,7 +93,10 @@ pub(super) fn enable(args: &ServerArgs) -> Result<String, CommandError> {
 
 pub(super) fn drain(args: &DrainArgs) -> Result<String, CommandError> {
     let (target, server) = (&args.target, &args.target.server);
-    target.order(Order::Drain, args.force)?;
+    if target.order(Order::Drain, args.force)?.draining_elsewhere.is_none() {
+        let why = "recorded, but a group has no known director to confirm it: see `latido status`";
+        return Err(CommandError::Failed(why.to_owned()));
+    }
     if args.no_wait {
         return Ok(format!("{server} gets no new connections"));
     }

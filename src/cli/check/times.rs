@@ -82,7 +82,7 @@ pub(super) fn text(config: &NodeConfig, tried: &Tried) -> String {
             text.push_str(&parts(&lease));
         }
         let takeover = config.takeover(group, silencer);
-        let services = group.resources.iter().any(|one| !one.is_address());
+        let services = group.resources.iter().any(|one| one.outlasts_daemon());
         let _ = writeln!(
             text,
             "takeover  {}: at most {} after a power cut{}",

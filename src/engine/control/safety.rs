@@ -62,7 +62,7 @@ impl Basis {
     /// What a configuration says, and by what the leases are counted.
     pub fn of(config: &NodeConfig, silencer: Silencer) -> Basis {
         let resources = || config.groups.iter().flat_map(|group| &group.resources);
-        let others = resources().filter(|resource| !resource.is_address());
+        let others = resources().filter(|resource| resource.outlasts_daemon());
         let reasons = config.fencing.devices.iter().filter_map(|device| device.why_no_proof());
         let mut messages = MessageTable::default();
         reasons.for_each(|why| _ = messages.add(&why));

@@ -17,6 +17,8 @@ balance-sync-foreign = another program runs an IPVS sync daemon on { $interface 
 balance-repaired = { $service } was changed by another program, and has been restored
 balance-drains-lost = cannot read { $path }: { $error }; drained servers are enabled unless a peer knows them
 balance-drains-unsaved = cannot save the drained servers in { $path }: { $error }; free space or make it writable
+balance-differs = { $node } has other virtual services or servers: compare `latido balance rules` on both
+    nodes, correct the files and reload
 balance-isolated = a peer can use the real servers, but this node cannot
 balance-maintenance = it has a file in the maintenance directory
 balance-node-dead = node { $node } is dead

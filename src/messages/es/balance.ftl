@@ -19,6 +19,8 @@ balance-drains-lost = no se puede leer { $path }: { $error }; los servidores dre
     ningún otro nodo los conoce
 balance-drains-unsaved = no se pueden guardar los servidores drenados en { $path }: { $error }; libere espacio o
     permita la escritura
+balance-differs = { $node } tiene otros servicios virtuales o servidores: compare `latido balance rules` en
+    ambos nodos, corrija los archivos y recargue
 balance-isolated = otro nodo puede usar los servidores reales, pero este no
 balance-maintenance = tiene un archivo en el directorio de mantenimiento
 balance-node-dead = el nodo { $node } está caído

@@ -110,7 +110,7 @@ fn send(balancer: &Balancer, group: usize, purpose: ResendFor) -> io::Result<()>
         let is_it = |server: SocketAddr| server.ip() == entry.server.ip();
         let found = exact.chain(wide).find_map(|service| {
             let mut servers = service.servers.iter().map(|it| &it.rule).chain(&service.fallback);
-            Some((service.rule.key, servers.find(|it| is_it(it.address))?.method))
+            Some((&service.rule, servers.find(|it| is_it(it.address))?.method))
         });
         found.map_or(Ok(()), |(service, method)| sender.add(&entry, service, method))?;
     }

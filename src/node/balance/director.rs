@@ -149,7 +149,11 @@ pub(super) fn start(
         socket: None,
         daemons: SyncDaemons { ours: record.daemons, index: None },
         peers: PeerExchange::new(config.timing.interval, record.dead_servers.clone()),
-        note: BalanceNote { drains_digest: drains.saved.digest(), ..BalanceNote::default() },
+        note: BalanceNote {
+            rules: shared.rules_digest,
+            drains_digest: drains.saved.digest(),
+            ..BalanceNote::default()
+        },
         own_servers: Vec::new(),
         record,
         record_file,
@@ -312,7 +316,11 @@ impl Director {
             let soon = Instant::now() + PEER_READY;
             if takes_over {
                 let work = resend(&self.shared, id, ResendFor::Takeover);
-                work.wait(RESEND_WAIT);
+                // A new connection discards its client's persistence entry if that is not linked.
+                let mut all = self.shared.config.services.iter();
+                if all.any(|it| it.group == group.name && it.rule.persistence.is_some()) {
+                    work.wait(RESEND_WAIT);
+                }
                 (group.linking, group.resend_at) = (Some((work, soon)), Some(soon));
             }
             let is_free = !group.is_resending();
@@ -403,7 +411,8 @@ impl Director {
 
     /// Publishes each group's health. Returns the news for the engine.
     fn judge(&mut self, state: &mut BalanceState) -> Vec<BalanceEvent> {
-        let (mut events, mut note) = (Vec::new(), BalanceNote::default());
+        let (mut events, mut note) =
+            (Vec::new(), BalanceNote { rules: self.note.rules, ..BalanceNote::default() });
         for group in &mut self.groups {
             let (id, bit) = (group.id, 1 << group.id.index());
             let all = state.services.iter().zip(&self.shared.config.services);
@@ -418,7 +427,9 @@ impl Director {
             if group.role == DirectorRole::Director {
                 note.directed |= bit;
             }
-            let is_alone = failure.is_some() && self.peers.served & bit != 0;
+            // On a standby it lasts, or the group would fail back while the director reloads.
+            let stays = group.role == DirectorRole::Standby && group.isolated == Some(true);
+            let is_alone = failure.is_some() && (stays || self.peers.served & bit != 0);
             if let Some(isolated) = group.update_isolation(is_alone, self.check_spread) {
                 events.push(BalanceEvent::Isolated(group.name.clone(), isolated));
             }
@@ -432,10 +443,7 @@ impl Director {
         if std::mem::replace(&mut self.note, note) != note {
             events.push(BalanceEvent::Note(note));
         }
-        let directed = note.directed | self.peers.directed;
-        if std::mem::replace(&mut state.directed, directed) & !directed != 0 {
-            state.director_lost = Some(Instant::now());
-        }
+        state.directed = note.directed | self.peers.directed;
         events
     }
 }

@@ -70,14 +70,15 @@ struct BalanceState {
     problems: Vec<Message>,
     /// The groups whose table the previous engine left in the kernel.
     inherited: Vec<usize>,
-    /// A bit for each group that has a director, and when a group last lost it.
+    /// A bit for each group that has a director.
     directed: u32,
-    director_lost: Option<std::time::Instant>,
 }
 
 /// The load balancer of this node.
 pub struct Balancer {
     config: BalanceConfig,
+    /// Peers compare this, because a takeover installs the new owner's servers.
+    rules_digest: u32,
     nodes: Vec<String>,
     me: usize,
     state: Mutex<BalanceState>,
@@ -124,6 +125,7 @@ impl Balancer {
         };
         let balancer = Arc::new(Balancer {
             config: config.balance.clone(),
+            rules_digest: latido_config::name_hash(&config.balance.rules()),
             nodes: config.nodes.clone(),
             me,
             state: state.into(),

@@ -156,11 +156,15 @@ impl ServicePlan {
         let keeps_failed = service.quiescent || rule.scheduler == "sh" && skips_weight_0(rule);
         let mut entries = Vec::new();
         for ((plan, server), weight) in self.servers.iter().zip(&service.servers).zip(&weights) {
+            let is_busy = self.connections(server.rule.address) > 0;
             let stays = match plan.healthy() {
                 _ if *weight > 0 || plan.state() == RealServerState::Up => true,
                 _ if !can_drain(rule.key) => false,
-                Some(false) => keeps_failed,
-                _ => skips_weight_0(rule) || self.connections(server.rule.address) > 0,
+                // A mark may carry UDP flows, which are not counted.
+                _ if !is_busy && rule.key.listen().is_none() && rule.scheduler != "sh" => false,
+                // A graceful shutdown closes the port first, and then finishes its requests.
+                Some(false) => keeps_failed || is_busy && plan.state() == RealServerState::Drained,
+                _ => skips_weight_0(rule) || is_busy,
             };
             let entry = if stays { WantedEntry::Present } else { WantedEntry::Absent };
             entries.push(entry(IpvsServer { weight: *weight, ..server.rule }));
@@ -210,16 +214,20 @@ mod tests {
     use super::*;
 
     /// The weights in the table, with `-` for an absent server. The results of each server are
-    /// `+` passed, `?` one failure below `fall`, `!` failed, `n` not run, `d` drained.
+    /// `+` passed, `?` one failure below `fall`, `!` failed, `n` not run, `d` drained, `c` in use.
     fn table(settings: &str, results: [&str; 2]) -> String {
         let text = format!(
             "[[balance]]\nlisten = '10.0.0.9:53'\nservers = ['10.0.0.1', '10.0.0.2']\n{settings}"
         );
         let service = &latido_config::virtual_services_of(&text).expect("valid")[0];
         let mut plan = ServicePlan::new(service, 0);
+        let used = service.servers.iter().zip(results).filter(|(_, it)| it.contains('c'));
+        plan.kernel = used
+            .map(|(it, _)| (it.rule, TrafficCounts { active: 1, ..Default::default() }))
+            .collect();
         for (server, results) in plan.servers.iter_mut().zip(results) {
             server.exclusion = results.contains('d').then_some(Exclusion::Drained);
-            for result in results.chars().filter(|result| *result != 'd') {
+            for result in results.chars().filter(|result| !"dc".contains(*result)) {
                 let (well, failed) = (result == '+', result == '!');
                 let bad_for_ms = "?!".contains(result).then_some(0);
                 let finding = CheckFinding { well, failed, bad_for_ms, ..CheckFinding::default() };
@@ -241,6 +249,7 @@ mod tests {
             ("", ["+?", "?"], "1-"),
             ("", ["+n", "+!n"], "1-"),
             ("", ["+d", "!+"], "01"),
+            ("", ["+cd!", "+c!"], "0-"),
             ("quiescent = true", ["+", "!"], "10"),
             ("quiescent = true\nprotocol = 'udp'", ["+d", "!"], "--"),
             ("scheduler = 'sh'", ["+", "!"], "10"),

@@ -12,8 +12,6 @@ use latido_platform::thread::lock;
 
 /// A message names at most this many servers, and the status this many services.
 const NAMED_MAX: usize = 4;
-/// For this long, the connections of a group without a director may continue with the next one.
-const TAKEOVER: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// Some servers of a service, for one message.
 struct ServerList {
@@ -86,6 +84,10 @@ impl Balancer {
         problems.extend(
             broken.map(|it| msg!(balance_check_broken, service = it.service, why = it.why)),
         );
+        let peers = *lock(&self.peers);
+        let differing = peers::running(&peers).filter(|(_, note)| note.rules != self.rules_digest);
+        problems
+            .extend(differing.map(|(node, _)| msg!(balance_differs, node = self.nodes.get(node))));
         problems
     }
 
@@ -116,8 +118,7 @@ impl Balancer {
         let services = services.collect();
         let digest = state.drains.digest();
         let behind = peers::running(&peers).filter(|(_, note)| note.drains_digest != digest);
-        let is_moving = state.services.iter().any(|it| state.directed >> it.group & 1 == 0)
-            && state.director_lost.is_some_and(|at| at.elapsed() < TAKEOVER);
+        let is_directed = state.services.iter().all(|it| state.directed >> it.group & 1 == 1);
         let elsewhere =
             peers::running(&peers).map(|(_, note)| note.draining).fold(0, u32::saturating_add);
         let obstacles = state.groups.iter().filter_map(|group| group.obstacle.as_ref());
@@ -128,7 +129,7 @@ impl Balancer {
             services,
             sync: self.config.sync.as_ref().map(|sync| sync.interface.clone()),
             unconfirmed: behind.filter_map(|(node, _)| self.nodes.get(node).cloned()).collect(),
-            draining_elsewhere: (!is_moving).then_some(elsewhere),
+            draining_elsewhere: is_directed.then_some(elsewhere),
             problems: messages.add_all(obstacles.chain(&self.problems(&state))),
             messages,
         }

@@ -26,10 +26,6 @@ impl Resources {
     }
 }
 
-fn is_ipvs(resource: &Resource) -> bool {
-    matches!(resource.kind, ResourceSpec::Ipvs(_))
-}
-
 impl Worker {
     pub(super) fn install_table(&self) {
         let Some(balancer) = self.shared.balancer.get() else { return };
@@ -53,7 +49,7 @@ impl Worker {
     pub(super) fn probe_table(&self) -> Option<ScriptStatus> {
         let is_there = self.shared.balancer.get().is_some_and(|it| it.has_inherited(self.id));
         let status = if is_there { ScriptStatus::Running } else { ScriptStatus::Stopped };
-        self.group.resources.iter().all(is_ipvs).then_some(status)
+        self.group.resources.iter().all(Resource::is_ipvs).then_some(status)
     }
 
     /// Makes the resource fail while a service has no server. A restart would not help.

@@ -56,7 +56,7 @@ impl Worker {
         }
         if !over && std::mem::take(&mut self.killed) {
             // The voters renewed the lease after all.
-            let first = self.group.resources.iter().position(|one| !one.is_address());
+            let first = self.group.resources.iter().position(|one| one.outlasts_daemon());
             if let Some(first) = first {
                 let why = msg!(kill_lease_seemed_over);
                 self.failed(first, super::serving::ResourceFailure::now(why));

@@ -230,7 +230,7 @@ impl WatchedResource {
     /// In how many words: by what its end is noticed.
     pub(super) fn means(&self, resource: &Resource) -> Message {
         match (resource.monitoring.every, self.heads.is_empty(), self.spoke) {
-            _ if matches!(resource.kind, ResourceSpec::Address(_) | ResourceSpec::Ipvs(_)) => {
+            _ if resource.is_address() || resource.is_ipvs() => {
                 msg!(watched_by_latido)
             }
             (None, ..) => msg!(watched_by_nothing),

@@ -2,7 +2,7 @@
 //!
 //! The master daemon sends a connection seconds late, and never to a backup that started later.
 //! Latido fills these gaps by sending the table in the same format.
-use super::{Forwarding, ServiceKey};
+use super::{Forwarding, IpvsService, ServiceKey};
 use socket2::{Domain, Socket, Type};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
@@ -141,14 +141,17 @@ impl ConnectionSender {
     pub fn add(
         &mut self,
         entry: &IpvsConnection,
-        service: ServiceKey,
+        service: &IpvsService,
         method: Forwarding,
     ) -> io::Result<()> {
-        let mark = match service {
+        let mark = match service.key {
             ServiceKey::Mark(mark) | ServiceKey::Mark6(mark) => mark,
             ServiceKey::Tcp(_) | ServiceKey::Udp(_) => 0,
         };
-        entry.encode(method, mark, &mut self.entries);
+        // The receiver renews a persistence entry by this time from now on.
+        let persistence = service.persistence.filter(|_| entry.client.port() == 0);
+        let expires_s = persistence.map_or(entry.expires_s, |it| it.seconds);
+        IpvsConnection { expires_s, ..*entry }.encode(method, mark, &mut self.entries);
         self.count += 1;
         if self.entries.len() < MESSAGE_BYTES { Ok(()) } else { self.flush() }
     }
