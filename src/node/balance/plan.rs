@@ -161,7 +161,11 @@ impl ServicePlan {
                 _ if *weight > 0 || plan.state() == RealServerState::Up => true,
                 _ if !can_drain(rule.key) => false,
                 // A mark may carry UDP flows, which are not counted.
-                _ if !is_busy && rule.key.listen().is_none() && rule.scheduler != "sh" => false,
+                Some(false)
+                    if !is_busy && rule.key.listen().is_none() && rule.scheduler != "sh" =>
+                {
+                    false
+                }
                 // A graceful shutdown closes the port first, and then finishes its requests.
                 Some(false) => keeps_failed || is_busy && plan.state() == RealServerState::Drained,
                 _ => skips_weight_0(rule) || is_busy,
