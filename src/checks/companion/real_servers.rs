@@ -1,7 +1,7 @@
 //! The checks of a load balancer's real servers. They run on every node, whoever owns the group.
 //!
 //! There may be thousands, so they have their own threads and cannot delay a resource's check. One
-//! thread runs quick checks in a row, and more join it when checks have to wait. Only changes
+//! thread runs quick checks in a row, and more join it when it waits for a server. Only changes
 //! are reported.
 use crate::{CheckOutcome, CheckVerdict, RiseFall};
 use latido_api::checks::{CheckFinding, CheckId};
@@ -20,9 +20,11 @@ const STACK: usize = 128 << 10;
 /// Checks start in batches of this size, which saves wake-ups.
 const BATCH: usize = 25;
 /// The time between the first runs of two batches, at most.
-const STAGGER: Duration = Duration::from_millis(50);
-/// If a check is this late, another thread takes it.
-const LATE: Duration = Duration::from_millis(20);
+const STAGGER: Duration = Duration::from_millis(200);
+/// If no thread has taken a check for this long, all are waiting for servers.
+const STALL: Duration = Duration::from_millis(20);
+/// Spare threads end if no new one was needed for this long.
+const SPARE: Duration = Duration::from_secs(30);
 /// A result that differs only in its text is reported at most this often.
 const REMIND: Duration = Duration::from_secs(10);
 
@@ -52,6 +54,9 @@ struct CheckQueue {
     ready: std::collections::VecDeque<(Instant, usize)>,
     threads: usize,
     idle: usize,
+    /// When a thread last took a check, and when the last thread was added.
+    taken: Instant,
+    grown: Instant,
 }
 
 struct ServerChecks {
@@ -76,7 +81,14 @@ pub(super) fn start(
     let due = checks.iter().enumerate().map(|(index, (_, check))| {
         Reverse((now + (check.every / batches).min(STAGGER) * (index / BATCH) as u32, index))
     });
-    let queue = CheckQueue { due: due.collect(), ready: Default::default(), threads: 0, idle: 0 };
+    let queue = CheckQueue {
+        due: due.collect(),
+        ready: Default::default(),
+        threads: 0,
+        idle: 0,
+        taken: now,
+        grown: now,
+    };
     let checks = checks.into_iter().map(|(id, check)| (id, check, Mutex::default())).collect();
     let (work, earlier) = Default::default();
     let all = Arc::new(ServerChecks { checks, client, queue: queue.into(), work, earlier });
@@ -88,23 +100,34 @@ impl ServerChecks {
         let mut queue = lock(&self.queue);
         loop {
             let now = Instant::now();
-            let late = queue.ready.iter().filter(|(due, _)| now - *due >= LATE).count();
+            let helpers = self.threads_needed(&queue, now);
             let waiting = queue.ready.len();
             while let Some(Reverse(next)) = queue.due.peek().copied().filter(|it| it.0.0 <= now) {
                 queue.due.pop();
                 queue.ready.push_back(next);
             }
-            let wanted = late.min(BATCH) + usize::from(queue.ready.len() > waiting);
+            let wanted = helpers + usize::from(queue.ready.len() > waiting);
             (0..wanted.min(queue.idle)).for_each(|_| self.work.notify_one());
             for _ in 0..wanted.saturating_sub(queue.idle).min(THREADS_MAX - queue.threads) {
                 let all = self.clone();
+                queue.grown = now;
                 queue.threads +=
                     usize::from(thread::start("check", STACK, move || all.serve()).is_ok());
             }
             let next = queue.due.peek().map_or(REMIND, |Reverse((due, _))| *due - now);
-            let pause = if queue.ready.is_empty() { next } else { next.min(LATE) };
+            let pause = if queue.ready.is_empty() { next } else { next.min(STALL) };
             queue =
                 self.earlier.wait_timeout(queue, pause).unwrap_or_else(PoisonError::into_inner).0;
+        }
+    }
+
+    /// How many more threads should work. Lateness alone must add few: on a busy CPU, each one
+    /// makes it worse.
+    fn threads_needed(&self, queue: &CheckQueue, now: Instant) -> usize {
+        let Some((due, index)) = queue.ready.front() else { return 0 };
+        match now - queue.taken.max(*due) >= STALL {
+            true => queue.ready.len().min(BATCH).min((queue.threads - queue.idle).max(1)),
+            false => usize::from(now - *due >= self.checks[*index].1.every / 4),
         }
     }
 
@@ -112,7 +135,7 @@ impl ServerChecks {
         let mut queue = lock(&self.queue);
         loop {
             let Some((due, index)) = queue.ready.pop_front() else {
-                if queue.idle >= BATCH {
+                if queue.idle >= BATCH && queue.grown.elapsed() >= SPARE {
                     queue.threads -= 1;
                     return;
                 }
@@ -121,6 +144,7 @@ impl ServerChecks {
                 queue.idle -= 1;
                 continue;
             };
+            queue.taken = Instant::now();
             drop(queue);
             let next = (due + self.run(index)).max(Instant::now());
             queue = lock(&self.queue);
