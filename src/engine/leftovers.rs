@@ -166,6 +166,9 @@ fn write(base: &NodeConfig, groups: &[GroupConfig], place: &Path) -> io::Result<
         // These refer to groups that may not be among the leftovers.
         balance: Default::default(),
         syncs: Vec::new(),
+        uplinks: Vec::new(),
+        desk: Default::default(),
+        monitor: Default::default(),
         ..base.clone()
     };
     file.write(&format!("{}{}", boot(), latido_config::migrate(&config)))?;
@@ -217,11 +220,13 @@ mod tests {
     }
 
     #[test]
-    fn leftovers_are_recorded_while_another_group_balances_load_or_syncs_files() {
+    fn leftovers_are_recorded_while_other_tables_name_another_group() {
         let dir = TempDir::new();
         let text = group("mail", "{ script = '/x/one' }")
             + &group("web", "{ address = '10.0.0.9/24' }")
             + "[[balance]]\nlisten = '10.0.0.9:80'\nservers = ['10.0.0.1']\n"
+            + "[[uplink]]\nname = 'dsl'\ninterface = 'eth1'\ngateway = '10.1.0.1'\n"
+            + "address = '10.1.0.9/24'\ngroup = 'web'\n"
             + "[[sync]]\ngroup = 'web'\npaths = ['/srv/www']\n";
         let both = config(&dir, &text);
         write(&both, &both.groups[..1], &dir).expect("written");
