@@ -62,7 +62,12 @@ pub(super) fn ask(page: HttpCheck<'_>, user: Option<&User>, limit: CheckLimit) -
             return bad(msg!(answer_redirect_loop, said, count));
         }
         (next, count) = (hop.redirected(&location, &first), count + 1);
-        if next.is_none() {
+        // The server chose this name, so a failed lookup is its failure.
+        let target = next.as_ref().and_then(|hop| HttpTarget::of_any(&hop.url));
+        let own = HttpTarget::of_any(page.url).map(|it| it.host);
+        if target.is_none_or(|to| {
+            Some(to.host) != own && connect::find(to.host, to.port, limit).is_err()
+        }) {
             return bad(msg!(answer_redirect_invalid, said, location = clean(location.as_bytes())));
         }
     }

@@ -188,11 +188,14 @@ impl Check {
                 *port = number.filter(|_| *port == 0).unwrap_or(*port);
             }
             Question::Icmp { host } => fill(host, name),
-            Question::Http { url, .. } if name.contains(':') => {
-                *url = url.replace("[{host}]", EACH_HOST);
-                fill(url, &format!("[{name}]"));
+            Question::Http { url, .. } => {
+                let mut site = name.to_owned();
+                if name.contains(':') {
+                    (*url, site) = (url.replace("[{host}]", EACH_HOST), format!("[{name}]"));
+                }
+                fill(url, &site);
+                check.options.host.iter_mut().for_each(|host| fill(host, &site));
             }
-            Question::Http { url, .. } => fill(url, name),
             Question::Exec { command, .. } => command.iter_mut().for_each(|word| fill(word, name)),
         }
         check

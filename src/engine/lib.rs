@@ -98,6 +98,7 @@ pub fn run(options: &EngineOptions) -> u8 {
     // It was started as /proc/self/exe, and `pgrep`, `top` and `killall` would know it as "exe".
     let _ = rustix::thread::set_name(c"latido");
     let again = supervisor::is_started_again();
+    latido_config::remember_host_names(&options.state_dir);
     // Before the directory is touched: a first engine whose file is bad leaves no trace.
     let read = if again { None } else { read_first(options) };
     if read.is_none() && !again && !goes_on(options) {

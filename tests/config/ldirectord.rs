@@ -55,8 +55,9 @@ fn the_table_is_that_of_ldirectord_however_the_file_is_saved() {
 #[test]
 fn directives_become_settings() {
     for case in [
-        r#" | "http://{host}:{port}/", verify = false, follow_redirects = true, every = "10s""#,
-        r#" | timeout = "30s", fall = 1"#,
+        r#" | "http://{host}:{port}/", verify = false, host = "{host}", follow_redirects = true"#,
+        r#" receive="\<b\>[\w-.]+\xe1\Z" | matches = "<b>[\\w\\-.]+\\xe1$""#,
+        r#" | every = "10s", timeout = "30s", fall = 1"#,
         r#" request="a b{port}"; checkport=81 | "http://{host}:81/a%20b%7Bport%7D""#,
         r#" receive="{"up":1}" # JSON | matches = "\\{\"up\":1}""#,
         r#" httpmethod=HEAD; virtualhost="a.example" | host = "a.example", head = true"#,
@@ -94,7 +95,8 @@ fn what_is_not_honoured_gets_a_warning_with_a_remedy() {
         " service=mysql | a TCP connect is used | checktype=external",
         " receive=\"(?!bad)\" | content is not checked | simplify",
         " persistent=10m | is read as 10 | seconds",
-        " real=web gate | must resolve | /etc/hosts",
+        " real=10.1.1.5 gate | has the virtual address | own address",
+        " real=web gate | resolved only | /etc/hosts",
         " fallback=127.0.0.1:81 | only NAT changes ports | masq",
         "virtual=10.1.1.5:81\n real=10.1.1.31 gate | never checked | checktype=connect",
     ] {
@@ -138,6 +140,7 @@ fn a_mistake_gets_its_line_and_a_remedy() {
         let text = WEB.to_owned() + parts[0];
         only_error(&read(&text).1, text.lines().count(), parts[1], parts[2]);
     }
+    assert!(find(&read("").1, "no virtual services").is_error());
     let huge = WEB.to_owned() + &" real=1.0.0.0->255.255.255.255 gate\n".repeat(3);
     only_error(&read(huge).1, 1, "2000 real servers", "remove");
 }

@@ -189,6 +189,11 @@ fn check_servers(written: &RawVirtualService, report: &mut Diagnostics) {
         if service.servers[..index].iter().any(|other| other.rule.address == address) {
             report.error(*at, format!("server {address} appears twice"), "list it once");
         }
+        if key.listen().is_some_and(|listen| listen.ip() == address.ip()) {
+            let message =
+                format!("server {address} has the virtual address: it is always the owner");
+            report.warning(*at, message, "write the server's own address");
+        }
         let needs_port = |check: &Check| check.for_host("", Some(1)) != check.for_host("", None);
         if address.port() == 0 && service.check_templates(server).iter().any(needs_port) {
             let message = format!("server {} has no port for its check", address.ip());

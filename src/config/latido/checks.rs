@@ -131,7 +131,11 @@ fn validate_options(check: &Check, table: &TomlTable, report: &mut Diagnostics) 
         report.error(table.at("matches"), message, fix);
     }
     let Question::Http { status, .. } = &check.question else { return };
-    if options.host.as_ref().is_some_and(|host| !CheckOptions::is_host(host)) {
+    if options
+        .host
+        .as_ref()
+        .is_some_and(|host| host != crate::monitor::EACH_HOST && !CheckOptions::is_host(host))
+    {
         let fix = "write an ASCII name with an optional port: `host = \"www.example.org\"`";
         report.error(table.at("host"), "`host` is not a valid host name", fix);
     }

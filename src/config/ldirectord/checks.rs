@@ -175,11 +175,12 @@ impl CfChecks<'_> {
         let is_count = |rest: &str| rest.starts_with(|c: char| c.is_ascii_digit() || c == ',');
         let is_plain = !text.contains("\\\\") && !text.split('{').skip(1).any(is_count);
         let text = if is_plain { &escaped } else { text };
-        // These escapes are supported too.
-        let simpler = text.replace("\\r", "\\s").replace("\\n", "\\s").replace("\\t", "\\s");
-        if pattern::needs_perl(&simpler) || text.contains(char::REPLACEMENT_CHARACTER) {
+        let (text, simpler) = &translate_escapes(text);
+        if pattern::needs_perl(simpler) || text.contains(char::REPLACEMENT_CHARACTER) {
             let message = "unsupported regular expression: the reply's content is not checked";
-            report.warning(at, message, "simplify it, or use `checktype=external`");
+            let fix = "simplify it: no lookahead, backreference or leading `*`, and `.` for a \
+                       Latin-1 letter; or use `checktype=external`";
+            report.warning(at, message, fix);
             return None;
         }
         if let Err(why) = PerlRegex::new(text, "") {
@@ -211,6 +212,8 @@ impl CfChecks<'_> {
             let fix = "write only a name, such as www.example.org";
             report.error(self.section.at("virtualhost"), "invalid `virtualhost`", fix);
         }
+        // ldirectord omits the port.
+        options.host.get_or_insert_with(|| EACH_HOST.to_owned());
         options.matches = self.receive(report);
         options.head = self.section.text("httpmethod") == Some("head");
         if options.head && options.matches.take().is_some() {
@@ -235,4 +238,31 @@ impl CfChecks<'_> {
             _ => vec![check],
         }
     }
+}
+
+/// Perl's escapes as `PerlRegex` needs them. In the second text, those that both understand are
+/// replaced, for `needs_perl`.
+fn translate_escapes(text: &str) -> (String, String) {
+    let (mut ours, mut simpler, mut chars) = (String::new(), String::new(), text.chars());
+    while let Some(first) = chars.next() {
+        let escaped = if first == '\\' { chars.next() } else { None };
+        let rest = chars.as_str();
+        let piece = match escaped {
+            None => first.into(),
+            Some(bracket @ ('<' | '>')) => bracket.into(),
+            Some('A') => "^".to_owned(),
+            Some('Z') => "$".to_owned(),
+            // As in `[\w-.]`, the dash is no range.
+            Some(set @ ('d' | 's' | 'w')) if rest.starts_with('-') => {
+                chars.next();
+                format!("\\{set}\\-")
+            }
+            Some(other) => format!("\\{other}"),
+        };
+        let is_byte = rest.get(..2).is_some_and(|it| it.bytes().all(|c| c.is_ascii_hexdigit()));
+        let is_shared = escaped.is_some_and(|it| "rnt".contains(it) || it == 'x' && is_byte);
+        simpler += if is_shared { r"\." } else { &piece };
+        ours += &piece;
+    }
+    (ours, simpler)
 }

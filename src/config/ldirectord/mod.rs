@@ -1,6 +1,7 @@
 //! The reader of `ldirectord.cf`, with the meaning of ldirectord 4.12 (docs/from-ldirectord.md).
 mod checks;
 mod directives;
+mod last_addresses;
 mod names;
 mod service;
 mod syntax;
@@ -12,6 +13,7 @@ use super::{BalanceConfig, virtual_services_of};
 use names::HostNames;
 use std::path::Path;
 
+pub use last_addresses::remember_host_names;
 pub use names::{HostLookup, system_lookup};
 
 /// Maximum number of files in one haresources.
@@ -64,6 +66,7 @@ pub(super) fn read(
     }
     check_services(&raw.services, report);
     if report.errors() == errors {
+        names.save();
         // A daemon saves its configuration as latido.toml, whose rules therefore apply too.
         for written in &raw.services {
             if let Err(why) = virtual_services_of(&written.service.table()) {

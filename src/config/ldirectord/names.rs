@@ -1,6 +1,7 @@
 //! Host and port names in `ldirectord.cf`.
 use super::super::diagnostic::{At, Diagnostics};
 use super::super::{files, values};
+use super::last_addresses::LastAddresses;
 use latido_platform::thread;
 use std::io::{Read, Write};
 use std::net::{IpAddr, ToSocketAddrs};
@@ -89,11 +90,16 @@ pub(super) struct HostNames {
     lookup: HostLookup,
     time_left: Duration,
     known: Vec<(String, Vec<IpAddr>)>,
+    last: LastAddresses,
 }
 
 impl HostNames {
     pub(super) fn new(lookup: HostLookup) -> HostNames {
-        HostNames { lookup, time_left: LOOKUP_TIME, known: Vec::new() }
+        HostNames { lookup, time_left: LOOKUP_TIME, known: Vec::new(), last: LastAddresses::load() }
+    }
+
+    pub(super) fn save(&self) {
+        self.last.save(&self.known);
     }
 
     /// The address for an address or a name. `is_ipv6` selects among those of a name.
@@ -114,10 +120,18 @@ impl HostNames {
             return None;
         }
         let is_first = self.known.is_empty();
-        if !self.time_left.is_zero() && self.known.iter().all(|(name, _)| name != host) {
-            let started = Instant::now();
-            self.known.push((host.to_owned(), (self.lookup)(host, self.time_left)));
-            self.time_left = self.time_left.saturating_sub(started.elapsed());
+        if self.known.iter().all(|(name, _)| name != host) {
+            let (started, limit) = (Instant::now(), self.time_left);
+            let mut found = if limit.is_zero() { Vec::new() } else { (self.lookup)(host, limit) };
+            self.time_left = limit.saturating_sub(started.elapsed());
+            if found.is_empty() {
+                found = self.last.of(host);
+                if !found.is_empty() {
+                    let message = format!("cannot resolve `{host}`: its last address is used");
+                    report.warning(at, message, "if that has changed, reload once DNS works");
+                }
+            }
+            self.known.push((host.to_owned(), found));
         }
         let all = self.known.iter().find(|(name, _)| name == host).map_or(&[][..], |it| &it.1);
         // The lowest, so that all nodes agree although DNS rotates its answers.
@@ -127,7 +141,7 @@ impl HostNames {
             let version = if is_ipv6 { 6 } else { 4 };
             report.error(at, format!("cannot resolve `{host}` to an IPv{version} address"), fix);
         } else if is_first {
-            report.warning(at, "host names must resolve whenever Latido starts or reloads", fix);
+            report.warning(at, "host names are resolved only when Latido starts or reloads", fix);
         }
         found
     }

@@ -66,7 +66,8 @@ pub(super) fn read(path: &Path, report: &mut Diagnostics) -> (CfSection, Vec<CfS
         offset += line.len() + 1;
     }
     if parser.sections.is_empty() {
-        report.warning(At::file(file), "no virtual services", "add `virtual=ADDRESS:PORT`");
+        let fix = "restore the file, add `virtual=ADDRESS:PORT`, or remove it from haresources";
+        report.error(At::file(file), "no virtual services", fix);
     }
     (parser.globals, parser.sections)
 }

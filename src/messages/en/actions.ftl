@@ -31,9 +31,15 @@ action-no-reader = cannot start the process that reads its output after the scri
     service that the script starts may be killed by SIGPIPE when it writes output: restart its group when
     convenient
 script-none = no script configured
-script-no-service = service { $name } not found: no such executable in { $dirs }, and systemd is not running
+script-no-service = service { $name } not found: no such executable in { $dirs }, and systemd is not running{ $name ->
+        [ldirectord] ; Latido replaces it only with a valid ldirectord.cf: run `latido check`, then reload
+       *[other] {""}
+    }
 script-unusable = the script { $script } { $why }
-script-not-found = no executable script { $script } found in { $dirs }
+script-not-found = no executable script { $script } found in { $dirs }{ $script ->
+        [ldirectord] ; Latido replaces it only with a valid ldirectord.cf: run `latido check`, then reload
+       *[other] {""}
+    }
 script-unit-skipped = systemd skipped the unit because a condition is not met; see
     `systemctl status { $name }`
 script-unit-stopped = systemd reports it is not running; see `journalctl -u { $name }`

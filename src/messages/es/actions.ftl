@@ -32,9 +32,15 @@ action-no-reader = no se puede arrancar el proceso que lee su salida cuando el s
     oportuno
 script-none = no tiene script
 script-no-service = no existe el servicio { $name }: no hay ningún ejecutable con ese nombre en { $dirs }, y
-    systemd no se ejecuta aquí
+    systemd no se ejecuta aquí{ $name ->
+        [ldirectord] ; Latido solo lo sustituye con un ldirectord.cf válido: ejecute `latido check` y recargue
+       *[other] {""}
+    }
 script-unusable = el script { $script } { $why }
-script-not-found = no hay ningún script ejecutable { $script } en { $dirs }
+script-not-found = no hay ningún script ejecutable { $script } en { $dirs }{ $script ->
+        [ldirectord] ; Latido solo lo sustituye con un ldirectord.cf válido: ejecute `latido check` y recargue
+       *[other] {""}
+    }
 script-unit-skipped = systemd lo ha omitido porque aquí no se cumple una condición de su unidad: `systemctl
     status { $name }` la indica
 script-unit-stopped = systemd indica que no está en marcha; `journalctl -u { $name }` muestra por qué
