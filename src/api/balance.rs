@@ -40,6 +40,8 @@ pub struct VirtualServiceReport {
     pub scheduler: String,
     /// This node is its director. Other nodes check the servers, but count no traffic.
     pub director: bool,
+    /// The nodes that could serve fewer of the group's services than its director does.
+    pub worse_nodes: Vec<String>,
     /// The number of servers that accept new connections, without the fallback.
     pub available: u32,
     /// The configured servers, then the fallback, then removed servers that still have connections.
@@ -63,9 +65,9 @@ pub struct RealServerReport {
     pub why: String,
     /// Its current weight; 0: it gets no new connections.
     pub weight: u32,
-    /// Established TCP connections.
+    /// Opening and established TCP connections.
     pub active: u32,
-    /// Opening and closed TCP connections, and UDP flows.
+    /// Closing and closed TCP connections, and UDP flows.
     pub inactive: u32,
     /// Connections since it was added to the kernel's table.
     pub connections: u64,

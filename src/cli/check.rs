@@ -9,7 +9,7 @@ mod hardening;
 mod interfaces;
 mod local_machine;
 mod notify;
-mod now;
+pub(super) mod now;
 mod ocf;
 mod page;
 mod programs;

@@ -103,7 +103,7 @@ macro_rules! moving {
         pub(super) struct $name {
             #[command(flatten)]
             groups: GroupArgs,
-            /// Move the groups even if their latest files cannot be copied first.
+            /// Move the groups even if files cannot be copied, or real servers reached.
             #[arg(long)]
             force: bool,
             #[command(flatten)]
@@ -112,8 +112,8 @@ macro_rules! moving {
 
         pub(super) fn $run(args: &$name) -> ExitCode {
             let (names, patience) = (&args.groups.names(), &args.patience);
-            let forced = if args.force { force(names, patience) } else { Ok(()) };
-            conclude($order, forced.and_then(|()| move_groups($order, names, patience)))
+            let allowed = allow($order, names, args.force, patience);
+            conclude($order, allowed.and_then(|()| move_groups($order, names, patience)))
         }
     };
 }
@@ -139,7 +139,16 @@ pub(super) struct StartArgs {
     patience: WaitArgs,
 }
 
-pub(super) fn force(names: &[String], patience: &WaitArgs) -> Result<(), CommandError> {
+/// Checks that a move is harmless, or with `force` lets the daemon skip its own checks.
+pub(super) fn allow(
+    order: Order,
+    names: &[String],
+    force: bool,
+    patience: &WaitArgs,
+) -> Result<(), CommandError> {
+    if !force {
+        return super::balance::preflight::refuse_move(order, names, &patience.place.runtime_dir);
+    }
     Client::connect(&patience.place.runtime_dir)?.order(Order::Force, names)?;
     Ok(())
 }

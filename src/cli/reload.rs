@@ -35,13 +35,18 @@ pub(super) struct ReloadArgs {
     /// Maximum time to wait for resources to stop and start.
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     wait: u32,
+    /// Reload even if all real servers of a working virtual service would fail their checks.
+    #[arg(long)]
+    force: bool,
     #[command(flatten)]
     place: DaemonArgs,
 }
 
 pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
-    let done = read_again(&args.place.runtime_dir, false, args.wait);
-    let checked = |note| match super::mon::mistake(&args.place.runtime_dir) {
+    let dir = &args.place.runtime_dir;
+    let tried = if args.force { Ok(()) } else { super::balance::preflight::refuse_reload(dir) };
+    let done = tried.and_then(|()| read_again(dir, false, args.wait));
+    let checked = |note| match super::mon::mistake(dir) {
         Some(mistake) => {
             Err(CommandError::Failed(format!("latido.toml was applied, but {mistake}")))
         }

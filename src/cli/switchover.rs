@@ -1,5 +1,5 @@
 //! `latido switchover`: a planned move of groups, from either node of a pair.
-use super::command::{CommandError, GroupArgs, WaitArgs, conclude_as, force, move_groups};
+use super::command::{CommandError, GroupArgs, WaitArgs, allow, conclude_as, move_groups};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, Order};
 use std::process::ExitCode;
@@ -23,7 +23,7 @@ pub(super) struct SwitchoverArgs {
     /// The destination; without GROUP, all groups move there
     #[arg(long, value_name = "NODE")]
     to: Option<String>,
-    /// Move the groups even if their newest files cannot be copied first
+    /// Move the groups even if files cannot be copied, or real servers reached
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -42,9 +42,7 @@ fn switch_over(args: &SwitchoverArgs) -> Result<String, CommandError> {
     let mut done = Vec::new();
     for (order, groups) in [Order::Standby, Order::Takeover].into_iter().zip(moves) {
         if !groups.is_empty() {
-            if args.force {
-                force(&groups, &args.patience)?;
-            }
+            allow(order, &groups, args.force, &args.patience)?;
             done.push(move_groups(order, &groups, &args.patience)?);
         }
     }

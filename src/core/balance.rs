@@ -1,7 +1,7 @@
 //! The section of a frame about load balancing. The core only carries it; no decision reads it.
 use super::appendix::{self, Mark};
 use super::cluster::Cluster;
-use super::id::NodeId;
+use super::id::{GroupId, NodeId};
 use super::io::NodeState;
 use super::limits::VOTERS_MAX;
 use serde::{Deserialize, Serialize};
@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 pub struct BalanceNote {
     /// The digest of its configured services and servers.
     pub rules: u32,
-    /// A bit for each group in which every virtual service has a healthy server, seen from there.
-    pub served: u32,
+    /// A byte for each group; see [`served_in`](Self::served_in). Words are sent as varints.
+    pub served: [u64; 4],
     /// A bit for each group whose director it is.
     pub directed: u32,
     /// The open connections that it forwards to drained servers.
@@ -23,6 +23,24 @@ pub struct BalanceNote {
     pub drains_digest: u32,
     /// While a peer has another digest: some of the counters, each with its server's hash.
     pub drains: [(u32, u32); 4],
+}
+
+/// The highest count of services in a note.
+pub const SERVED_MAX: u8 = u8::MAX - 1;
+
+impl BalanceNote {
+    /// How many of a group's virtual services have a healthy server; `None`: not known yet.
+    pub fn served_in(&self, group: GroupId) -> Option<u8> {
+        self.served.get(group.index() / 8)?.to_le_bytes().get(group.index() % 8)?.checked_sub(1)
+    }
+
+    /// Sets that count.
+    pub fn set_served(&mut self, group: GroupId, count: u8) {
+        let Some(word) = self.served.get_mut(group.index() / 8) else { return };
+        let mut bytes = word.to_le_bytes();
+        bytes[group.index() % 8] = count.saturating_add(1);
+        *word = u64::from_le_bytes(bytes);
+    }
 }
 
 /// The latest note of each node, including this one.

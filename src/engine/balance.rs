@@ -4,7 +4,7 @@ use super::startup::Startup;
 use crate::control::facts::Facts;
 use latido_api::balance::BalanceReport;
 use latido_api::{ControlReply, ControlRequest, Order};
-use latido_config::{BalanceConfig, NodeConfig};
+use latido_config::{BalanceConfig, NodeConfig, Resource};
 use latido_messages::{Message, msg};
 use latido_node::balance::{self, BalanceEvent, BalancePlaces, Balancer};
 use latido_node::resource::Resources;
@@ -60,6 +60,28 @@ pub(super) fn refuse_obstacles(
             && balance::obstacle(&old.balance, &group.name).is_none()
         {
             return Err(format!("group {} could not run here: {why}", group.name));
+        }
+    }
+    Ok(())
+}
+
+/// Refuses to go back to the ldirectord script on a director. The script would start before Latido
+/// deletes its own table, and does not repair it.
+pub(super) fn refuse_script(facts: &Facts, new: &NodeConfig) -> Result<(), ControlReply> {
+    let Some(balancer) = &facts.balancer else { return Ok(()) };
+    let is_script = |it: &Resource| !it.is_ipvs() && it.name.contains("ldirectord");
+    for service in balancer.report().services.iter().filter(|it| it.director) {
+        let group = &service.group;
+        if new.balance.services.iter().all(|it| it.group != *group)
+            && new.groups.iter().any(|it| it.name == *group && it.resources.iter().any(is_script))
+        {
+            return Err(ControlReply::no(
+                format!(
+                    "nothing was changed: ldirectord cannot inherit the table of group {group}"
+                ),
+                "move the group to another node first, or keep the built-in load balancing with \
+                 `env LATIDO_LDIRECTORD=builtin` in ha.cf",
+            ));
         }
     }
     Ok(())

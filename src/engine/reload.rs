@@ -142,6 +142,7 @@ impl Reload {
             .map_err(|error| {
                 ControlReply::no(format!("nothing was changed: {error}"), "fix the file")
             })?;
+        super::balance::refuse_script(&self.facts, &new)?;
         Ok(ConfigChange {
             new,
             old: self.config.clone(),

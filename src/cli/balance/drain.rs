@@ -1,8 +1,10 @@
 //! `latido balance drain` and `enable`.
 use crate::cli::command::CommandError;
-use crate::cli::{DaemonArgs, durations, show};
+use crate::cli::{DaemonArgs, complain, durations, show};
 use latido_api::balance::{BalanceReport, RealServerReport, RealServerState};
+use latido_api::report::NodeReport;
 use latido_api::{Client, ClientError, ControlRequest, Order};
+use latido_core::io::NodeState;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
@@ -10,7 +12,7 @@ use std::time::{Duration, Instant};
 const LOOK: Duration = Duration::from_millis(100);
 /// How long the other nodes may take to confirm a command, and the engine to restart.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// The count must stay 0 for this long: it is up to a second old, and omits opening connections.
+/// The count must stay 0 for this long: it is up to a second old.
 const SETTLE: Duration = Duration::from_millis(1500);
 
 #[derive(clap::Args, Debug)]
@@ -34,6 +36,10 @@ pub(super) struct DrainArgs {
     /// Drain it even if it is the last available server of a service.
     #[arg(long)]
     force: bool,
+}
+
+fn is_absent(node: &NodeReport) -> bool {
+    !node.me && !matches!(node.state.known(), Some(NodeState::Alive | NodeState::Late))
 }
 
 impl ServerArgs {
@@ -67,7 +73,15 @@ impl ServerArgs {
     fn order(&self, order: Order, sure: bool) -> Result<BalanceReport, CommandError> {
         let request =
             ControlRequest { name: Some(self.server.clone()), sure, ..ControlRequest::of(order) };
-        Client::connect(&self.place.runtime_dir)?.send(&request)?;
+        let mut client = Client::connect(&self.place.runtime_dir)?;
+        let status = client.status()?;
+        client.send(&request)?;
+        for node in status.nodes.iter().filter(|it| is_absent(it)) {
+            let name = &node.name;
+            complain(format_args!(
+                "warning: {name} learns this only once it reaches a node that knows"
+            ));
+        }
         let began = Instant::now();
         loop {
             let report = self.report()?;

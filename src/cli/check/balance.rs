@@ -1,17 +1,18 @@
 //! Load balancing in `latido check`: its summary, and what this kernel lacks for it.
 use super::local_machine::HostFinding;
 use latido_config::NodeConfig;
-use latido_node::balance::{forwarding_problem, obstacle};
+use latido_node::balance::{forwarding_problem, obstacle, real_server_problem};
 use latido_platform::netlink::NetlinkSocket;
 
 pub(super) fn look(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     let (balance, name, mut found) = (&config.balance, &config.nodes[node], Vec::new());
     let word = if config.source.is_heartbeat() { "ldirectord" } else { "[[balance]]" };
     for group in config.groups.iter().filter(|it| it.prefer.contains(&node)).map(|it| &it.name) {
-        let Some(why) = obstacle(balance, group).or_else(|| forwarding_problem(balance, group))
-        else {
-            continue;
-        };
+        if let Some(why) = forwarding_problem(balance, group) {
+            let message = format!("node {name} cannot forward the connections of group {group}");
+            found.push(HostFinding::warning(word, message, why));
+        }
+        let Some(why) = obstacle(balance, group) else { continue };
         let is_unknown = why.is(latido_messages::ids::balance_not_permitted)
             && !rustix::process::geteuid().is_root();
         found.push(match is_unknown {
@@ -20,6 +21,9 @@ pub(super) fn look(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
                 HostFinding::warning(word, format!("node {name} cannot run group {group}"), why)
             }
         });
+    }
+    if let Some(why) = real_server_problem(balance) {
+        found.push(HostFinding::warning(word, format!("node {name} lacks a virtual address"), why));
     }
     if let Some(interface) = balance.sync.as_ref().map(|sync| &sync.interface)
         && NetlinkSocket::open().is_ok_and(|mut socket| matches!(socket.link(interface), Ok(None)))

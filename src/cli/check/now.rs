@@ -16,11 +16,11 @@ const STACK: usize = 256 << 10;
 const AT_ONCE: usize = 128;
 
 /// A check with its result and duration.
-struct TimedCheck {
+pub(in crate::cli) struct TimedCheck {
     /// The group and the resource; for a real server also its address.
-    name: String,
-    check: Check,
-    answer: CheckResult,
+    pub(in crate::cli) name: String,
+    pub(in crate::cli) check: Check,
+    pub(in crate::cli) answer: CheckResult,
     took: Duration,
 }
 
@@ -53,7 +53,7 @@ pub(super) fn run(read: &[(ConfigSource, Loaded)], json: bool) -> ExitCode {
 }
 
 /// Returns the results in configuration order.
-fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
+pub(in crate::cli) fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
     // Run programs unprivileged by default, as the companion does.
     let is_root = rustix::process::geteuid().is_root();
     let user = if is_root { User::without_rights().ok() } else { None };

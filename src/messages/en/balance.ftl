@@ -19,6 +19,12 @@ balance-drains-lost = cannot read { $path }: { $error }; drained servers are ena
 balance-drains-unsaved = cannot save the drained servers in { $path }: { $error }; free space or make it writable
 balance-differs = { $node } has other virtual services or servers: compare `latido balance rules` on both
     nodes, correct the files and reload
+balance-peer-without = { $node } runs without Latido's load balancing, so drains do not apply there: run
+    `latido check` on it, and give it the same configuration
+balance-peer-isolated = a virtual service of { $group } would have no server on { $nodes }: run
+    `latido balance status` there
+balance-unprepared = this node is a real server, but drops the clients that a peer forwards to it: run
+    `latido balance real-server { $arguments }`
 balance-isolated = a peer can use the real servers, but this node cannot
 balance-maintenance = it has a file in the maintenance directory
 balance-node-dead = node { $node } is dead
@@ -26,24 +32,36 @@ balance-no-result = waiting for its check
 balance-no-server = { $service } has no available server{ $fallback ->
         [none] {""}
        *[other] , so its clients get the fallback { $fallback }
-    }: see `latido balance status`
+    }: { $drained ->
+        [none] repair the servers or their check; `latido check --now` tries them
+       *[other] use `latido balance enable` for a healthy one that is drained ({ $drained })
+    }
+balance-no-address = { $service } gets no clients, because this node lacks that address: correct it, or add it to
+    group { $group }
 balance-servers-down = { $service }: { $count ->
         [one] server { $names } is down
-       *[other] { $count } servers are down ({ $names })
+       *[other] { $count } servers are down ({ $names }); the first
     }: { $why }
 balance-servers-up = { $service }: { $count ->
         [one] server { $names } is up again
        *[other] { $count } servers are up again ({ $names })
     }
-balance-check-broken = the servers of { $service } cannot be checked: { $why }
+balance-half-open = its check passes, but no client completes a connection
+balance-unanswered = { $service }: no client completes a connection to { $names }, although the check passes:
+    { $nat ->
+        [true] make the group's address the default gateway there
+       *[other] run `latido balance real-server` there, make the service listen on the virtual address
+    }, and check the firewalls
+balance-check-broken = { $service }: cannot check { $names }: { $why }
 
 ## Refusals
 
 balance-none = load balancing is not configured
-balance-none-fix = add a [[balance]] table: see docs/balance.md
+balance-none-fix = add a [[balance]] table (docs/balance.md), or replace the ldirectord script
+    (docs/from-ldirectord.md)
 balance-unknown-server = { $server } is not a real server
 balance-unknown-server-fix = give an ADDRESS or ADDRESS:PORT from `latido balance status`
-balance-last-server = { $server } is the last available server of { $service }
+balance-last-server = this node sees no available server of { $service } other than { $server }
 balance-last-server-fix = enable another one first, or add --force
 balance-stays-drained = { $server } stays drained
 balance-remove-file = remove its file from { $dir }

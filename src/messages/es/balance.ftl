@@ -21,6 +21,12 @@ balance-drains-unsaved = no se pueden guardar los servidores drenados en { $path
     permita la escritura
 balance-differs = { $node } tiene otros servicios virtuales o servidores: compare `latido balance rules` en
     ambos nodos, corrija los archivos y recargue
+balance-peer-without = { $node } funciona sin el balanceo de carga de Latido, y los drenajes no valen allí: ejecute
+    en él `latido check` y dele la misma configuración
+balance-peer-isolated = un servicio virtual de { $group } no tendría servidores en { $nodes }: ejecute allí
+    `latido balance status`
+balance-unprepared = este nodo es un servidor real, pero descarta los clientes que otro le reenvía: ejecute
+    `latido balance real-server { $arguments }`
 balance-isolated = otro nodo puede usar los servidores reales, pero este no
 balance-maintenance = tiene un archivo en el directorio de mantenimiento
 balance-node-dead = el nodo { $node } está caído
@@ -28,24 +34,36 @@ balance-no-result = a la espera de su comprobación
 balance-no-server = { $service } no tiene ningún servidor disponible{ $fallback ->
         [none] {""}
        *[other] , y sus clientes van al de reserva, { $fallback }
-    }: vea `latido balance status`
+    }: { $drained ->
+        [none] repare los servidores o su comprobación; `latido check --now` los prueba
+       *[other] use `latido balance enable` con uno sano que esté drenado ({ $drained })
+    }
+balance-no-address = { $service } no recibe clientes porque este nodo no tiene esa dirección: corríjala, o añádala al
+    grupo { $group }
 balance-servers-down = { $service }: { $count ->
         [one] el servidor { $names } está caído
-       *[other] { $count } servidores están caídos ({ $names })
+       *[other] { $count } servidores están caídos ({ $names }); el primero
     }: { $why }
 balance-servers-up = { $service }: { $count ->
         [one] el servidor { $names } vuelve a funcionar
        *[other] { $count } servidores vuelven a funcionar ({ $names })
     }
-balance-check-broken = no se pueden comprobar los servidores de { $service }: { $why }
+balance-half-open = pasa su comprobación, pero ningún cliente completa una conexión
+balance-unanswered = { $service }: ningún cliente completa una conexión con { $names }, aunque la comprobación pasa:
+    { $nat ->
+        [true] use allí la dirección del grupo como puerta de enlace
+       *[other] ejecute allí `latido balance real-server`, haga que el servicio escuche en la dirección virtual
+    } y revise los cortafuegos
+balance-check-broken = { $service }: no se puede comprobar { $names }: { $why }
 
 ## Rechazos
 
 balance-none = el balanceo de carga no está configurado
-balance-none-fix = añada una tabla [[balance]]: vea docs/balance.md
+balance-none-fix = añada una tabla [[balance]] (docs/balance.md), o sustituya el script ldirectord
+    (docs/from-ldirectord.md)
 balance-unknown-server = { $server } no es un servidor real
 balance-unknown-server-fix = indique una DIRECCIÓN o DIRECCIÓN:PUERTO de `latido balance status`
-balance-last-server = { $server } es el último servidor disponible de { $service }
+balance-last-server = este nodo no ve otro servidor disponible de { $service } que { $server }
 balance-last-server-fix = habilite antes otro, o añada --force
 balance-stays-drained = { $server } sigue drenado
 balance-remove-file = borre su archivo de { $dir }

@@ -2,19 +2,20 @@
 use super::connection_sync::{ResendFor, Resending, SyncDaemons, resend};
 use super::drain_file::DrainSaver;
 use super::drains::{DrainCounters, in_maintenance};
-use super::peers::PeerExchange;
+use super::isolation::{DirectedBy, Isolation, Resignation, ServedCounts};
+use super::peers::{PeerExchange, PeerNotes};
 use super::plan::{Exclusion, WantedEntry};
 use super::record::IpvsRecord;
 use super::table::{ServiceTable, TableUpdate};
-use super::{BalanceState, Balancer, DirectorRole, kernel, report};
+use super::{BalanceState, Balancer, DirectorRole, half_open, kernel, report};
 use crate::logging::{log_event, log_node_event};
 use latido_api::Level;
 use latido_config::{NodeConfig, StateFile, name_hash};
-use latido_core::balance::BalanceNote;
+use latido_core::balance::{BalanceNote, SERVED_MAX};
 use latido_core::id::GroupId;
 use latido_messages::{Message, msg};
 use latido_platform::ipvs::IpvsService;
-use latido_platform::netlink::{IpvsSocket, NetlinkResult, NetlinkSocket, TableEdit};
+use latido_platform::netlink::{IpvsSocket, NetlinkResult, TableEdit};
 use latido_platform::process::wait_readable;
 use latido_platform::thread::{self, lock};
 use rustix::fd::AsFd;
@@ -52,7 +53,7 @@ pub struct BalancePlaces<'a> {
 pub enum BalanceEvent {
     /// The heartbeats carry this from now on.
     Note(BalanceNote),
-    /// Whether this kernel can run the group.
+    /// Whether this node can run the group.
     Able(GroupId, bool),
     /// The group's services have begun or ceased to serve.
     Health(GroupId),
@@ -78,28 +79,15 @@ struct DirectedGroup {
     /// Why the last update failed.
     error: Option<Message>,
     no_forwarding: Option<Message>,
-    /// Since when only peers have reached its servers, and what was last reported of that.
-    isolated_since: Option<Instant>,
-    isolated: Option<bool>,
-    /// This engine has seen all its services with a healthy server.
-    has_served: bool,
+    isolation: Isolation,
+    resignation: Resignation,
+    /// It was the director at the last inspection too, so scripts have added their addresses.
+    is_settled: bool,
 }
 
 impl DirectedGroup {
     fn is_resending(&self) -> bool {
         self.resending.as_ref().is_some_and(|it| !it.wait(Duration::ZERO))
-    }
-
-    /// Returns the new state if it has changed. `is_alone`: only peers reach the servers now.
-    fn update_isolation(&mut self, is_alone: bool, patience: Duration) -> Option<bool> {
-        self.isolated_since = is_alone.then(|| self.isolated_since.unwrap_or_else(Instant::now));
-        // A node that has just started reports it at once, or the group would fail back to it.
-        let is_new =
-            self.role == DirectorRole::Standby && self.keep_until.is_none() && !self.has_served;
-        // A change of role must not clear it, or the group would start and stop endlessly.
-        let at_once = is_new || self.isolated == Some(true);
-        let isolated = self.isolated_since.is_some_and(|it| at_once || it.elapsed() >= patience);
-        (self.isolated.replace(isolated) != Some(isolated)).then_some(isolated)
     }
 }
 
@@ -119,7 +107,7 @@ struct Director {
     record_file: StateFile<IpvsRecord>,
     drains: DrainSaver,
     next_inspection: Instant,
-    /// Within this time, two nodes' checks agree about a server.
+    /// By how much two nodes' checks of a server can be out of step.
     check_spread: Duration,
 }
 
@@ -141,7 +129,7 @@ pub(super) fn start(
             shared.has_inherited(id).then(|| Instant::now() + config.timing.dead + RECLAIM);
         Some(DirectedGroup { id, name, keep_until, ..DirectedGroup::default() })
     });
-    let spreads = shared.config.checks().map(|it| (it.every + it.timeout) * it.rise.max(it.fall));
+    let spreads = shared.config.checks().map(|it| it.every + it.timeout);
     let mut director = Director {
         report,
         groups: groups.collect(),
@@ -159,7 +147,7 @@ pub(super) fn start(
         record_file,
         drains,
         next_inspection: Instant::now(),
-        check_spread: spreads.max().unwrap_or_default() + config.timing.dead + COMPARE,
+        check_spread: spreads.max().unwrap_or_default() + config.timing.warn,
         shared: shared.clone(),
     };
     director.groups.iter().for_each(|group| director.find_obstacle(group));
@@ -203,6 +191,7 @@ impl Director {
         let shared = self.shared.clone();
         if Instant::now() >= self.next_inspection {
             self.inspect_machine();
+            half_open::inspect(&shared);
             self.next_inspection = Instant::now() + INSPECT;
         }
         let maintenance = shared.config.maintenance_dir.as_deref().map(in_maintenance);
@@ -217,7 +206,7 @@ impl Director {
                 group.resend_at = Some(Instant::now() + PEER_READY);
             }
         }
-        self.exclude_servers(&mut state, &maintenance.unwrap_or_default());
+        self.exclude_servers(&mut state, &peers, &maintenance.unwrap_or_default());
         let roles: Vec<DirectorRole> = state.groups.iter().map(|group| group.role).collect();
         drop(state);
         self.update_kernel(&roles);
@@ -235,10 +224,13 @@ impl Director {
 
     fn find_obstacle(&self, group: &DirectedGroup) {
         let found = kernel::obstacle(&self.shared.config, &group.name);
-        if self.shared.obstacle_of(group.id) != found {
+        let mut state = lock(&self.shared.state);
+        let known = &mut state.groups[group.id.index()];
+        if std::mem::replace(&mut known.obstacle, found.clone()) != found {
+            let is_able = known.is_able();
+            drop(state);
             found.iter().for_each(|why| log_event(Level::Error, &group.name, why));
-            lock(&self.shared.state).groups[group.id.index()].obstacle.clone_from(&found);
-            (self.report)(BalanceEvent::Able(group.id, found.is_none()));
+            (self.report)(BalanceEvent::Able(group.id, is_able));
         }
     }
 
@@ -253,6 +245,11 @@ impl Director {
         for group in &mut self.groups {
             group.no_forwarding = kernel::forwarding_problem(config, &group.name);
             problems.extend(group.no_forwarding.clone().filter(|it| !problems.contains(it)));
+            let directs = group.role == DirectorRole::Director;
+            if std::mem::replace(&mut group.is_settled, directs) && directs {
+                let managed = lock(&self.shared.state).groups[group.id.index()].addresses.clone();
+                problems.extend(kernel::missing_address(config, &group.name, &managed));
+            }
         }
         // The family gets a new number if the module is reloaded.
         self.socket = IpvsSocket::open().ok();
@@ -260,30 +257,36 @@ impl Director {
             problems.extend(kernel::apply_settings(config).err());
             problems.extend(self.daemons.update(socket, config.sync.as_ref()).err());
         }
-        let own = NetlinkSocket::open().ok().and_then(|mut socket| socket.addresses().ok());
-        let own = own.iter().flatten().filter(|it| it.is_the_machines()).map(|it| it.address);
-        let servers = || config.services.iter().flat_map(|service| &service.servers);
-        let own =
-            own.filter(|ip| !ip.is_loopback() && servers().any(|it| it.rule.address.ip() == *ip));
-        self.own_servers = own.map(|ip| name_hash(&ip.to_string())).collect();
+        let own = kernel::own_servers(config);
+        self.own_servers = own.iter().map(|ip| name_hash(&ip.to_string())).collect();
+        problems.extend(kernel::unprepared_among(config, &own));
         let before = std::mem::replace(&mut lock(&self.shared.state).problems, problems.clone());
         for problem in problems.into_iter().filter(|it| !before.contains(it)) {
             log_node_event(Level::Warning, problem);
         }
     }
 
-    fn exclude_servers(&self, state: &mut BalanceState, maintenance: &[u32]) {
+    fn exclude_servers(&self, state: &mut BalanceState, peers: &PeerNotes, maintenance: &[u32]) {
         let drained = state.drains.drained();
         for server in state.services.iter_mut().flat_map(|service| &mut service.servers) {
             let is_in = |list: &[u32]| server.hashes.iter().any(|hash| list.contains(hash));
             let dead = self.peers.dead_servers.iter().find(|(_, hash)| *hash == server.hashes[0]);
             // An address that all nodes have, such as that of a container bridge, means this one.
             let dead = dead.filter(|_| !is_in(&self.own_servers));
-            server.exclusion = match dead.and_then(|(node, _)| self.shared.nodes.get(*node)) {
+            server.exclusion = match dead {
                 _ if is_in(maintenance) => Some(Exclusion::Maintenance),
                 _ if is_in(&drained) => Some(Exclusion::Drained),
-                node => node.cloned().map(Exclusion::NodeDead),
+                dead => dead.and_then(|(node, _)| {
+                    let had_table = peers.get(*node)?.1.is_none_or(|note| note.directed != 0);
+                    Some(Exclusion::NodeDead {
+                        name: self.shared.nodes.get(*node)?.clone(),
+                        had_table,
+                    })
+                }),
             };
+        }
+        for (plan, service) in state.services.iter_mut().zip(&self.shared.config.services) {
+            plan.use_last_resort(service);
         }
     }
 
@@ -419,22 +422,38 @@ impl Director {
             let mut all = all.filter(|(plan, _)| plan.group == id.index());
             note.draining += all.clone().map(|(plan, service)| plan.draining(service)).sum::<u32>();
             let unserved = all.clone().find_map(|(plan, service)| report::unserved(plan, service));
-            let failure = group.error.clone().or(group.no_forwarding.clone()).or(unserved);
-            if failure.is_none() && all.all(|(plan, service)| plan.has_server_up(service)) {
-                note.served |= bit;
-                group.has_served = true;
+            let broken = group.error.clone().or(group.no_forwarding.clone());
+            let served = all.clone().filter(|(plan, service)| plan.has_server_up(service)).count();
+            let counts = ServedCounts {
+                here: if broken.is_some() { 0 } else { served.min(SERVED_MAX.into()) as u8 },
+                elsewhere: self.peers.served[id.index()],
+                failing: broken.is_some() || unserved.is_some(),
+                unchecked: all.any(|(plan, service)| plan.uses_unchecked(service)),
+            };
+            if counts.here > 0 || !counts.unchecked {
+                note.set_served(id, counts.here);
             }
-            if group.role == DirectorRole::Director {
-                note.directed |= bit;
-            }
-            // On a standby it lasts, or the group would fail back while the director reloads.
-            let stays = group.role == DirectorRole::Standby && group.isolated == Some(true);
-            let is_alone = failure.is_some() && (stays || self.peers.served & bit != 0);
-            if let Some(isolated) = group.update_isolation(is_alone, self.check_spread) {
+            let director = match group.role {
+                DirectorRole::Director => DirectedBy::ThisNode,
+                _ if self.peers.directed & bit != 0 => DirectedBy::Peer,
+                _ => DirectedBy::Nobody,
+            };
+            note.directed |= if director == DirectedBy::ThisNode { bit } else { 0 };
+            let (failure, now) = (broken.or(unserved), Instant::now());
+            let is_standby = group.role == DirectorRole::Standby && group.keep_until.is_none();
+            let change = group.isolation.update(now, counts, is_standby, self.check_spread);
+            if let Some(isolated) = change {
                 events.push(BalanceEvent::Isolated(group.name.clone(), isolated));
             }
             let known = &mut state.groups[id.index()];
             known.applied = group.role;
+            known.served = note.served_in(id);
+            let is_dark =
+                group.isolation.is_isolated() && counts.failing && counts.elsewhere.is_some();
+            let resigned = group.resignation.update(now, is_dark, director);
+            if std::mem::replace(&mut known.has_resigned, resigned) != resigned {
+                events.push(BalanceEvent::Able(id, known.is_able()));
+            }
             if std::mem::replace(&mut known.failure, failure) != known.failure {
                 events.push(BalanceEvent::Health(id));
             }
@@ -445,20 +464,5 @@ impl Director {
         }
         state.directed = note.directed | self.peers.directed;
         events
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_node_stays_isolated_when_it_becomes_the_director() {
-        let mut group = DirectedGroup { role: DirectorRole::Standby, ..DirectedGroup::default() };
-        assert_eq!(group.update_isolation(true, Duration::MAX), Some(true));
-        group.role = DirectorRole::Director;
-        assert_eq!(group.update_isolation(true, Duration::MAX), None);
-        assert_eq!(group.update_isolation(false, Duration::MAX), Some(false));
-        assert_eq!(group.update_isolation(true, Duration::MAX), None);
     }
 }

@@ -2,8 +2,9 @@
 //!
 //! Each server has a counter of the `drain` and `enable` commands given for it; odd means drained.
 //! Nodes exchange the counters and keep the higher one, so no clock and no leader is needed.
+//! A node that is alone may have outdated counters, so it repeats its drains if they lose.
 use super::plan::Exclusion;
-use super::{BalanceState, Balancer};
+use super::{BalanceState, Balancer, peers};
 use latido_api::ControlReply;
 use latido_config::{Durability, StateFile, name_hash};
 use latido_messages::msg;
@@ -32,37 +33,45 @@ pub(super) fn in_maintenance(dir: &Path) -> Vec<u32> {
     files.filter_map(|file| hash_of(file.file_name().to_str()?)).collect()
 }
 
-/// Each server's hash and counter, the most recently changed first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct DrainCounters(Vec<(u32, u32)>);
+pub(super) struct DrainCounters {
+    /// Each server's hash and counter, the most recently changed first.
+    counters: Vec<(u32, u32)>,
+    /// The servers that were drained while no peer was running, until a peer knows it.
+    pub(super) unshared: Vec<u32>,
+}
 
 impl DrainCounters {
     pub(super) fn file(path: PathBuf) -> StateFile<DrainCounters> {
         let encode = |all: &DrainCounters| {
-            let lines = all.0.iter().map(|(hash, count)| format!("{hash} {count}\n"));
-            Some((FORMAT.to_owned() + &lines.collect::<String>()).into_bytes())
+            let lines = all.counters.iter().map(|(hash, count)| format!("{hash} {count}\n"));
+            let unshared = all.unshared.iter().map(|hash| format!("{hash} unshared\n"));
+            Some((FORMAT.to_owned() + &lines.chain(unshared).collect::<String>()).into_bytes())
         };
         let decode = |bytes: &[u8]| {
-            let mut all = Vec::new();
+            let mut all = DrainCounters::default();
             for line in std::str::from_utf8(bytes).ok()?.strip_prefix(FORMAT)?.lines() {
-                let (hash, count) = line.split_once(' ')?;
-                all.push((hash.parse().ok()?, count.parse().ok()?));
+                match line.split_once(' ')? {
+                    (hash, "unshared") => all.unshared.push(hash.parse().ok()?),
+                    (hash, count) => all.counters.push((hash.parse().ok()?, count.parse().ok()?)),
+                }
             }
-            Some(DrainCounters(all))
+            Some(all)
         };
         StateFile::new(path, 0o644, Durability::PowerCut, encode, decode).creating_directory()
     }
 
     fn count(&self, server: u32) -> u32 {
-        self.0.iter().find(|(hash, _)| *hash == server).map_or(0, |(_, count)| *count)
+        self.counters.iter().find(|(hash, _)| *hash == server).map_or(0, |(_, count)| *count)
     }
 
     /// The hashes of the drained servers.
     pub(super) fn drained(&self) -> Vec<u32> {
-        self.0.iter().filter(|(_, count)| count % 2 == 1).map(|(hash, _)| *hash).collect()
+        self.counters.iter().filter(|(_, count)| count % 2 == 1).map(|(hash, _)| *hash).collect()
     }
 
     fn set(&mut self, server: u32, drained: bool) {
+        self.unshared.retain(|hash| *hash != server);
         let count = self.count(server);
         if (count % 2 == 1) != drained {
             self.merge((server, count.saturating_add(1)));
@@ -72,22 +81,26 @@ impl DrainCounters {
     /// Adopts a peer's counter if it is higher.
     pub(super) fn merge(&mut self, (server, count): (u32, u32)) {
         if count > self.count(server) {
-            self.0.retain(|(hash, _)| *hash != server);
-            self.0.insert(0, (server, count));
-            self.0.truncate(COUNTERS_MAX);
+            let count = count | u32::from(self.unshared.contains(&server));
+            self.unshared.retain(|hash| *hash != server);
+            self.counters.retain(|(hash, _)| *hash != server);
+            self.counters.insert(0, (server, count));
+            self.counters.truncate(COUNTERS_MAX);
         }
     }
 
     /// Equal on nodes that have the same counters, in any order.
     pub(super) fn digest(&self) -> u32 {
         let hash = |(server, count): &(u32, u32)| name_hash(&format!("{server} {count}"));
-        self.0.iter().map(hash).fold(0, u32::wrapping_add)
+        self.counters.iter().map(hash).fold(0, u32::wrapping_add)
     }
 
     /// The counters for a heartbeat: always the newest, and the others in turn.
     pub(super) fn sample(&self, turn: usize) -> [(u32, u32); 4] {
-        let first = turn % self.0.len().max(1) * 3;
-        let at = |place: usize| place.checked_rem(self.0.len()).map_or((0, 0), |at| self.0[at]);
+        let first = turn % self.counters.len().max(1) * 3;
+        let at = |place: usize| {
+            place.checked_rem(self.counters.len()).map_or((0, 0), |at| self.counters[at])
+        };
         [0, first + 1, first + 2, first + 3].map(at)
     }
 }
@@ -102,13 +115,22 @@ impl Balancer {
         let hash = find(&state, server)?;
         for (plan, service) in state.services.iter().zip(&self.config.services) {
             let used = plan.servers.iter().zip(plan.weights(service)).filter(|it| it.1 > 0);
-            let is_last = used.map(|(it, _)| it.hashes.contains(&hash)).min() == Some(true);
+            // With none available from here, it may still be the director's last one.
+            let is_last =
+                used.map(|(it, _)| it.hashes.contains(&hash)).min().unwrap_or_else(|| {
+                    plan.servers
+                        .iter()
+                        .any(|it| it.hashes.contains(&hash) && it.exclusion.is_none())
+                        && self.worse_nodes(&state, plan.group).contains(&self.me)
+                });
             if is_last && !force {
                 let why = msg!(balance_last_server, server, service = service.rule.key.to_string());
                 return Err(ControlReply::refused(why, msg!(balance_last_server_fix)));
             }
         }
         state.drains.set(hash, true);
+        let is_alone = peers::running(&lock(&self.peers)).next().is_none();
+        state.drains.unshared.extend(is_alone.then_some(hash));
         // Now, so that two quick commands cannot drain the last two servers.
         let all = state.services.iter_mut().flat_map(|service| &mut service.servers);
         all.filter(|it| it.hashes.contains(&hash))
@@ -155,6 +177,25 @@ fn find(state: &BalanceState, server: &str) -> Result<u32, ControlReply> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_drain_on_a_reinstalled_node_outlasts_an_old_enable() {
+        let (mut old, mut new) = <(DrainCounters, DrainCounters)>::default();
+        old.set(7, true);
+        old.set(7, false);
+        new.set(7, true);
+        new.unshared.push(7);
+        let dir = latido_testing::TempDir::new();
+        let file = DrainCounters::file(dir.join("drains"));
+        file.write(&new).expect("written");
+        let mut new = file.load().expect("read");
+        new.merge(old.sample(0)[0]);
+        old.merge(new.sample(0)[0]);
+        assert_eq!(old.drained(), [7]);
+        old.set(7, false);
+        new.merge(old.sample(0)[0]);
+        assert!(new.drained().is_empty());
+    }
 
     #[test]
     fn nodes_that_were_apart_end_up_with_the_commands_of_both() {

@@ -1,10 +1,12 @@
-//! The modules and settings that load balancing needs from the kernel.
+//! The modules, settings and addresses that load balancing needs from the kernel.
 use latido_config::BalanceConfig;
 use latido_messages::{Message, msg};
 use latido_platform::ipvs::{Forwarding, IpvsService, ServiceKey};
-use latido_platform::netlink::{IpvsSocket, NetlinkError, NetlinkResult, TableEdit};
+use latido_platform::netlink::{IpvsSocket, NetlinkError, NetlinkResult, NetlinkSocket, TableEdit};
 use latido_platform::sysctl;
 use rustix::io::Errno;
+use std::io::ErrorKind;
+use std::net::{IpAddr, UdpSocket};
 use std::path::Path;
 
 /// The firewall mark of a service that exists for a moment, to test a scheduler: "Lati".
@@ -84,4 +86,46 @@ pub(super) fn apply_settings(config: &BalanceConfig) -> Result<(), Message> {
         }
     }
     Ok(())
+}
+
+/// The problem, if a service listens on an address that this machine lacks. The group's own
+/// addresses, `managed`, are monitored as resources.
+pub(super) fn missing_address(
+    config: &BalanceConfig,
+    group: &str,
+    managed: &[IpAddr],
+) -> Option<Message> {
+    config.services.iter().filter(|it| it.group == group).find_map(|it| {
+        let address = Some(it.rule.key.listen()?.ip()).filter(|ip| !managed.contains(ip))?;
+        is_missing(address)
+            .then(|| msg!(balance_no_address, service = it.rule.key.to_string(), group))
+    })
+}
+
+fn is_missing(address: IpAddr) -> bool {
+    UdpSocket::bind((address, 0)).is_err_and(|error| error.kind() == ErrorKind::AddrNotAvailable)
+}
+
+/// This machine's addresses that are real servers.
+pub(super) fn own_servers(config: &BalanceConfig) -> Vec<IpAddr> {
+    let own = NetlinkSocket::open().ok().and_then(|mut socket| socket.addresses().ok());
+    let own = own.iter().flatten().filter(|it| it.is_the_machines()).map(|it| it.address);
+    let servers = || config.services.iter().flat_map(|service| &service.servers);
+    own.filter(|ip| !ip.is_loopback() && servers().any(|it| it.rule.address.ip() == *ip)).collect()
+}
+
+/// The problem, if this machine is a real server that does not accept its virtual address.
+pub fn real_server_problem(config: &BalanceConfig) -> Option<Message> {
+    unprepared_among(config, &own_servers(config))
+}
+
+pub(super) fn unprepared_among(config: &BalanceConfig, own: &[IpAddr]) -> Option<Message> {
+    config.services.iter().find_map(|service| {
+        let mut rules = service.servers.iter().map(|it| it.rule);
+        let rule =
+            rules.find(|it| it.method != Forwarding::Nat && own.contains(&it.address.ip()))?;
+        let address = Some(service.rule.key.listen()?.ip()).filter(|ip| is_missing(*ip))?;
+        let option = if rule.method == Forwarding::Tunnel { " --tunnel" } else { "" };
+        Some(msg!(balance_unprepared, arguments = format!("{address}{option}")))
+    })
 }

@@ -8,6 +8,8 @@ mod connection_sync;
 mod director;
 mod drain_file;
 mod drains;
+mod half_open;
+mod isolation;
 mod kernel;
 mod peers;
 mod plan;
@@ -16,7 +18,7 @@ mod report;
 mod table;
 
 pub use director::{BalanceEvent, BalancePlaces};
-pub use kernel::{forwarding_problem, obstacle};
+pub use kernel::{forwarding_problem, obstacle, real_server_problem};
 pub use record::remove_recorded;
 
 use drains::DrainCounters;
@@ -24,7 +26,7 @@ use latido_api::checks::{CheckFinding, CheckId};
 use latido_config::{BalanceConfig, NodeConfig};
 use latido_core::Cluster;
 use latido_core::id::{GroupId, NodeId};
-use latido_messages::Message;
+use latido_messages::{Message, msg};
 use latido_platform::process::Wake;
 use latido_platform::thread::lock;
 use peers::PeerNotes;
@@ -56,6 +58,16 @@ struct BalancedGroup {
     obstacle: Option<Message>,
     /// Why one of its services cannot serve.
     failure: Option<Message>,
+    /// How many of its services have a healthy server; `None`: not known yet.
+    served: Option<u8>,
+    /// See [`Resignation`](isolation::Resignation).
+    has_resigned: bool,
+}
+
+impl BalancedGroup {
+    fn is_able(&self) -> bool {
+        self.obstacle.is_none() && !self.has_resigned
+    }
 }
 
 /// The facts and the plan. No thread waits for the kernel or a disk while it holds the lock.
@@ -167,9 +179,11 @@ impl Balancer {
         }
     }
 
-    /// Why this kernel cannot run a group.
+    /// Why this node cannot run a group.
     pub fn obstacle_of(&self, group: GroupId) -> Option<Message> {
-        lock(&self.state).groups.get(group.index())?.obstacle.clone()
+        let state = lock(&self.state);
+        let group = state.groups.get(group.index())?;
+        group.obstacle.clone().or(group.has_resigned.then(|| msg!(balance_isolated)))
     }
 
     /// Why a group's virtual services do not serve.

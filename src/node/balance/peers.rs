@@ -1,8 +1,9 @@
 //! The exchange with the other directors, through a section of the heartbeats.
 use super::drains::DrainCounters;
 use latido_core::balance::BalanceNote;
+use latido_core::id::GroupId;
 use latido_core::io::NodeState;
-use latido_core::limits::VOTERS_MAX;
+use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use std::time::{Duration, Instant};
 
 /// Each node's state and last note, by `NodeId`.
@@ -19,8 +20,8 @@ pub(super) fn running(peers: &PeerNotes) -> impl Iterator<Item = (usize, Balance
 pub(super) struct PeerExchange {
     /// Real servers that are dead nodes: the node's index, and the hash of the address.
     pub(super) dead_servers: Vec<(usize, u32)>,
-    /// The groups whose servers some peer reaches.
-    pub(super) served: u32,
+    /// For each group, the most services that one peer can serve.
+    pub(super) served: [Option<u8>; GROUPS_MAX],
     /// The groups whose director is a peer.
     pub(super) directed: u32,
     /// A bit for each running peer.
@@ -34,7 +35,14 @@ pub(super) struct PeerExchange {
 impl PeerExchange {
     pub(super) fn new(interval: Duration, dead_servers: Vec<(usize, u32)>) -> PeerExchange {
         let turn = (interval * 2).max(Duration::from_millis(100));
-        PeerExchange { dead_servers, served: 0, directed: 0, running: 0, differing: None, turn }
+        PeerExchange {
+            dead_servers,
+            served: [None; GROUPS_MAX],
+            directed: 0,
+            running: 0,
+            differing: None,
+            turn,
+        }
     }
 
     /// Reads the peers' notes. Returns whether a peer has joined.
@@ -50,14 +58,19 @@ impl PeerExchange {
             self.dead_servers.extend(servers.iter().filter(|it| **it != 0).map(|it| (node, *it)));
         }
         let before = std::mem::take(&mut self.running);
-        (self.served, self.directed) = (0, 0);
+        (self.served, self.directed) = ([None; GROUPS_MAX], 0);
         for (node, note) in running(peers) {
             self.running |= 1 << node;
-            self.served |= note.served;
+            for (group, most) in GroupId::all().zip(&mut self.served) {
+                *most = note.served_in(group).max(*most);
+            }
             self.directed |= note.directed;
             note.drains.into_iter().for_each(|counter| drains.merge(counter));
         }
         let digest = drains.digest();
+        if running(peers).any(|(_, note)| note.drains_digest == digest) {
+            drains.unshared.clear();
+        }
         let differs = running(peers).any(|(_, note)| note.drains_digest != digest);
         self.differing = differs.then(|| self.differing.unwrap_or_else(Instant::now));
         self.running & !before != 0

@@ -24,7 +24,10 @@ pub(super) enum Exclusion {
     /// There is a file for it in `maintenance_dir`.
     Maintenance,
     /// It is this node, which may still have a table and would send the packets back.
-    NodeDead(String),
+    NodeDead {
+        name: String,
+        had_table: bool,
+    },
 }
 
 /// A configured server.
@@ -35,6 +38,8 @@ pub(super) struct ServerPlan {
     pub(super) exclusion: Option<Exclusion>,
     /// Whether the log last showed it as down.
     pub(super) logged_down: bool,
+    /// None of its recent connections was established.
+    pub(super) only_half_open: bool,
 }
 
 impl ServerPlan {
@@ -60,7 +65,7 @@ impl ServerPlan {
         let Some(verdict) = self.verdicts.get_mut(check) else { return false };
         let not_run = !finding.well && finding.bad_for_ms.is_none();
         let passes = match verdict.passes {
-            before if not_run => before,
+            before if not_run => before.filter(|passed| !passed),
             // Only a server that has passed may fail `fall` times.
             before => Some(!finding.failed && (finding.well || before == Some(true))),
         };
@@ -70,7 +75,7 @@ impl ServerPlan {
     pub(super) fn state(&self) -> RealServerState {
         match (&self.exclusion, self.healthy()) {
             (Some(Exclusion::Drained | Exclusion::Maintenance), _) => RealServerState::Drained,
-            (Some(Exclusion::NodeDead(_)), _) | (_, Some(false)) => RealServerState::Down,
+            (Some(Exclusion::NodeDead { .. }), _) | (_, Some(false)) => RealServerState::Down,
             (None, Some(true)) => RealServerState::Up,
             (None, None) => RealServerState::Unchecked,
         }
@@ -81,12 +86,18 @@ impl ServerPlan {
         let rank = |it: &&ServerVerdict| (it.passes != Some(false), !it.not_run);
         match (&self.exclusion, self.verdicts.iter().min_by_key(rank)) {
             (Some(Exclusion::Maintenance), _) => msg!(balance_maintenance),
-            (Some(Exclusion::NodeDead(node)), _) => msg!(balance_node_dead, node),
+            (Some(Exclusion::NodeDead { name: node, .. }), _) => msg!(balance_node_dead, node),
+            _ if self.fails_clients() => msg!(balance_half_open),
             (_, Some(it)) if it.passes != Some(true) && it.message.is_empty() => {
                 msg!(balance_no_result)
             }
             (_, worst) => worst.map(|it| it.message.clone()).unwrap_or_default(),
         }
+    }
+
+    /// Whether it is up, but its clients seem to get no answer.
+    pub(super) fn fails_clients(&self) -> bool {
+        self.only_half_open && self.state() == RealServerState::Up
     }
 
     /// Whether one of its checks cannot be run.
@@ -130,6 +141,7 @@ impl ServicePlan {
             verdicts: vec![ServerVerdict::default(); service.check_templates(server).len()],
             exclusion: None,
             logged_down: false,
+            only_half_open: false,
         };
         let servers = service.servers.iter().map(server).collect();
         ServicePlan { group, servers, failed_and_removed: Vec::new(), kernel: Vec::new() }
@@ -139,6 +151,22 @@ impl ServicePlan {
     pub(super) fn has_server_up(&self, service: &VirtualService) -> bool {
         let mut all = self.servers.iter().zip(&service.servers);
         all.any(|(plan, server)| plan.state() == RealServerState::Up && server.rule.weight > 0)
+    }
+
+    /// With no server up, uses those on dead nodes that were no directors: their checks decide.
+    pub(super) fn use_last_resort(&mut self, service: &VirtualService) {
+        if !self.has_server_up(service) {
+            for server in &mut self.servers {
+                server
+                    .exclusion
+                    .take_if(|it| matches!(it, Exclusion::NodeDead { had_table: false, .. }));
+            }
+        }
+    }
+
+    /// Whether its clients go to servers that have not been checked.
+    pub(super) fn uses_unchecked(&self, service: &VirtualService) -> bool {
+        !self.has_server_up(service) && self.weights(service).iter().any(|weight| *weight > 0)
     }
 
     /// The current weight of each server. Unchecked ones are better than none.
@@ -252,6 +280,7 @@ mod tests {
             ("", ["+", ""], "10"),
             ("", ["+?", "?"], "1-"),
             ("", ["+n", "+!n"], "1-"),
+            ("", ["+n", "+"], "01"),
             ("", ["+d", "!+"], "01"),
             ("", ["+cd!", "+c!"], "0-"),
             ("quiescent = true", ["+", "!"], "10"),

@@ -1,13 +1,15 @@
 //! Reports, problems and log events about the virtual services.
-use super::plan::{ServerPlan, ServicePlan, position};
-use super::{BalanceState, Balancer, DirectorRole, peers};
+use super::plan::{Exclusion, ServerPlan, ServicePlan, position};
+use super::{BalanceState, BalancedGroup, Balancer, DirectorRole, peers};
 use latido_api::Level;
 use latido_api::balance::{
     BalanceReport, BalanceSummary, RealServerReport, RealServerState, VirtualServiceReport,
 };
 use latido_config::VirtualService;
+use latido_core::id::GroupId;
+use latido_core::io::NodeState;
 use latido_messages::{Message, MessageTable, msg};
-use latido_platform::ipvs::{IpvsServer, TrafficCounts};
+use latido_platform::ipvs::{Forwarding, IpvsServer, TrafficCounts};
 use latido_platform::thread::lock;
 
 /// A message names at most this many servers, and the status this many services.
@@ -41,11 +43,20 @@ fn down(ServerList { service, names, count, why }: ServerList) -> Message {
     msg!(balance_servers_down, service, names, count, why)
 }
 
+fn unanswered(ServerList { service, names, .. }: ServerList, config: &VirtualService) -> Message {
+    let nat = config.servers.iter().all(|it| it.rule.method == Forwarding::Nat);
+    msg!(balance_unanswered, service, names, nat)
+}
+
 /// The problem, if no server of a service accepts connections.
 pub(super) fn unserved(plan: &ServicePlan, service: &VirtualService) -> Option<Message> {
     plan.weights(service).iter().all(|weight| *weight == 0).then(|| {
         let fallback = service.fallback.map(|it| it.address.to_string());
-        msg!(balance_no_server, service = service.rule.key.to_string(), fallback)
+        let is_spare = |it: &ServerPlan| {
+            it.exclusion == Some(Exclusion::Drained) && it.healthy() == Some(true)
+        };
+        let drained = list((plan, service), is_spare).map(|it| it.names);
+        msg!(balance_no_server, service = service.rule.key.to_string(), fallback, drained)
     })
 }
 
@@ -73,21 +84,57 @@ pub(super) fn changes(
 }
 
 impl Balancer {
+    /// The running nodes that have healthy servers for fewer services than the group's director.
+    pub(super) fn worse_nodes(&self, state: &BalanceState, group: usize) -> Vec<usize> {
+        let Some(id) = GroupId::new(group) else { return Vec::new() };
+        let own = &state.groups[group];
+        let mut all = vec![(self.me, own.applied == DirectorRole::Director, own.served)];
+        for (node, note) in peers::running(&lock(&self.peers)) {
+            all.push((node, note.directed >> group & 1 == 1, note.served_in(id)));
+        }
+        let best = all.iter().find(|(_, directs, _)| *directs).and_then(|it| it.2);
+        all.iter()
+            .filter(|(.., served)| served.is_some() && *served < best)
+            .map(|it| it.0)
+            .collect()
+    }
+
+    fn names(&self, nodes: &[usize]) -> Vec<String> {
+        nodes.iter().filter_map(|node| self.nodes.get(*node).cloned()).collect()
+    }
+
     fn problems(&self, state: &BalanceState) -> Vec<Message> {
         let all = || state.services.iter().zip(&self.config.services);
         let mut problems = state.problems.clone();
-        for failure in state.groups.iter().filter_map(|group| group.failure.as_ref()) {
-            problems.extend((!problems.contains(failure)).then(|| failure.clone()));
+        let dark = all().filter_map(|(plan, service)| unserved(plan, service)).take(NAMED_MAX);
+        for failure in state.groups.iter().filter_map(|group| group.failure.clone()).chain(dark) {
+            problems.extend((!problems.contains(&failure)).then_some(failure));
         }
         problems.extend(all().filter_map(|it| list(it, is_down)).take(NAMED_MAX).map(down));
+        let silent = all().filter_map(|it| Some((list(it, ServerPlan::fails_clients)?, it.1)));
+        problems.extend(silent.take(NAMED_MAX).map(|(those, service)| unanswered(those, service)));
         let broken = all().filter_map(|it| list(it, ServerPlan::has_broken_check)).take(NAMED_MAX);
-        problems.extend(
-            broken.map(|it| msg!(balance_check_broken, service = it.service, why = it.why)),
-        );
+        problems.extend(broken.map(|it| {
+            msg!(balance_check_broken, service = it.service, names = it.names, why = it.why)
+        }));
+        for (index, BalancedGroup { name: group, applied, .. }) in state.groups.iter().enumerate() {
+            let nodes = self.names(&self.worse_nodes(state, index)).join(", ");
+            if *applied == DirectorRole::Director && !nodes.is_empty() {
+                problems.push(msg!(balance_peer_isolated, nodes, group));
+            }
+        }
         let peers = *lock(&self.peers);
-        let differing = peers::running(&peers).filter(|(_, note)| note.rules != self.rules_digest);
-        problems
-            .extend(differing.map(|(node, _)| msg!(balance_differs, node = self.nodes.get(node))));
+        for (index, (node, (state, note))) in self.nodes.iter().zip(peers).enumerate() {
+            problems.extend(match note {
+                _ if index == self.me || !matches!(state, NodeState::Alive | NodeState::Late) => {
+                    None
+                }
+                Some(note) => {
+                    (note.rules != self.rules_digest).then(|| msg!(balance_differs, node))
+                }
+                None => Some(msg!(balance_peer_without, node)),
+            });
+        }
         problems
     }
 
@@ -113,7 +160,8 @@ impl Balancer {
         let state = lock(&self.state);
         let services = state.services.iter().zip(&self.config.services).map(|(plan, service)| {
             let director = state.groups[plan.group].applied == DirectorRole::Director;
-            service_report((plan, service), director, &mut messages)
+            let worse = self.names(&self.worse_nodes(&state, plan.group));
+            service_report((plan, service), director, worse, &mut messages)
         });
         let services = services.collect();
         let digest = state.drains.digest();
@@ -139,6 +187,7 @@ impl Balancer {
 fn service_report(
     (plan, service): (&ServicePlan, &VirtualService),
     director: bool,
+    worse_nodes: Vec<String>,
     messages: &mut MessageTable,
 ) -> VirtualServiceReport {
     let mut is_listed = vec![false; plan.kernel.len()];
@@ -163,6 +212,7 @@ fn service_report(
         group: service.group.clone(),
         scheduler: service.rule.scheduler.clone(),
         director,
+        worse_nodes,
         available: plan.weights(service).into_iter().map(|weight| u32::from(weight > 0)).sum(),
         servers,
     }

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 /// A removed server is deleted after this long without established connections and without packets:
-/// the kernel counts opening and half-closed connections as inactive.
+/// the kernel counts half-closed connections as inactive.
 const QUIET: Duration = Duration::from_secs(2);
 
 /// What the director remembers of a service between two updates.

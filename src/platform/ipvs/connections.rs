@@ -22,6 +22,22 @@ const TEMPLATE: u32 = 0x1000;
 const TCP: u8 = 6;
 const UDP: u8 = 17;
 const ESTABLISHED: u16 = 1;
+const SYN_RECV: u16 = 3;
+/// Stands for all states in which nothing more is transferred.
+const CLOSE: u16 = 6;
+/// An entry in `SYN_RECV` expires after 60 s; with less than this left, it has waited for a second.
+const SYN_RECV_FRESH_S: u32 = 59;
+
+/// How the opening of a TCP connection went.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Handshake {
+    /// The client has reacted to the server's answer.
+    Completed,
+    /// It has not, for at least a second.
+    Unanswered,
+    /// It is too early to say, or the entry is no TCP connection.
+    Unknown,
+}
 
 /// An open connection, a UDP flow, or the persistence entry of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,16 +56,37 @@ pub struct IpvsConnection {
 }
 
 impl IpvsConnection {
-    /// Reads the table as the iterator advances.
+    /// Reads the table as the iterator advances, and omits closed connections.
     ///
     /// # Errors
     /// IPVS is not loaded.
     pub fn all() -> io::Result<impl Iterator<Item = IpvsConnection>> {
+        Ok(IpvsConnection::read()?.filter(|entry| entry.state != CLOSE))
+    }
+
+    /// Every entry of the table, with the outcome of its handshake.
+    ///
+    /// # Errors
+    /// IPVS is not loaded.
+    pub fn handshakes() -> io::Result<impl Iterator<Item = (IpvsConnection, Handshake)>> {
+        Ok(IpvsConnection::read()?.map(|entry| (entry, entry.handshake())))
+    }
+
+    fn handshake(&self) -> Handshake {
+        match self.state {
+            _ if self.protocol != TCP || self.client.port() == 0 => Handshake::Unknown,
+            SYN_RECV if !self.synced && self.expires_s < SYN_RECV_FRESH_S => Handshake::Unanswered,
+            SYN_RECV => Handshake::Unknown,
+            _ => Handshake::Completed,
+        }
+    }
+
+    fn read() -> io::Result<impl Iterator<Item = IpvsConnection>> {
         let lines = BufReader::new(File::open("/proc/thread-self/net/ip_vs_conn_sync")?).lines();
         Ok(lines.map_while(Result::ok).filter_map(|line| IpvsConnection::parse(&line)))
     }
 
-    /// `None` for the heading, closed connections and other protocols.
+    /// `None` for the heading and for other protocols.
     fn parse(line: &str) -> Option<IpvsConnection> {
         let mut words = line.split_ascii_whitespace();
         let protocol = words.next()?;
@@ -70,10 +107,10 @@ impl IpvsConnection {
         let state = match words.next()? {
             "NONE" | "UDP" => 0,
             "ESTABLISHED" | "ASSURED" => ESTABLISHED,
-            "SYN_RECV" => 3,
+            "SYN_RECV" => SYN_RECV,
             "FIN_WAIT" => 4,
             "CLOSE_WAIT" => 7,
-            _ => return None,
+            _ => CLOSE,
         };
         let synced = words.next()? == "SYNC";
         let expires_s = words.next()?.parse().ok().filter(|left| *left > 0)?;
@@ -95,7 +132,7 @@ impl IpvsConnection {
         let mut flags = method as u32 | if method == Forwarding::Nat { 0 } else { NO_OUTPUT };
         if self.client.port() == 0 {
             flags |= TEMPLATE;
-        } else if self.state != ESTABLISHED {
+        } else if !matches!(self.state, ESTABLISHED | SYN_RECV) {
             flags |= INACTIVE;
         }
         let (is_ipv6, ends) = (self.client.is_ipv6(), [self.client, self.destination, self.server]);
@@ -171,5 +208,28 @@ impl ConnectionSender {
             std::thread::sleep(PAUSE);
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ipvs::Persistence;
+
+    #[test]
+    fn a_persistence_entry_is_sent_with_the_full_time() {
+        let line = "TCP C0A80064 0000 C0A80014 0050 C0A8001F 0050 ASSURED LOCAL 7";
+        let entry = IpvsConnection::parse(line).expect("an entry");
+        let service = IpvsService {
+            persistence: Some(Persistence { seconds: 600, prefix: 32 }),
+            key: entry.service,
+            scheduler: "rr".into(),
+            flags: Default::default(),
+            one_packet: false,
+        };
+        let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).expect("a socket");
+        let mut sender = ConnectionSender { socket, id: 0, entries: Vec::new(), count: 0 };
+        sender.add(&entry, &service, Forwarding::Nat).expect("queued");
+        assert_eq!(sender.entries[20..24], 600u32.to_be_bytes());
     }
 }

@@ -2,7 +2,7 @@
 mod connections;
 mod rules;
 
-pub use connections::{ConnectionSender, IpvsConnection, SYNC_GROUP};
+pub use connections::{ConnectionSender, Handshake, IpvsConnection, SYNC_GROUP};
 pub use rules::{
     Forwarding, IpvsServer, IpvsService, Persistence, SchedulerFlags, ServiceKey, TrafficCounts,
 };

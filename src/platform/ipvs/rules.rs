@@ -224,9 +224,9 @@ impl IpvsServer {
 /// The kernel's counters for a real server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TrafficCounts {
-    /// Established TCP connections.
+    /// Opening and established TCP connections.
     pub active: u32,
-    /// Opening and closed TCP connections, and UDP flows.
+    /// Closing and closed TCP connections, and UDP flows.
     pub inactive: u32,
     /// Connections scheduled since the server was added.
     pub connections: u64,

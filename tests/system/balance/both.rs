@@ -15,6 +15,7 @@ fn two_machines_are_director_and_server() {
                 the_recipe,
                 a_switchover_keeps_the_connections_of_both,
                 nothing_bounces_while_the_old_owner_is_frozen,
+                a_frozen_standby_serves_as_the_last_resort,
                 a_power_cut_keeps_the_connections_of_the_survivor,
             ]
         );
@@ -33,6 +34,9 @@ fn assert_served(site: &Site, expected: &str) {
 }
 
 fn the_recipe(site: &Site) {
+    site.configure("pi", recipes().block("## Two machines that are"));
+    let checked = site.offline("pi", &["check"]);
+    assert!(checked.contains("real-server 192.168.0.20"), "{checked}");
     for node in NODES {
         site.sh(node, recipes().block("Prepare both nodes"));
         site.start_nginx(node);
@@ -73,6 +77,17 @@ fn nothing_bounces_while_the_old_owner_is_frozen(site: &Site) {
     site.runs_on("pi");
     site.all_up("pi");
     assert_served(site, "laptop=20 pi=20");
+}
+
+fn a_frozen_standby_serves_as_the_last_resort(site: &Site) {
+    let laptop = site.node("laptop");
+    site.set_healthy("pi", false);
+    laptop.signal_family(laptop.daemon().unwrap().pid, Signal::STOP);
+    site.states_are("pi", &["down", "up", "up", "down"]);
+    assert_eq!(site.requests(WEB, 4), "laptop=4");
+    site.set_healthy("pi", true);
+    laptop.thaw();
+    site.all_up("pi");
 }
 
 fn a_power_cut_keeps_the_connections_of_the_survivor(site: &Site) {

@@ -12,6 +12,9 @@ pub(super) fn mistakes_are_refused(site: &Site) {
     site.weights_are("pi", &["192.168.0.31=1", "192.168.0.32=0"]);
     let (code, text) = site.latido("pi", &["balance", "drain", "192.168.0.31"]);
     assert!(code == 1 && text.contains("--force"), "{code}: {text}");
+    site.command("pi", "balance drain 192.168.0.31 --force --no-wait");
+    site.problem_is("pi", "use `latido balance enable`", true);
+    site.command("pi", "balance enable 192.168.0.31");
     site.command("pi", "balance enable 192.168.0.32:80");
     site.weights_are("pi", &["192.168.0.31=1", "192.168.0.32=1"]);
 }
@@ -43,7 +46,8 @@ pub(super) fn a_drain_survives_a_takeover_and_reports_the_last_connection(site: 
 /// `pi` is off, and has saved the drain of the other server.
 pub(super) fn a_drain_reaches_a_node_that_was_off(site: &Site) {
     site.command("laptop", "balance enable 192.168.0.31");
-    site.command("laptop", "balance drain 192.168.0.32 --no-wait");
+    let text = site.command("laptop", "balance drain 192.168.0.32 --no-wait");
+    assert!(text.contains("warning: pi learns") && !text.contains("laptop"), "{text}");
     site.boot("pi");
     site.runs_on("pi");
     assert_eq!(site.requests(WEB, 6), "web1=6");

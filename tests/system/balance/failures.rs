@@ -5,6 +5,8 @@ use super::site::{
     MANUAL_GROUP, SERVERS, Site, WEB, eventually, lan_servers, throughout, web_service,
 };
 use crate::world::{ms, uml};
+use latido_lab::CLIENT;
+use std::net::TcpStream;
 
 const DNS_SERVICE: &str = r#"[[balance]]
 listen = "192.168.0.20:53"
@@ -23,6 +25,7 @@ fn servers_and_checks_fail() {
         scenes!(
             site.with_direct_routing(&format!("{MANUAL_GROUP}{}", web_service(DNS_SERVICE))),
             [
+                a_server_without_the_virtual_address_is_reported,
                 a_crashed_server_is_removed_and_returns,
                 scheduling::reused_ports_connect_at_the_first_attempt,
                 scheduling::reused_ports_avoid_a_server_of_weight_0,
@@ -47,6 +50,18 @@ fn assert_never_moved(site: &Site) {
 #[track_caller]
 fn health_is(site: &Site, node: &str, state: &str) {
     eventually("the group's health", state, || site.group(node)["health"]["state"].clone());
+}
+
+fn a_server_without_the_virtual_address_is_reported(site: &Site) {
+    site.all_up("pi");
+    site.sh("web2", "latido balance real-server 192.168.0.20 --remove");
+    let connects = |_: &u8| TcpStream::connect_timeout(&WEB.parse().unwrap(), ms(300)).is_ok();
+    assert!(site.lab.client(CLIENT).run(move || (0..6).filter(connects).count()) <= 3);
+    let problem = "no client completes a connection to 192.168.0.32:80,";
+    site.problem_is("pi", problem, true);
+    site.sh("web2", "latido balance real-server 192.168.0.20 --temporary");
+    assert_eq!(site.requests(WEB, 4), "web1=2 web2=2");
+    site.problem_is("pi", problem, false);
 }
 
 fn a_crashed_server_is_removed_and_returns(site: &Site) {
@@ -111,14 +126,29 @@ fn without_a_healthy_server_the_group_fails_but_stays(site: &Site) {
     assert_never_moved(site);
 }
 
+/// DNS is down for both nodes, which must not keep the web service down too. Nor must the
+/// peer's standby mode.
 fn an_owner_that_alone_cannot_reach_the_servers_hands_over(site: &Site) {
     let routes =
         |verb| format!("for n in 31 32; do ip route {verb} unreachable 192.168.0.$n; done");
+    SERVERS.into_iter().for_each(|server| _ = site.kill(server, "dnsmasq"));
+    site.command("laptop", "standby");
     site.sh("pi", &routes("add"));
     site.runs_on("laptop");
+    SERVERS.into_iter().for_each(|server| site.start_dnsmasq(server));
     health_is(site, "laptop", "serving");
     assert_eq!(site.requests(WEB, 4), "web1=2 web2=2");
     site.table_is("pi", "");
+    site.problem_is("laptop", "would have no server on pi", true);
+    for (node, words) in [
+        ("laptop", &["switchover"][..]),
+        ("pi", &["takeover"]),
+        ("pi", &["balance", "drain", "192.168.0.31"]),
+    ] {
+        let (code, text) = site.latido(node, words);
+        assert!(code == 1 && text.contains("--force"), "{words:?}: {text}");
+    }
+    site.command("laptop", "takeover");
     site.sh("pi", &routes("delete"));
     site.states_are("pi", &["up"; 4]);
 }

@@ -10,6 +10,7 @@ use std::net::TcpListener;
 const FARM: &str = "farm";
 const HA_CF: &str = "keepalive 500ms\nwarntime 3\ndeadtime 5\ninitdead 5\nbcast eth0 eth1
 auto_failback on\nnode pi laptop\n";
+const KEYS: &str = "auth 1\n1 sha1 a-secret-for-this-test-only\n";
 const NGINX: &str = r#"events {}
 http {
     access_log off;
@@ -20,6 +21,8 @@ http {
         listen 10587;
         location = / { return 200 "<$server_addr>"; }
         location = /alive.html { return 200 "Still here"; }
+        location = /away { return 302 http://gone.test/; }
+        location = /host { return 200 $http_host; }
         location = /status { return 200 "BUSY"; }
     }
     server { listen 443 ssl default_server; return 404; }
@@ -30,7 +33,17 @@ http {
 fn the_kernel_gets_the_same_tables_as_from_ldirectord() {
     uml::inside(&[], || {
         let farm = machine(FARM, vec![lan_port(31), port("private", "eth1", [10, 0, 0, 31])]);
-        scenes!(Site::new(vec![farm]), [set_up, web_gate, mail_masq, shop_fwmark, dns_pair]);
+        scenes!(
+            Site::new(vec![farm]),
+            [
+                set_up,
+                web_gate,
+                mail_masq,
+                shop_fwmark,
+                dns_pair,
+                a_start_without_dns_and_mistaken_reloads
+            ]
+        );
     });
 }
 
@@ -67,7 +80,7 @@ fn run_fixture(site: &Site, name: &str, look: impl FnOnce()) {
     let dir = fixture("ldirectord").join(name);
     let node = "pi";
     site.write(node, "ha.d/ha.cf", HA_CF);
-    site.write(node, "ha.d/authkeys", "auth 1\n1 sha1 a-secret-for-this-test-only\n");
+    site.write(node, "ha.d/authkeys", KEYS);
     // For the fixture that has none.
     site.write(node, "ha.d/haresources", "pi 192.168.50.23/24/eth0 ldirectord\n");
     site.ha_dir(node, &dir, |_, text| text.replace("norte", "pi"));
@@ -126,4 +139,54 @@ fn dns_pair(site: &Site) {
         let flow = site.flow("192.168.50.22:53");
         assert_eq!(tally((0..30).map(|_| flow.ask())), "laptop=20 pi=10");
     });
+}
+
+fn a_start_without_dns_and_mistaken_reloads(site: &Site) {
+    const RESOURCES: &str = "pi 192.168.50.20/24/eth0 ldirectord::web.cf\n";
+    let file = "virtual=192.168.50.20:80\n real=web.test:80 gate\n request=host\n receive=31$\n\
+                checkinterval=1\n";
+    let table = "-A -t 192.168.50.20:80 -s wrr\n-a -t 192.168.50.20:80 -r 192.168.50.31:80 -g -w 1";
+    let opted_in = format!("{HA_CF}env LATIDO_LDIRECTORD=builtin\n");
+    site.write("pi", "ha.d/ha.cf", &opted_in);
+    site.write("pi", "ha.d/haresources", RESOURCES);
+    site.write("pi", "ha.d/web.cf", file);
+    fs::write("/etc/resolv.conf", "nameserver 127.0.0.1\n").unwrap();
+    fs::write("/etc/hosts", "192.168.50.31 web.test\n").unwrap();
+    site.start("pi");
+    site.states_are("pi", &["up"]);
+    site.cut_power("pi");
+    fs::write("/etc/hosts", "").unwrap();
+    site.boot("pi");
+    site.sh("pi", "ip address replace 192.168.50.11/24 dev eth0");
+    site.table_is("pi", table);
+    site.states_are("pi", &["up"]);
+
+    let refused = |why| {
+        let (code, text) = site.latido("pi", &["reload"]);
+        assert!(code == 1 && text.contains(why), "{text}");
+        assert_eq!(site.table("pi").join("\n"), table);
+    };
+    site.write(
+        "pi",
+        "ha.d/web.cf",
+        &file.replace("web.test", "192.168.50.31").replace("host", "away"),
+    );
+    refused("cannot follow the redirect");
+    site.write("pi", "ha.d/web.cf", "");
+    refused("no virtual services");
+    site.write("pi", "ha.d/resource.d/ldirectord", "#!/bin/sh\n");
+    site.write("pi", "ha.d/ha.cf", HA_CF);
+    refused("move the group");
+
+    site.sh("pi", &format!("rm {}/resource.d/ldirectord", site.config_args("pi")[1]));
+    site.write("pi", "ha.d/web.cf", &file.replace("50.20", "50.29"));
+    site.command("pi", "reload");
+    site.problem_is("pi", "192.168.50.29:80 gets no clients", true);
+
+    site.write("laptop", "ha.d/ha.cf", HA_CF);
+    site.write("laptop", "ha.d/authkeys", KEYS);
+    site.write("laptop", "ha.d/haresources", RESOURCES);
+    site.start("laptop");
+    site.problem_is("laptop", "only with a valid ldirectord.cf", true);
+    site.problem_is("pi", "laptop runs without Latido's load balancing", true);
 }

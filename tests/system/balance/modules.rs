@@ -68,6 +68,9 @@ fn no_node_runs_the_group_without_ipvs(site: &Site) {
     assert_named(site, "laptop", "ip_vs");
     assert!(site.offline("pi", &["balance", "rules"]).starts_with("-A -t"));
     throughout(ms(2000), ["web1"], || site.holders([192, 168, 0, 20].into()));
+    let (code, text) = site.latido("pi", &["balance", "drain", "192.168.0.32"]);
+    assert!(code == 1 && text.contains("no known director"), "{code}: {text}");
+    site.command("pi", "balance enable 192.168.0.32");
 }
 
 fn the_node_that_has_its_scheduler_runs_the_group(site: &Site) {

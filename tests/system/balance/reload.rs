@@ -89,6 +89,7 @@ fn a_removed_server_drains_under_load(site: &Site) {
         site.weights_are("pi", &BOTH[..1]);
     });
     assert_eq!(answers, ["web1", "web2"]);
+    site.problem_is("pi", "laptop has other virtual services or servers", true);
 }
 
 fn a_removed_server_that_had_failed_is_gone(site: &Site) {
@@ -107,7 +108,13 @@ fn a_removed_server_that_had_failed_is_gone(site: &Site) {
 fn the_fallback_stays_through_a_reload(site: &Site) {
     site.start_nginx("pi");
     let service = web_service("fallback = \"127.0.0.1\"").replace("/health", "/wrong");
-    site.reload_director(&service);
+    // The timeout also delays the move to the peer, whose check still passes.
+    let service = service.replace("10s", "60s");
+    site.configure("pi", &format!("{MANUAL_GROUP}{service}"));
+    let (code, text) = site.latido("pi", &["reload"]);
+    assert!(code == 1 && text.contains("192.168.0.31/wrong") && text.contains("404"), "{text}");
+    assert_eq!(site.requests(WEB, 2), "web1=2");
+    site.command("pi", "reload --force");
     site.weights_are("pi", &["127.0.0.1=1"]);
     let open = site.open(WEB, 2);
     let answers = site.under_load(WEB, || {

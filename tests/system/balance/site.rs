@@ -288,6 +288,15 @@ impl Site {
         });
     }
 
+    /// Waits until `latido status` has, or no longer has, this text.
+    #[track_caller]
+    pub(super) fn problem_is(&self, node: &str, text: &str, shown: bool) {
+        eventually(text, shown, || {
+            let (_, status) = self.latido(node, &["status"]);
+            Vec::from_iter(status.split_whitespace()).join(" ").contains(text)
+        });
+    }
+
     #[track_caller]
     pub(super) fn ipvsadm(&self, node: &str, options: &str) -> String {
         let command = Vec::from_iter(["ipvsadm"].into_iter().chain(options.split(' ')));

@@ -167,6 +167,8 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
     pi.does("systemctl restart latido");
     laptop.until("serving", || laptop.has(ADDRESS));
 
+    a_real_server_is_prepared_at_each_boot(&laptop);
+
     laptop.does("dpkg --remove latido");
     pi.until("serving", || pi.has(ADDRESS));
     assert!(!laptop.has(ADDRESS) && laptop.run("mountpoint -q /srv/data").code != Some(0));
@@ -175,6 +177,16 @@ fn a_package_is_installed_serves_is_upgraded_and_removed() {
         laptop.does("ls -d /etc/latido/* /usr/bin/latido* /run/latido* /var/lib/latido* || true");
     let kept = left.lines().filter(|line| !line.contains("No such file")).collect::<Vec<_>>();
     assert_eq!(kept, ["/etc/latido/keys", "/etc/latido/latido.toml"], "the keys are yours");
+}
+
+fn a_real_server_is_prepared_at_each_boot(server: &Machine) {
+    let is_ready = || server.does("ip address show lo").contains("2001:db8::20/128");
+    server.does("latido balance real-server 2001:db8::20");
+    server.does("ip address delete 2001:db8::20/128 dev lo && systemctl start multi-user.target");
+    server.until("prepared again", is_ready);
+    server.does("latido balance real-server 2001:db8::20 --remove");
+    assert!(!is_ready());
+    assert_eq!(server.does("find /etc/systemd -name '*real-server*'"), "");
 }
 
 #[test]

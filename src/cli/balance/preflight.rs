@@ -1,0 +1,100 @@
+//! Refusal of reloads and switchovers that would leave a working virtual service without servers.
+use crate::cli::check::now::{TimedCheck, ask_all};
+use crate::cli::command::CommandError;
+use latido_api::balance::{RealServerState, VirtualServiceReport};
+use latido_api::report::{GroupReport, Report};
+use latido_api::{Client, Order};
+use latido_checks::companion::CheckError;
+use latido_config::{RealServer, VirtualService, load_as, source_of};
+use latido_core::io::NodeState;
+use std::path::Path;
+
+fn ask(runtime_dir: &Path) -> Result<(Report, Vec<VirtualServiceReport>), CommandError> {
+    let mut client = Client::connect(runtime_dir)?;
+    let status = client.status()?;
+    let services = if status.balance.is_some() { client.balance()?.services } else { Vec::new() };
+    Ok((status, services))
+}
+
+/// Refuses to move groups (none: all) to nodes that cannot reach their servers.
+pub(in crate::cli) fn refuse_move(
+    order: Order,
+    groups: &[String],
+    runtime_dir: &Path,
+) -> Result<(), CommandError> {
+    let (status, services) = ask(runtime_dir)?;
+    for group in status.groups.iter().filter(|it| groups.is_empty() || groups.contains(&it.name)) {
+        let Some(service) = services.iter().find(|it| it.group == group.name) else { continue };
+        let nodes = destinations(order, group, &status);
+        if !nodes.is_empty() && nodes.iter().all(|node| service.worse_nodes.contains(node)) {
+            return Err(CommandError::Failed(format!(
+                "refused: a virtual service of {} would have no server on {}; run \
+                 `latido balance status` there, or add --force",
+                group.name,
+                nodes.join(", ")
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn destinations(order: Order, group: &GroupReport, status: &Report) -> Vec<String> {
+    let is_peer = |name: &&String| {
+        status.nodes.iter().any(|it| it.name == **name && !it.me && it.state == NodeState::Alive)
+    };
+    match order {
+        Order::Takeover => vec![status.node.clone()],
+        Order::Failback => Vec::from_iter(group.prefer.first().cloned()),
+        _ => group.prefer.iter().filter(is_peer).cloned().collect(),
+    }
+}
+
+/// Tries the checks of the new file: one typing mistake would take all servers out.
+pub(in crate::cli) fn refuse_reload(runtime_dir: &Path) -> Result<(), CommandError> {
+    let (status, running) = ask(runtime_dir)?;
+    if running.is_empty() {
+        return Ok(());
+    }
+    // The daemon reports an invalid file.
+    let new = load_as(&source_of(&status.config.source), Some(&status.node)).config;
+    for service in new.iter().flat_map(|config| &config.balance.services) {
+        let name = service.rule.key.to_string();
+        let Some(now) = running.iter().find(|it| it.name == name) else { continue };
+        if let Some(why) = outage(now, service) {
+            return Err(CommandError::Failed(format!(
+                "nothing was changed: with this file, no server of {name} passes its check \
+                 ({why}); correct it and try `latido check --now`, or use `latido reload --force`"
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn outage(now: &VirtualServiceReport, new: &VirtualService) -> Option<String> {
+    let up = &now.servers.iter().find(|it| it.state == RealServerState::Up)?.address;
+    // Usually one quick check settles it.
+    if let Some(same) = new.servers.iter().find(|it| it.rule.address.to_string() == *up) {
+        failure_of_all(new, std::slice::from_ref(same))?;
+    }
+    failure_of_all(new, &new.servers)
+}
+
+/// The first failure, if each of these servers fails a check.
+fn failure_of_all(service: &VirtualService, servers: &[RealServer]) -> Option<String> {
+    let mut checks = Vec::new();
+    for server in servers {
+        for check in service.checks_of(server) {
+            checks.push((server.rule.address.to_string(), check));
+        }
+    }
+    let mut failed = ask_all(checks);
+    // Another user may be unable to run checks that the daemon can run.
+    let is_root = rustix::process::geteuid().is_root();
+    failed.retain(|it| {
+        it.answer.as_ref().is_err_and(|it| is_root || matches!(it, CheckError::Bad(_)))
+    });
+    failed.dedup_by(|one, other| one.name == other.name);
+    let TimedCheck { check, answer, .. } =
+        failed.first().filter(|_| failed.len() == servers.len())?;
+    Some(format!("{}: {}", check.question.text(), answer.as_ref().err()?.text()))
+}

@@ -1,0 +1,157 @@
+//! The decision that a peer would serve a group better, because it reaches more real servers.
+use std::time::{Duration, Instant};
+
+/// How long a standby that has just started may wait for its first check results unnoticed.
+const FIRST_RESULTS: Duration = Duration::from_secs(1);
+/// A director that is still isolated after this time has a peer in standby, or none that is able.
+const HAND_OVER: Duration = Duration::from_secs(2);
+/// A node that gave a group up takes it again if it has had no director for this long.
+const ORPHANED: Duration = Duration::from_secs(5);
+
+/// How many of a group's virtual services have a healthy server.
+#[derive(Clone, Copy)]
+pub(super) struct ServedCounts {
+    pub(super) here: u8,
+    /// The most on a peer; `None`: no peer knows yet.
+    pub(super) elsewhere: Option<u8>,
+    /// Some service cannot be served from here.
+    pub(super) failing: bool,
+    /// Some service has only unchecked servers here.
+    pub(super) unchecked: bool,
+}
+
+/// The state behind the condition `servers:GROUP`.
+#[derive(Default)]
+pub(super) struct Isolation {
+    /// Since when a peer has done better.
+    since: Option<Instant>,
+    reported: Option<bool>,
+    /// This engine has once done as well as its peers.
+    is_proven: bool,
+}
+
+impl Isolation {
+    pub(super) fn is_isolated(&self) -> bool {
+        self.reported == Some(true)
+    }
+
+    /// Returns the new state if it has changed. Two nodes' checks agree within `spread`.
+    pub(super) fn update(
+        &mut self,
+        now: Instant,
+        ServedCounts { here, elsewhere, failing, unchecked }: ServedCounts,
+        is_standby: bool,
+        spread: Duration,
+    ) -> Option<bool> {
+        let was_isolated = self.is_isolated();
+        // On a standby it lasts, or the group would fail back while the director reloads.
+        let is_worse = elsewhere.map_or(is_standby && was_isolated, |peer| here < peer);
+        let is_behind = is_worse && (failing || unchecked);
+        self.is_proven |= !unchecked && (!failing || elsewhere.is_some() && !is_worse);
+        self.since = is_behind.then(|| self.since.unwrap_or(now));
+        let patience = match is_standby && !self.is_proven {
+            // A change of role must not clear it, or the group would start and stop endlessly.
+            _ if was_isolated => Duration::ZERO,
+            // Or the group would fail back to a node that has just started.
+            true if failing && !unchecked => Duration::ZERO,
+            true => FIRST_RESULTS,
+            false => spread,
+        };
+        let isolated = self.since.is_some_and(|since| now - since >= patience);
+        (self.reported.replace(isolated) != Some(isolated)).then_some(isolated)
+    }
+}
+
+/// Who directs a group.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum DirectedBy {
+    ThisNode,
+    Peer,
+    Nobody,
+}
+
+/// A bad condition does not undo a `switchover` or a `standby`. So an isolated director whose
+/// clients get nothing goes on to declare itself unable, as without a carrier. A standby does not:
+/// its checks may need the group's addresses.
+#[derive(Clone, Copy, Default)]
+pub(super) enum Resignation {
+    #[default]
+    No,
+    DueAt(Instant),
+    Until(Instant),
+}
+
+impl Resignation {
+    /// Returns whether this node is unable. `is_dark`: it is isolated, and a service fails.
+    pub(super) fn update(&mut self, now: Instant, is_dark: bool, director: DirectedBy) -> bool {
+        use Resignation::{DueAt, No, Until};
+        *self = match (*self, director) {
+            _ if !is_dark => No,
+            (No, DirectedBy::ThisNode) => DueAt(now + HAND_OVER),
+            (DueAt(at), DirectedBy::ThisNode) if now < at => DueAt(at),
+            (_, DirectedBy::ThisNode) | (Until(_), DirectedBy::Peer) => Until(now + ORPHANED),
+            (Until(at), _) if now < at => Until(at),
+            _ => No,
+        };
+        matches!(self, Until(_))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One word a second: the role, two services (`+` served, `!` failing, `?` unchecked), and the
+    /// peer's count. The result has an `X` for each second in which the node is isolated.
+    fn play(seconds: &str) -> String {
+        let (mut isolation, mut now, mut state) = (Isolation::default(), Instant::now(), false);
+        let step = |word: &str| {
+            now += Duration::from_secs(1);
+            let counts = ServedCounts {
+                here: word.matches('+').count() as u8,
+                elsewhere: word[3..].parse().ok(),
+                failing: word.contains('!'),
+                unchecked: word.contains('?'),
+            };
+            let spread = Duration::from_secs(2);
+            state = isolation.update(now, counts, word.starts_with('S'), spread).unwrap_or(state);
+            if state { 'X' } else { '.' }
+        };
+        seconds.split(' ').map(step).collect()
+    }
+
+    #[test]
+    fn a_node_gives_up_a_group_only_as_its_director_and_not_for_nobody() {
+        for (directors, expected) in
+            [("PPPP", "...."), ("TNPP", "...."), ("TTTNPNNNNNN", "..XXXXXXX..")]
+        {
+            let (mut state, mut now) = (Resignation::No, Instant::now());
+            let step = |letter| {
+                now += Duration::from_secs(1);
+                let director = match letter {
+                    'T' => DirectedBy::ThisNode,
+                    'P' => DirectedBy::Peer,
+                    _ => DirectedBy::Nobody,
+                };
+                if state.update(now, true, director) { 'X' } else { '.' }
+            };
+            assert_eq!(String::from_iter(directors.chars().map(step)), expected);
+        }
+    }
+
+    #[test]
+    fn a_node_is_isolated_while_a_peer_serves_more() {
+        for (case, seconds, expected) in [
+            ("the peer notices later", "D++2 D!+2 D!+2 D!+1 D!+1", "....."),
+            ("one service is dead everywhere", "D!+1 D!!1 D!!1 D!!1 S!!1 S!+1", "...XX."),
+            ("it starts without a route", "S!!2 D!!2 D++2 D!!2", "XX.."),
+            ("it starts, and its checks hang", "S??2 S??2 S!!2 S++2", ".XX."),
+            ("it starts normally", "S!?1 S!+1", ".."),
+            ("the director reloads", "S!!2 S!! S!!2", "XXX"),
+            ("the director's checks cannot run", "D??2 D??2 D??2", "..X"),
+            ("the peer has a new service", "D++3 D++3 D++3", "..."),
+        ] {
+            assert_eq!(play(seconds), expected, "{case}");
+        }
+    }
+}
