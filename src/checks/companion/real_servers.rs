@@ -59,6 +59,18 @@ struct CheckQueue {
     grown: Instant,
 }
 
+impl CheckQueue {
+    /// How many more threads should work. Lateness alone must add few: on a busy CPU, each one
+    /// makes it worse.
+    fn threads_needed(&self, now: Instant, interval_of: impl Fn(usize) -> Duration) -> usize {
+        let Some((due, index)) = self.ready.front() else { return 0 };
+        match now - self.taken.max(*due) >= STALL {
+            true => self.ready.len().min(BATCH).min((self.threads - self.idle).max(1)),
+            false => usize::from(now - *due >= interval_of(*index) / 4),
+        }
+    }
+}
+
 struct ServerChecks {
     checks: Vec<(CheckId, Check, Mutex<ServerHistory>)>,
     client: Arc<Mutex<Client>>,
@@ -100,7 +112,7 @@ impl ServerChecks {
         let mut queue = lock(&self.queue);
         loop {
             let now = Instant::now();
-            let helpers = self.threads_needed(&queue, now);
+            let helpers = queue.threads_needed(now, |index| self.checks[index].1.every);
             let waiting = queue.ready.len();
             while let Some(Reverse(next)) = queue.due.peek().copied().filter(|it| it.0.0 <= now) {
                 queue.due.pop();
@@ -118,16 +130,6 @@ impl ServerChecks {
             let pause = if queue.ready.is_empty() { next } else { next.min(STALL) };
             queue =
                 self.earlier.wait_timeout(queue, pause).unwrap_or_else(PoisonError::into_inner).0;
-        }
-    }
-
-    /// How many more threads should work. Lateness alone must add few: on a busy CPU, each one
-    /// makes it worse.
-    fn threads_needed(&self, queue: &CheckQueue, now: Instant) -> usize {
-        let Some((due, index)) = queue.ready.front() else { return 0 };
-        match now - queue.taken.max(*due) >= STALL {
-            true => queue.ready.len().min(BATCH).min((queue.threads - queue.idle).max(1)),
-            false => usize::from(now - *due >= self.checks[*index].1.every / 4),
         }
     }
 
@@ -184,5 +186,32 @@ impl ServerChecks {
             history.reported = sent.ok().map(|_| ((verdict, failed), message, Instant::now()));
         }
         check.every
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn threads_are_added_for_silent_servers_and_hardly_for_a_busy_cpu() {
+        let start = Instant::now();
+        let at = |ms| start + Duration::from_millis(ms);
+        for (taken, now, expected) in [(0, 10, 0), (0, 30, 4), (399, 400, 0), (599, 600, 1)] {
+            let ready = (0..100).map(|index| (start, index)).collect();
+            let queue = CheckQueue {
+                due: BinaryHeap::new(),
+                ready,
+                threads: 4,
+                idle: 0,
+                taken: at(taken),
+                grown: start,
+            };
+            assert_eq!(
+                queue.threads_needed(at(now), |_| Duration::from_secs(2)),
+                expected,
+                "{now}"
+            );
+        }
     }
 }

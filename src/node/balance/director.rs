@@ -162,7 +162,9 @@ pub(super) fn start(
             director.turn();
             drop(ended);
             // Collect a burst of results from many servers, instead of using a whole CPU.
-            std::thread::sleep(began.elapsed().min(Duration::from_millis(20)));
+            if lock(&shared.state).groups.iter().all(|group| group.role == group.applied) {
+                std::thread::sleep(began.elapsed().min(Duration::from_millis(20)));
+            }
             let due = director.peers.due().map_or(COMPARE, |due| due.min(COMPARE));
             wait_readable(&[Some(shared.wake.as_fd())], Some(due));
         }

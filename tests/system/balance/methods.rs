@@ -1,7 +1,9 @@
 //! Direct routing and tunnels, over IPv4 and IPv6, and `latido balance real-server`.
 use super::client::assert_alive;
 use super::scheduling;
-use super::site::{CHECK, SERVERS, Site, WEB, lan_port, lan_servers, recipes, web_service};
+use super::site::{
+    CHECK, SERVERS, Site, WEB, eventually, lan_port, lan_servers, recipes, web_service,
+};
 use crate::world::{NODES, machine, port, uml};
 use serde_json::{Value, json};
 
@@ -43,13 +45,15 @@ fn the_direct_routing_recipe(site: &Site) {
     site.start_directors(recipes().block("## Two directors with direct routing"));
     site.all_up("pi");
     let _open = site.open(WEB, 30);
-    let report: Value = site.command("pi", "balance status --json").parse().unwrap();
-    let servers = report["services"][0]["servers"].as_array().unwrap().iter();
-    let shown = servers.map(|it| json!([it["address"], it["method"], it["weight"], it["active"]]));
-    assert_eq!(
-        Value::from_iter(shown),
-        json!([["192.168.0.31:80", "direct", 1, 10], ["192.168.0.32:80", "direct", 2, 20]])
-    );
+    let expected =
+        json!([["192.168.0.31:80", "direct", 1, 10], ["192.168.0.32:80", "direct", 2, 20]]);
+    eventually("the counters, which are up to a second old", expected, || {
+        let report: Value = site.command("pi", "balance status --json").parse().unwrap();
+        let servers = report["services"][0]["servers"].as_array().unwrap().iter();
+        let shown =
+            servers.map(|it| json!([it["address"], it["method"], it["weight"], it["active"]]));
+        Value::from_iter(shown)
+    });
     let text = site.command("pi", "balance status");
     assert!(text.contains(WEB) && text.contains("192.168.0.32"), "{text}");
     // The standby checks the servers, but has no table.
