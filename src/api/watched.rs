@@ -4,7 +4,7 @@ use super::states::StateWord;
 use latido_messages::Message;
 use latido_messages::MessageTable;
 use latido_messages::msg;
-use latido_platform::sort::CollectTree;
+use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::fd::AsRawFd;
@@ -221,12 +221,11 @@ impl WatchReport {
 
     /// Its services in Minotaur's order: failing, disabled, then by name.
     pub fn in_order(&self) -> Vec<&WatchedService> {
-        let rank = |it: &WatchedService| {
-            let (calm, on) = (it.state != ServiceHealth::Failing, it.disabled.is_none());
-            format!("{}{}{}", u8::from(calm), u8::from(on), it.name)
-        };
-        let ranked = self.services.iter().map(|service| (rank(service), service));
-        ranked.collect_tree::<std::collections::BTreeMap<_, _>>().into_values().collect()
+        let mut all = Vec::from_iter(&self.services);
+        all.shared_sort_by_key(|it| {
+            (it.state != ServiceHealth::Failing, it.disabled.is_none(), &it.name)
+        });
+        all
     }
 
     /// Minotaur's order: failing, fully disabled, partly disabled, then the rest.
@@ -255,8 +254,9 @@ impl Overview {
 
     /// The watches, sorted by urgency and then by name.
     pub fn in_order(&self) -> Vec<&WatchReport> {
-        let ranked = self.watches.iter().map(|it| (format!("{}{}", it.rank(), it.name), it));
-        ranked.collect_tree::<std::collections::BTreeMap<_, _>>().into_values().collect()
+        let mut all = Vec::from_iter(&self.watches);
+        all.shared_sort_by_key(|it| (it.rank(), &it.name));
+        all
     }
 }
 

@@ -57,7 +57,7 @@ struct Boot {
 #[derive(Debug, Default)]
 struct ProcessTable {
     ready: Option<std::result::Result<Vec<String>, String>>,
-    answers: BTreeMap<u64, std::result::Result<i32, String>>,
+    answers: Vec<(u64, std::result::Result<i32, String>)>,
     ended: BTreeMap<i32, Exit>,
     closed: bool,
 }
@@ -427,7 +427,9 @@ impl Boot {
     }
 
     fn answer(&self, id: u64) -> LabResult<i32> {
-        self.wait(|table| table.answers.remove(&id))?.map_err(LabError::new)
+        self.wait(|table| table.answers.extract_if(.., |it| it.0 == id).next())?
+            .1
+            .map_err(LabError::new)
     }
 
     fn wait<T>(&self, mut look: impl FnMut(&mut ProcessTable) -> Option<T>) -> LabResult<T> {
@@ -478,10 +480,10 @@ fn read_reports(control: &OwnedFd, table: &(Mutex<ProcessTable>, Condvar)) {
             Some(InitReport::Ready { warnings }) => reports.ready = Some(Ok(warnings)),
             Some(InitReport::Unfit { why }) => reports.ready = Some(Err(why)),
             Some(InitReport::Started { id, pid }) => {
-                reports.answers.insert(id, Ok(pid));
+                reports.answers.push((id, Ok(pid)));
             }
             Some(InitReport::Failed { id, why }) => {
-                reports.answers.insert(id, Err(why));
+                reports.answers.push((id, Err(why)));
             }
             Some(InitReport::Ended { pid, code, signal }) => {
                 let exit = signal.map_or(Exit::Code(code.unwrap_or(-1)), Exit::Signal);

@@ -54,7 +54,10 @@ impl Message {
 
     /// One after the other, with punctuation between them: `"; "`.
     pub fn join<T: ToArgument>(parts: impl IntoIterator<Item = T>, separator: &str) -> Message {
-        let parts: Vec<Argument> = parts.into_iter().map(|part| part.to_argument()).collect();
+        Message::joined(parts.into_iter().map(|part| part.to_argument()).collect(), separator)
+    }
+
+    fn joined(parts: Vec<Argument>, separator: &str) -> Message {
         match &parts[..] {
             [] => Message::default(),
             [Argument::Message(one)] => (**one).clone(),

@@ -23,7 +23,8 @@ impl Scheduler {
     pub(in super::super) fn holds(&self, unit: usize, of: Dependency, now: &MonTime) -> bool {
         let depth = self.plan.settings.count("dep_recur_limit").unwrap_or(10).min(DEPTH_MAX);
         // A service that is met again counts as well: none keeps its own alerts back.
-        let found = BTreeMap::from([(unit, true)]);
+        let mut found = BTreeMap::new();
+        found.insert(unit, true);
         self.search(unit, depth, &mut DependSearch { of, memory: self.memory(unit), found, now })
     }
 

@@ -26,6 +26,7 @@ use super::scan::{DiffListReader, DiffListWriter};
 use latido_api::replica::Sample;
 use latido_messages::{Message, msg};
 use latido_platform::changes::{disks_below, missing_mount, mount_of};
+use latido_platform::sort::CollectTree;
 use latido_platform::thread::lock;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use save::{SaveReason, StepCopies};
@@ -247,7 +248,7 @@ impl Applier<'_> {
             return Ok(());
         }
         let above = unclear.iter().flat_map(|name| name.ancestors().skip(1));
-        let above: BTreeSet<PathBuf> = above.map(Path::to_owned).collect();
+        let above: BTreeSet<PathBuf> = above.map(Path::to_owned).collect_tree();
         let above: Vec<PathBuf> = above.into_iter().collect();
         let concerned = |item: &RsyncItem| item.name.ancestors().any(|name| unclear.contains(name));
         self.settle_differences(root, RsyncScope::Inside(&above), exact, &concerned)
@@ -344,7 +345,7 @@ impl Applier<'_> {
         self.save_items(saving, root, items)?;
         let rest = || items.iter().filter(|item| item.change != ItemChange::Gone);
         let gone = || items.iter().filter(|item| item.change == ItemChange::Gone);
-        let mut names: BTreeSet<PathBuf> = rest().map(|item| item.name.clone()).collect();
+        let mut names: BTreeSet<PathBuf> = rest().map(|item| item.name.clone()).collect_tree();
         // The time of a directory changes with what is removed there.
         names.extend(gone().filter_map(|item| item.name.parent()).map(Path::to_owned));
         for leader in rest().filter_map(|item| item.leader.as_ref()) {
