@@ -35,7 +35,7 @@ pub(super) struct ReloadArgs {
     /// Maximum time to wait for resources to stop and start.
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     wait: u32,
-    /// Reload even if all real servers of a working virtual service would fail their checks.
+    /// Reload even if a working virtual service would have no available real server.
     #[arg(long)]
     force: bool,
     #[command(flatten)]

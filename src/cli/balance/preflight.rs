@@ -62,7 +62,7 @@ pub(in crate::cli) fn refuse_reload(runtime_dir: &Path) -> Result<(), CommandErr
         let Some(now) = running.iter().find(|it| it.name == name) else { continue };
         if let Some(why) = outage(now, service) {
             return Err(CommandError::Failed(format!(
-                "nothing was changed: with this file, no server of {name} passes its check \
+                "nothing was changed: with this file, {name} would have no available server \
                  ({why}); correct it and try `latido check --now`, or use `latido reload --force`"
             )));
         }
@@ -71,12 +71,21 @@ pub(in crate::cli) fn refuse_reload(runtime_dir: &Path) -> Result<(), CommandErr
 }
 
 fn outage(now: &VirtualServiceReport, new: &VirtualService) -> Option<String> {
-    let up = &now.servers.iter().find(|it| it.state == RealServerState::Up)?.address;
+    let up =
+        &now.servers.iter().find(|it| it.state == RealServerState::Up && it.weight > 0)?.address;
+    let is_drained = |address: String| {
+        now.servers.iter().any(|it| it.address == address && it.state == RealServerState::Drained)
+    };
+    let mut usable = new.servers.clone();
+    usable.retain(|it| it.rule.weight > 0 && !is_drained(it.rule.address.to_string()));
+    if usable.is_empty() {
+        return Some("all are drained or have weight 0".to_owned());
+    }
     // Usually one quick check settles it.
-    if let Some(same) = new.servers.iter().find(|it| it.rule.address.to_string() == *up) {
+    if let Some(same) = usable.iter().find(|it| it.rule.address.to_string() == *up) {
         failure_of_all(new, std::slice::from_ref(same))?;
     }
-    failure_of_all(new, &new.servers)
+    failure_of_all(new, &usable)
 }
 
 /// The first failure, if each of these servers fails a check.

@@ -36,6 +36,8 @@ balance-no-server = { $service } has no available server{ $fallback ->
         [none] repair the servers or their check; `latido check --now` tries them
        *[other] use `latido balance enable` for a healthy one that is drained ({ $drained })
     }
+balance-full = { $service } refuses new clients, because all its servers have reached max_connections: raise it;
+    connections closed in the last two minutes count too
 balance-no-address = { $service } gets no clients, because this node lacks that address: correct it, or add it to
     group { $group }
 balance-servers-down = { $service }: { $count ->

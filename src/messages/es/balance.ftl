@@ -38,6 +38,8 @@ balance-no-server = { $service } no tiene ningún servidor disponible{ $fallback
         [none] repare los servidores o su comprobación; `latido check --now` los prueba
        *[other] use `latido balance enable` con uno sano que esté drenado ({ $drained })
     }
+balance-full = { $service } rechaza clientes nuevos porque todos sus servidores han alcanzado max_connections:
+    auméntelo; también cuentan las conexiones cerradas en los dos últimos minutos
 balance-no-address = { $service } no recibe clientes porque este nodo no tiene esa dirección: corríjala, o añádala al
     grupo { $group }
 balance-servers-down = { $service }: { $count ->

@@ -58,12 +58,15 @@ impl SyncDaemons {
 }
 
 /// Why connections are sent again.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(PartialEq, Eq)]
 pub(super) enum ResendFor {
     /// All of them, for the peers.
     Peers,
     /// Those from the previous director, so that this kernel links them to their servers.
     Takeover,
+    /// The persistence entries of these servers, so that they expire in this kernel. It would not
+    /// replace them when the director gives their clients another server.
+    Expiry(Vec<SocketAddr>),
 }
 
 /// A [`resend`] in progress.
@@ -97,7 +100,20 @@ fn send(balancer: &Balancer, group: usize, purpose: ResendFor) -> io::Result<()>
     let services = balancer.config.services.iter().filter(|service| service.group == name);
     let is_takeover = purpose == ResendFor::Takeover;
     let mut sender = ConnectionSender::open(&sync.interface, sync.id, is_takeover)?;
-    for entry in IpvsConnection::all()?.filter(|entry| entry.synced || !is_takeover) {
+    if let ResendFor::Expiry(_) = purpose {
+        sender.expire_locally()?;
+    }
+    let is_wanted = |entry: &IpvsConnection| match &purpose {
+        ResendFor::Peers => true,
+        ResendFor::Takeover => entry.synced,
+        ResendFor::Expiry(servers) => {
+            entry.is_persistence()
+                && servers.iter().any(|it| {
+                    it.ip() == entry.server.ip() && [0, it.port()].contains(&entry.server.port())
+                })
+        }
+    };
+    for entry in IpvsConnection::all()?.filter(is_wanted) {
         let to = entry.service.listen().map(|listen| listen.ip());
         let exact = services.clone().filter(|it| it.rule.key == entry.service);
         // The list shows neither the mark of a connection, nor that a service for port 0 took it.

@@ -2,8 +2,9 @@
 use super::connection_sync::{ResendFor, Resending, SyncDaemons, resend};
 use super::drain_file::DrainSaver;
 use super::drains::{DrainCounters, in_maintenance};
-use super::isolation::{DirectedBy, Isolation, Resignation, ServedCounts};
+use super::isolation::{self, DirectedBy, Isolation, Resignation, ServedCounts};
 use super::peers::{PeerExchange, PeerNotes};
+use super::persistence::PersistenceRenewal;
 use super::plan::{Exclusion, WantedEntry};
 use super::record::IpvsRecord;
 use super::table::{ServiceTable, TableUpdate};
@@ -76,6 +77,7 @@ struct DirectedGroup {
     /// When to send its connections to the peers, and the last time's progress.
     resend_at: Option<Instant>,
     resending: Option<Resending>,
+    renewal: PersistenceRenewal,
     /// Why the last update failed.
     error: Option<Message>,
     no_forwarding: Option<Message>,
@@ -88,6 +90,23 @@ struct DirectedGroup {
 impl DirectedGroup {
     fn is_resending(&self) -> bool {
         self.resending.as_ref().is_some_and(|it| !it.wait(Duration::ZERO))
+    }
+
+    fn renew_persistence(&mut self, shared: &Arc<Balancer>, state: &BalanceState) {
+        let mut unused = Vec::new();
+        for (plan, service) in state.services.iter().zip(&shared.config.services) {
+            if plan.group == self.id.index() && service.rule.persistence.is_some() {
+                unused.extend(plan.unused(service));
+            }
+        }
+        let role = state.groups[self.id.index()].role;
+        let is_ready =
+            role != DirectorRole::Unknown && self.keep_until.is_none() && !self.is_resending();
+        if is_ready
+            && let Some(purpose) = self.renewal.update(unused, role == DirectorRole::Standby)
+        {
+            self.resending = Some(resend(shared, self.id.index(), purpose));
+        }
     }
 }
 
@@ -127,7 +146,16 @@ pub(super) fn start(
         let name = services.iter().find(|it| it.group == group.name)?.group.clone();
         let keep_until =
             shared.has_inherited(id).then(|| Instant::now() + config.timing.dead + RECLAIM);
-        Some(DirectedGroup { id, name, keep_until, ..DirectedGroup::default() })
+        let (isolation, resignation) =
+            record.resigned.contains(&name).then(isolation::resigned).unwrap_or_default();
+        Some(DirectedGroup {
+            id,
+            name,
+            keep_until,
+            isolation,
+            resignation,
+            ..DirectedGroup::default()
+        })
     });
     let spreads = shared.config.checks().map(|it| it.every + it.timeout);
     let mut director = Director {
@@ -150,7 +178,12 @@ pub(super) fn start(
         check_spread: spreads.max().unwrap_or_default() + config.timing.warn,
         shared: shared.clone(),
     };
-    director.groups.iter().for_each(|group| director.find_obstacle(group));
+    for group in &director.groups {
+        director.find_obstacle(group);
+        if director.record.resigned.contains(&group.name) {
+            (director.report)(BalanceEvent::Able(group.id, false));
+        }
+    }
     (director.report)(BalanceEvent::Note(director.note));
     let work = move || {
         loop {
@@ -176,6 +209,7 @@ pub(super) fn start(
 fn inherit(shared: &Balancer, record: &IpvsRecord, drains: &DrainCounters) {
     let state = &mut *lock(&shared.state);
     state.drains = drains.clone();
+    state.groups.iter_mut().for_each(|it| it.has_resigned = record.resigned.contains(&it.name));
     for (plan, service) in state.services.iter_mut().zip(&shared.config.services) {
         let key = service.rule.key;
         state.inherited.extend(record.services.contains(&key).then_some(plan.group));
@@ -209,6 +243,7 @@ impl Director {
             }
         }
         self.exclude_servers(&mut state, &peers, &maintenance.unwrap_or_default());
+        self.groups.iter_mut().for_each(|group| group.renew_persistence(&shared, &state));
         let roles: Vec<DirectorRole> = state.groups.iter().map(|group| group.role).collect();
         drop(state);
         self.update_kernel(&roles);
@@ -341,6 +376,9 @@ impl Director {
         let (daemons, dead_servers) = (self.daemons.ours, self.peers.dead_servers.clone());
         let mut record = IpvsRecord { daemons, dead_servers, ..IpvsRecord::default() };
         let state = lock(&self.shared.state);
+        record
+            .resigned
+            .extend(state.groups.iter().filter(|it| it.has_resigned).map(|it| it.name.clone()));
         for (plan, service) in state.services.iter().zip(services) {
             let key = service.rule.key;
             record.services.extend((roles[plan.group] == DirectorRole::Director).then_some(key));
@@ -404,7 +442,7 @@ impl Director {
                 }
             };
             outcome = outcome.and(updated.map(|TableUpdate { servers, repaired }| {
-                lock(&self.shared.state).services[at].kernel = servers;
+                lock(&self.shared.state).services[at].observe(service, servers);
                 if repaired {
                     let message = msg!(balance_repaired, service = service.rule.key.to_string());
                     log_event(Level::Warning, &format!("{}/balance", group.name), &message);
@@ -418,6 +456,7 @@ impl Director {
     fn judge(&mut self, state: &mut BalanceState) -> Vec<BalanceEvent> {
         let (mut events, mut note) =
             (Vec::new(), BalanceNote { rules: self.note.rules, ..BalanceNote::default() });
+        let has_peer = self.peers.gone + 1 < self.shared.nodes.len();
         for group in &mut self.groups {
             let (id, bit) = (group.id, 1 << group.id.index());
             let all = state.services.iter().zip(&self.shared.config.services);
@@ -442,7 +481,7 @@ impl Director {
             };
             note.directed |= if director == DirectedBy::ThisNode { bit } else { 0 };
             let (failure, now) = (broken.or(unserved), Instant::now());
-            let is_standby = group.role == DirectorRole::Standby && group.keep_until.is_none();
+            let is_standby = group.role != DirectorRole::Director && group.keep_until.is_none();
             let change = group.isolation.update(now, counts, is_standby, self.check_spread);
             if let Some(isolated) = change {
                 events.push(BalanceEvent::Isolated(group.name.clone(), isolated));
@@ -450,9 +489,8 @@ impl Director {
             let known = &mut state.groups[id.index()];
             known.applied = group.role;
             known.served = note.served_in(id);
-            let is_dark =
-                group.isolation.is_isolated() && counts.failing && counts.elsewhere.is_some();
-            let resigned = group.resignation.update(now, is_dark, director);
+            let is_dark = group.isolation.is_isolated() && counts.failing && has_peer;
+            let resigned = group.resignation.update(now, is_dark.then_some(counts.here), director);
             if std::mem::replace(&mut known.has_resigned, resigned) != resigned {
                 events.push(BalanceEvent::Able(id, known.is_able()));
             }

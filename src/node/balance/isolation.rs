@@ -7,6 +7,8 @@ const FIRST_RESULTS: Duration = Duration::from_secs(1);
 const HAND_OVER: Duration = Duration::from_secs(2);
 /// A node that gave a group up takes it again if it has had no director for this long.
 const ORPHANED: Duration = Duration::from_secs(5);
+/// It then keeps the group for this long, unless none of the services works here anyway.
+const RETRY: Duration = Duration::from_secs(1800);
 
 /// How many of a group's virtual services have a healthy server.
 #[derive(Clone, Copy)]
@@ -79,22 +81,39 @@ pub(super) enum Resignation {
     No,
     DueAt(Instant),
     Until(Instant),
+    /// No peer took the group.
+    FailedAt(Instant),
 }
 
 impl Resignation {
-    /// Returns whether this node is unable. `is_dark`: it is isolated, and a service fails.
-    pub(super) fn update(&mut self, now: Instant, is_dark: bool, director: DirectedBy) -> bool {
-        use Resignation::{DueAt, No, Until};
+    /// Returns whether this node is unable. `served`: how many services still work, if it is
+    /// isolated and one fails.
+    pub(super) fn update(
+        &mut self,
+        now: Instant,
+        served: Option<u8>,
+        director: DirectedBy,
+    ) -> bool {
+        use Resignation::{DueAt, FailedAt, No, Until};
         *self = match (*self, director) {
-            _ if !is_dark => No,
+            _ if served.is_none() => No,
+            (FailedAt(at), _) if served > Some(0) && now < at + RETRY => FailedAt(at),
+            (FailedAt(_), _) => No,
             (No, DirectedBy::ThisNode) => DueAt(now + HAND_OVER),
             (DueAt(at), DirectedBy::ThisNode) if now < at => DueAt(at),
             (_, DirectedBy::ThisNode) | (Until(_), DirectedBy::Peer) => Until(now + ORPHANED),
             (Until(at), _) if now < at => Until(at),
+            (Until(_), _) => FailedAt(now),
             _ => No,
         };
         matches!(self, Until(_))
     }
+}
+
+/// The state in which a restarted engine continues a resignation.
+pub(super) fn resigned() -> (Isolation, Resignation) {
+    let isolation = Isolation { reported: Some(true), ..Isolation::default() };
+    (isolation, Resignation::Until(Instant::now() + ORPHANED))
 }
 
 #[cfg(test)]
@@ -122,9 +141,12 @@ mod tests {
 
     #[test]
     fn a_node_gives_up_a_group_only_as_its_director_and_not_for_nobody() {
-        for (directors, expected) in
-            [("PPPP", "...."), ("TNPP", "...."), ("TTTNPNNNNNN", "..XXXXXXX..")]
-        {
+        for (served, directors, expected) in [
+            (0, "PPPP", "...."),
+            (0, "TNPP", "...."),
+            (0, "TTTNPNNNNNNTTT", "..XXXXXXX....X"),
+            (1, "TTTNPNNNNNNTTT", "..XXXXXXX....."),
+        ] {
             let (mut state, mut now) = (Resignation::No, Instant::now());
             let step = |letter| {
                 now += Duration::from_secs(1);
@@ -133,7 +155,7 @@ mod tests {
                     'P' => DirectedBy::Peer,
                     _ => DirectedBy::Nobody,
                 };
-                if state.update(now, true, director) { 'X' } else { '.' }
+                if state.update(now, Some(served), director) { 'X' } else { '.' }
             };
             assert_eq!(String::from_iter(directors.chars().map(step)), expected);
         }

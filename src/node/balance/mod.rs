@@ -12,6 +12,7 @@ mod half_open;
 mod isolation;
 mod kernel;
 mod peers;
+mod persistence;
 mod plan;
 mod record;
 mod report;

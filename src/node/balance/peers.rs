@@ -24,6 +24,8 @@ pub(super) struct PeerExchange {
     pub(super) served: [Option<u8>; GROUPS_MAX],
     /// The groups whose director is a peer.
     pub(super) directed: u32,
+    /// How many peers are dead or have left.
+    pub(super) gone: usize,
     /// A bit for each running peer.
     running: u32,
     /// Since when a peer has had other drain counters.
@@ -39,6 +41,7 @@ impl PeerExchange {
             dead_servers,
             served: [None; GROUPS_MAX],
             directed: 0,
+            gone: 0,
             running: 0,
             differing: None,
             turn,
@@ -57,6 +60,8 @@ impl PeerExchange {
             self.dead_servers.retain(|(known, _)| *known != node);
             self.dead_servers.extend(servers.iter().filter(|it| **it != 0).map(|it| (node, *it)));
         }
+        self.gone =
+            peers.iter().filter(|it| matches!(it.0, NodeState::Dead | NodeState::Left)).count();
         let before = std::mem::take(&mut self.running);
         (self.served, self.directed) = ([None; GROUPS_MAX], 0);
         for (node, note) in running(peers) {

@@ -40,6 +40,8 @@ pub(super) struct ServerPlan {
     pub(super) logged_down: bool,
     /// None of its recent connections was established.
     pub(super) only_half_open: bool,
+    /// It has reached `max_connections`, and not yet fallen below `resume_connections`.
+    pub(super) is_full: bool,
 }
 
 impl ServerPlan {
@@ -142,9 +144,40 @@ impl ServicePlan {
             exclusion: None,
             logged_down: false,
             only_half_open: false,
+            is_full: false,
         };
         let servers = service.servers.iter().map(server).collect();
         ServicePlan { group, servers, failed_and_removed: Vec::new(), kernel: Vec::new() }
+    }
+
+    /// Records the kernel's table.
+    pub(super) fn observe(&mut self, service: &VirtualService, kernel: KernelServers) {
+        for (plan, RealServer { rule, .. }) in self.servers.iter_mut().zip(&service.servers) {
+            let counts = position(&kernel, rule.address).map(|at| kernel[at].1).unwrap_or_default();
+            let limit = match (plan.is_full, rule.resume_connections) {
+                (false, _) => rule.max_connections,
+                (true, 0) => rule.max_connections - rule.max_connections / 4,
+                (true, resume) => resume,
+            };
+            plan.is_full = limit > 0 && counts.active.saturating_add(counts.inactive) >= limit;
+        }
+        self.kernel = kernel;
+    }
+
+    /// The servers that are down or drained, and the fallback while a server is up.
+    pub(super) fn unused(&self, service: &VirtualService) -> Vec<SocketAddr> {
+        let is_out = |it: &ServerPlan| {
+            matches!(it.state(), RealServerState::Down | RealServerState::Drained)
+        };
+        let out = self.servers.iter().zip(&service.servers).filter(|it| is_out(it.0));
+        let is_spare = |it: &IpvsServer| {
+            self.has_server_up(service)
+                && service.servers.iter().all(|other| other.rule.address != it.address)
+        };
+        out.map(|it| it.1.rule)
+            .chain(service.fallback.filter(is_spare))
+            .map(|it| it.address)
+            .collect()
     }
 
     /// Whether a server with a weight is up.

@@ -17,6 +17,8 @@ pub(super) struct IpvsRecord {
     pub(super) health: Vec<(ServiceKey, SocketAddr, bool)>,
     /// As in [`PeerExchange`](super::peers::PeerExchange).
     pub(super) dead_servers: Vec<(usize, u32)>,
+    /// The groups that this node gave up because it cannot reach their servers.
+    pub(super) resigned: Vec<String>,
 }
 
 impl IpvsRecord {
@@ -35,6 +37,7 @@ impl IpvsRecord {
         let mut text = format!("daemons {}\n", self.daemons);
         text.extend(self.services.iter().map(|key| format!("service {key}\n")));
         text.extend(self.dead_servers.iter().map(|(node, hash)| format!("dead {node} {hash}\n")));
+        text.extend(self.resigned.iter().map(|group| format!("resigned {group}\n")));
         for (key, server, healthy) in &self.health {
             text += &format!("{} {server} {key}\n", if *healthy { "up" } else { "down" });
         }
@@ -48,6 +51,7 @@ impl IpvsRecord {
             "daemons" => self.daemons = rest == "true",
             "service" => self.services.push(ServiceKey::parse(rest)?),
             "dead" => self.dead_servers.push((first.parse().ok()?, second.parse().ok()?)),
+            "resigned" => self.resigned.push(rest.to_owned()),
             "up" | "down" => {
                 self.health.push((ServiceKey::parse(second)?, first.parse().ok()?, word == "up"))
             }

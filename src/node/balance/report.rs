@@ -50,7 +50,12 @@ fn unanswered(ServerList { service, names, .. }: ServerList, config: &VirtualSer
 
 /// The problem, if no server of a service accepts connections.
 pub(super) fn unserved(plan: &ServicePlan, service: &VirtualService) -> Option<Message> {
-    plan.weights(service).iter().all(|weight| *weight == 0).then(|| {
+    let used = plan.servers.iter().zip(plan.weights(service)).filter(|it| it.1 > 0);
+    let all_full = used.map(|(it, _)| it.is_full).min();
+    if all_full == Some(true) {
+        return Some(msg!(balance_full, service = service.rule.key.to_string()));
+    }
+    all_full.is_none().then(|| {
         let fallback = service.fallback.map(|it| it.address.to_string());
         let is_spare = |it: &ServerPlan| {
             it.exclusion == Some(Exclusion::Drained) && it.healthy() == Some(true)

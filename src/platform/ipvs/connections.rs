@@ -72,9 +72,14 @@ impl IpvsConnection {
         Ok(IpvsConnection::read()?.map(|entry| (entry, entry.handshake())))
     }
 
+    /// Whether it is a persistence entry, which the kernel calls a template.
+    pub fn is_persistence(&self) -> bool {
+        self.client.port() == 0
+    }
+
     fn handshake(&self) -> Handshake {
         match self.state {
-            _ if self.protocol != TCP || self.client.port() == 0 => Handshake::Unknown,
+            _ if self.protocol != TCP || self.is_persistence() => Handshake::Unknown,
             SYN_RECV if !self.synced && self.expires_s < SYN_RECV_FRESH_S => Handshake::Unanswered,
             SYN_RECV => Handshake::Unknown,
             _ => Handshake::Completed,
@@ -130,7 +135,7 @@ impl IpvsConnection {
     /// Appends `struct ip_vs_sync_v4` or `ip_vs_sync_v6`.
     fn encode(&self, method: Forwarding, mark: u32, out: &mut Vec<u8>) {
         let mut flags = method as u32 | if method == Forwarding::Nat { 0 } else { NO_OUTPUT };
-        if self.client.port() == 0 {
+        if self.is_persistence() {
             flags |= TEMPLATE;
         } else if !matches!(self.state, ESTABLISHED | SYN_RECV) {
             flags |= INACTIVE;
@@ -156,6 +161,7 @@ pub struct ConnectionSender {
     id: u8,
     entries: Vec<u8>,
     count: u8,
+    expires: bool,
 }
 
 impl ConnectionSender {
@@ -168,7 +174,17 @@ impl ConnectionSender {
         socket.bind_device(Some(interface.as_bytes()))?;
         socket.set_multicast_loop_v4(to_self)?;
         socket.set_write_timeout(Some(Duration::from_secs(1)))?;
-        Ok(ConnectionSender { socket, id, entries: Vec::new(), count: 0 })
+        Ok(ConnectionSender { socket, id, entries: Vec::new(), count: 0, expires: false })
+    }
+
+    /// From now on, sends only to this machine, where each entry then expires within a second.
+    ///
+    /// # Errors
+    /// The kernel refuses the socket options.
+    pub fn expire_locally(&mut self) -> io::Result<()> {
+        self.expires = true;
+        self.socket.set_multicast_loop_v4(true)?;
+        self.socket.set_multicast_ttl_v4(0)
     }
 
     /// Queues a connection of this service.
@@ -186,8 +202,9 @@ impl ConnectionSender {
             ServiceKey::Tcp(_) | ServiceKey::Udp(_) => 0,
         };
         // The receiver renews a persistence entry by this time from now on.
-        let persistence = service.persistence.filter(|_| entry.client.port() == 0);
-        let expires_s = persistence.map_or(entry.expires_s, |it| it.seconds);
+        let persistence = service.persistence.filter(|_| entry.is_persistence());
+        let expires_s =
+            if self.expires { 1 } else { persistence.map_or(entry.expires_s, |it| it.seconds) };
         IpvsConnection { expires_s, ..*entry }.encode(method, mark, &mut self.entries);
         self.count += 1;
         if self.entries.len() < MESSAGE_BYTES { Ok(()) } else { self.flush() }
@@ -228,7 +245,8 @@ mod tests {
             one_packet: false,
         };
         let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).expect("a socket");
-        let mut sender = ConnectionSender { socket, id: 0, entries: Vec::new(), count: 0 };
+        let mut sender =
+            ConnectionSender { socket, id: 0, entries: Vec::new(), count: 0, expires: false };
         sender.add(&entry, &service, Forwarding::Nat).expect("queued");
         assert_eq!(sender.entries[20..24], 600u32.to_be_bytes());
     }

@@ -25,7 +25,7 @@ const STATES: [ServerMetric; 3] = [
 ];
 /// Reported only by the director.
 const TRAFFIC: [ServerMetric; 5] = [
-    ("latido_balance_server_active_connections", Gauge, "Established TCP connections.", |it| {
+    ("latido_balance_server_active_connections", Gauge, "Open TCP connections.", |it| {
         Some(it.active.into())
     }),
     ("latido_balance_server_inactive_connections", Gauge, "Other connections and flows.", |it| {

@@ -139,6 +139,15 @@ fn an_owner_that_alone_cannot_reach_the_servers_hands_over(site: &Site) {
     health_is(site, "laptop", "serving");
     assert_eq!(site.requests(WEB, 4), "web1=2 web2=2");
     site.table_is("pi", "");
+    let answers = site.under_load(WEB, || {
+        site.configure(
+            "pi",
+            &format!("{MANUAL_GROUP}{}", web_service(DNS_SERVICE).replace("10s", "9s")),
+        );
+        site.command("pi", "reload");
+        throughout(ms(2000), "laptop", || site.group("laptop")["owner"].clone());
+    });
+    assert_eq!(answers, SERVERS);
     site.problem_is("laptop", "would have no server on pi", true);
     for (node, words) in [
         ("laptop", &["switchover"][..]),

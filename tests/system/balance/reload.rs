@@ -64,6 +64,11 @@ fn a_bad_reload_changes_nothing(site: &Site) {
     site.configure("pi", &format!("{MANUAL_GROUP}{service}"));
     let (code, text) = site.latido("pi", &["reload"]);
     assert!(code == 1 && text.contains("latido.toml:") && text.contains("tunnel"), "{text}");
+    let idle = without_web2(&web_service(""))
+        .replace("\"192.168.0.31\"", "{ address = '192.168.0.31', weight = 0 }");
+    site.configure("pi", &format!("{MANUAL_GROUP}{idle}"));
+    let (code, text) = site.latido("pi", &["reload"]);
+    assert!(code == 1 && text.contains("weight 0"), "{text}");
     // This file is valid, but the reload is rolled back because a resource cannot start.
     site.write(
         "pi",

@@ -74,6 +74,7 @@ pub(super) fn a_full_server_gets_no_connections(site: &Site) {
     let open = site.open(LIMITED, 10);
     assert_eq!(spread(&open), "web1=3 web2=7");
     assert_eq!(site.request(None, LIMITED), "connection refused");
+    site.problem_is("pi", "have reached max_connections", true);
 }
 
 pub(super) fn hash_schedulers_redirect_the_clients_of_a_drained_server(site: &Site) {

@@ -17,6 +17,7 @@ fn connections_and_drains_survive_takeovers() {
                 .with_direct_routing(&format!("{group}{}{persistent}", web_service(""))),
             [
                 a_power_cut_and_an_immediate_failback_under_1000_connections,
+                a_client_that_moved_keeps_its_new_server,
                 drain::mistakes_are_refused,
                 drain::a_drain_survives_a_takeover_and_reports_the_last_connection,
                 drain::a_drain_reaches_a_node_that_was_off,
@@ -61,6 +62,28 @@ fn a_power_cut_and_an_immediate_failback_under_1000_connections(site: &Site) {
     assert_alive(&open);
     assert_persistent(site, &clients);
     site.table_is("laptop", "");
+}
+
+/// The standby's kernel never changes the server of a persistence entry.
+fn a_client_that_moved_keeps_its_new_server(site: &Site) {
+    let ask = || site.request(Some("192.168.0.100:0"), PERSISTENT);
+    let old = ask();
+    let address = old.replace("web", "192.168.0.3") + ":8080";
+    let is_stale = || {
+        site.ipvsadm("laptop", "-Lnc")
+            .lines()
+            .any(|it| it.contains("192.168.0.0:0") && it.contains(&address))
+    };
+    eventually("the standby has the entry", true, is_stale);
+    site.command("pi", &format!("balance drain {address} --no-wait"));
+    let new = ask();
+    assert_ne!(new, old);
+    site.command("pi", &format!("balance enable {address}"));
+    eventually("the standby has the old entry", false, is_stale);
+    site.move_to("laptop");
+    assert_eq!(ask(), new);
+    site.command("laptop", "failback");
+    site.runs_on("pi");
 }
 
 fn mh_keeps_connections_without_sync(site: &Site) {

@@ -1,0 +1,41 @@
+//! The renewal of a standby's persistence entries after clients were moved to other servers.
+//!
+//! Sync messages only prolong such an entry, and never change its server. So the standby lets the
+//! entries of a server expire when that goes out of use or returns, and the director then
+//! resends its own.
+use super::connection_sync::ResendFor;
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+
+/// The standby repeats the expiry after this time, because the kernel's messages come late.
+const SECOND_EXPIRY: Duration = Duration::from_secs(4);
+/// By then the entries are gone.
+const RESEND: Duration = Duration::from_secs(8);
+
+#[derive(Default)]
+pub(super) struct PersistenceRenewal {
+    unused: Vec<SocketAddr>,
+    /// Servers whose use has changed lately, and the time of the last change.
+    changed: Option<(Vec<SocketAddr>, Instant)>,
+}
+
+impl PersistenceRenewal {
+    /// What to send now. `unused`: the servers of persistent services that get no clients.
+    pub(super) fn update(
+        &mut self,
+        unused: Vec<SocketAddr>,
+        is_standby: bool,
+    ) -> Option<ResendFor> {
+        if unused != self.unused {
+            let mut servers = self.changed.take().map(|it| it.0).unwrap_or_default();
+            for server in self.unused.iter().chain(&unused) {
+                servers.extend((!servers.contains(server)).then_some(server));
+            }
+            (self.unused, self.changed) = (unused, Some((servers.clone(), Instant::now())));
+            return is_standby.then_some(ResendFor::Expiry(servers));
+        }
+        let delay = if is_standby { SECOND_EXPIRY } else { RESEND };
+        let (servers, _) = self.changed.take_if(|(_, at)| at.elapsed() >= delay)?;
+        Some(if is_standby { ResendFor::Expiry(servers) } else { ResendFor::Peers })
+    }
+}
