@@ -68,18 +68,19 @@ fn a_power_cut_and_an_immediate_failback_under_1000_connections(site: &Site) {
 fn a_client_that_moved_keeps_its_new_server(site: &Site) {
     let ask = || site.request(Some("192.168.0.100:0"), PERSISTENT);
     let old = ask();
-    let address = old.replace("web", "192.168.0.3") + ":8080";
-    let is_stale = || {
-        site.ipvsadm("laptop", "-Lnc")
-            .lines()
-            .any(|it| it.contains("192.168.0.0:0") && it.contains(&address))
+    let address_of = |server: &str| server.replace("web", "192.168.0.3") + ":8080";
+    let standby_has = |server: &str| {
+        let is_entry =
+            |line: &str| line.contains("192.168.0.0:0") && line.contains(&address_of(server));
+        eventually(server, true, || site.ipvsadm("laptop", "-Lnc").lines().any(is_entry));
     };
-    eventually("the standby has the entry", true, is_stale);
+    standby_has(&old);
+    let address = address_of(&old);
     site.command("pi", &format!("balance drain {address} --no-wait"));
     let new = ask();
     assert_ne!(new, old);
     site.command("pi", &format!("balance enable {address}"));
-    eventually("the standby has the old entry", false, is_stale);
+    standby_has(&new);
     site.move_to("laptop");
     assert_eq!(ask(), new);
     site.command("laptop", "failback");
