@@ -84,26 +84,30 @@ pub(super) fn resend(balancer: &Arc<Balancer>, group: usize, purpose: ResendFor)
     let (balancer, (running, finished)) = (balancer.clone(), sync_channel(0));
     let failed = |error: io::Error| log::warn!("cannot send the IPVS connections: {error}");
     let work = move || {
-        send(&balancer, group, purpose).unwrap_or_else(failed);
+        send(&balancer, group, &purpose).unwrap_or_else(failed);
         drop(running);
+        // The kernel's list skips entries while others are deleted, and nothing else links them.
+        if purpose == ResendFor::Takeover {
+            send(&balancer, group, &purpose).unwrap_or_else(failed);
+        }
     };
     thread::start("ipvs-sync", 128 << 10, work).map_or_else(failed, drop);
     Resending(finished)
 }
 
-fn send(balancer: &Balancer, group: usize, purpose: ResendFor) -> io::Result<()> {
+fn send(balancer: &Balancer, group: usize, purpose: &ResendFor) -> io::Result<()> {
     let Some(sync) = &balancer.config.sync else { return Ok(()) };
     let state = lock(&balancer.state);
     let (name, addresses) =
         (state.groups[group].name.clone(), state.groups[group].addresses.clone());
     drop(state);
     let services = balancer.config.services.iter().filter(|service| service.group == name);
-    let is_takeover = purpose == ResendFor::Takeover;
+    let is_takeover = *purpose == ResendFor::Takeover;
     let mut sender = ConnectionSender::open(&sync.interface, sync.id, is_takeover)?;
     if let ResendFor::Expiry(_) = purpose {
         sender.expire_locally()?;
     }
-    let is_wanted = |entry: &IpvsConnection| match &purpose {
+    let is_wanted = |entry: &IpvsConnection| match purpose {
         ResendFor::Peers => true,
         ResendFor::Takeover => entry.synced,
         ResendFor::Expiry(servers) => {

@@ -16,8 +16,9 @@ fn connections_and_drains_survive_takeovers() {
             Site::new(lan_servers())
                 .with_direct_routing(&format!("{group}{}{persistent}", web_service(""))),
             [
-                a_power_cut_and_an_immediate_failback_under_1000_connections,
+                // First: the nodes share a kernel, where mass deletions disturb the peer's list.
                 a_client_that_moved_keeps_its_new_server,
+                a_power_cut_and_an_immediate_failback_under_1000_connections,
                 drain::mistakes_are_refused,
                 drain::a_drain_survives_a_takeover_and_reports_the_last_connection,
                 drain::a_drain_reaches_a_node_that_was_off,
@@ -67,6 +68,7 @@ fn a_power_cut_and_an_immediate_failback_under_1000_connections(site: &Site) {
 /// The standby's kernel never changes the server of a persistence entry.
 fn a_client_that_moved_keeps_its_new_server(site: &Site) {
     let ask = || site.request(Some("192.168.0.100:0"), PERSISTENT);
+    site.all_up("pi");
     let old = ask();
     let address_of = |server: &str| server.replace("web", "192.168.0.3") + ":8080";
     let standby_has = |server: &str| {
