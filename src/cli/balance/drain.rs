@@ -79,7 +79,7 @@ impl ServerArgs {
         for node in status.nodes.iter().filter(|it| is_absent(it)) {
             let name = &node.name;
             complain(format_args!(
-                "warning: {name} learns this only once it reaches a node that knows"
+                "warning: {name} learns this change only when it rejoins the cluster"
             ));
         }
         let began = Instant::now();

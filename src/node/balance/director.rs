@@ -181,6 +181,7 @@ pub(super) fn start(
     for group in &director.groups {
         director.find_obstacle(group);
         if director.record.resigned.contains(&group.name) {
+            lock(&shared.state).groups[group.id.index()].has_resigned = true;
             (director.report)(BalanceEvent::Able(group.id, false));
         }
     }
@@ -209,7 +210,6 @@ pub(super) fn start(
 fn inherit(shared: &Balancer, record: &IpvsRecord, drains: &DrainCounters) {
     let state = &mut *lock(&shared.state);
     state.drains = drains.clone();
-    state.groups.iter_mut().for_each(|it| it.has_resigned = record.resigned.contains(&it.name));
     for (plan, service) in state.services.iter_mut().zip(&shared.config.services) {
         let key = service.rule.key;
         state.inherited.extend(record.services.contains(&key).then_some(plan.group));

@@ -189,7 +189,7 @@ impl ServicePlan {
     /// With no server up, uses those on dead nodes that were no directors: their checks decide.
     pub(super) fn use_last_resort(&mut self, service: &VirtualService) {
         if !self.has_server_up(service) {
-            for server in &mut self.servers {
+            for server in self.servers.iter_mut().filter(|it| !it.verdicts.is_empty()) {
                 server
                     .exclusion
                     .take_if(|it| matches!(it, Exclusion::NodeDead { had_table: false, .. }));
@@ -304,6 +304,21 @@ mod tests {
             WantedEntry::Absent(_) => "-".to_owned(),
         };
         plan.entries(service).into_iter().map(shown).collect()
+    }
+
+    #[test]
+    fn a_dead_node_is_a_last_resort_only_if_it_is_checked() {
+        for (check, weight) in [("", 1), ("check = false", 0)] {
+            let text =
+                format!("[[balance]]\nlisten = '10.0.0.9:80'\nservers = ['10.0.0.1']\n{check}");
+            let service = &latido_config::virtual_services_of(&text).expect("valid")[0];
+            let mut plan = ServicePlan::new(service, 0);
+            plan.servers[0].inherit(true);
+            plan.servers[0].exclusion =
+                Some(Exclusion::NodeDead { name: "pi".into(), had_table: false });
+            plan.use_last_resort(service);
+            assert_eq!(plan.weights(service), [weight]);
+        }
     }
 
     #[test]

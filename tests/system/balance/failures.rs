@@ -116,6 +116,8 @@ fn without_a_healthy_server_the_group_fails_but_stays(site: &Site) {
     SERVERS.into_iter().for_each(|server| site.set_healthy(server, false));
     health_is(site, "pi", "failing");
     health_is(site, "laptop", "failing");
+    // A result that arrives during an update reaches the kernel with the next one.
+    site.weights_are("pi", &[]);
     assert_eq!(site.request(None, WEB), "connection refused");
     let (_, status) = site.latido("pi", &["status"]);
     assert!(status.contains(WEB), "{status}");
