@@ -67,4 +67,20 @@ pub struct ChecksReport {
     /// For `all-checks`: the `[[balance]]` tables, as TOML.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub balance: String,
+    /// For `all-checks`: the checks that groups track.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub tracked: Vec<TrackingTask>,
+}
+
+/// A tracked check, and its state when the companion starts.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct TrackingTask {
+    /// The condition that holds its result.
+    pub condition: String,
+    /// What is checked, and how often.
+    pub check: Check,
+    /// A failure counts as a pass, and a pass as a failure.
+    pub invert: bool,
+    /// Whether it counts as failed; `None`: it has no result yet.
+    pub failed: Option<bool>,
 }

@@ -29,4 +29,7 @@ pub struct ConditionReport {
     pub since_s: u64,
     /// Groups that need it.
     pub needed_by: Vec<String>,
+    /// Only for the result of a tracked check: whether a group never runs where it is bad.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub required: Option<bool>,
 }

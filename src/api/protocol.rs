@@ -192,6 +192,10 @@ pub enum Order {
     AllChecks,
     /// Record the result of a real server's check.
     ServerChecked,
+    /// Record the result of a tracked check.
+    Tracked,
+    /// Record that a check keeps exiting with code 1.
+    CheckWarning,
 }
 
 impl Order {
@@ -235,6 +239,8 @@ impl Order {
             Order::Enable => "balance enable",
             Order::AllChecks => "all-checks",
             Order::ServerChecked => "server-checked",
+            Order::Tracked => "tracked",
+            Order::CheckWarning => "check-warning",
         }
     }
 }
@@ -326,7 +332,7 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::Events | Order::Desk | Order::Note | Order::Monitor => None,
         Order::Sync | Order::Uplink | Order::Told | Order::UseUplink => None,
         Order::Balance | Order::Drain | Order::Enable => None,
-        Order::AllChecks | Order::ServerChecked => None,
+        Order::AllChecks | Order::ServerChecked | Order::Tracked | Order::CheckWarning => None,
         Order::Unfit => Some(Command::Standby),
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),
         Order::TryKey => {

@@ -12,6 +12,7 @@ mod dns;
 mod echo;
 mod greeting;
 mod http;
+mod local;
 #[cfg(test)]
 mod mock;
 mod ntp;
@@ -20,6 +21,7 @@ mod redirect;
 mod rise_fall;
 mod tcp;
 mod transport;
+mod warnings;
 
 pub use answer::{CheckError, CheckLimit, CheckOutcome, CheckResult, CheckVerdict, plain};
 pub use certificate::certificate_expiry;
@@ -28,6 +30,7 @@ pub use dns::{Records, records};
 pub use echo::round_trip;
 pub use rise_fall::RiseFall;
 pub use transport::{Dialogue, converse, exchange};
+pub use warnings::report_warnings;
 
 use latido_config::{Check, CheckOptions, Protocol, Question};
 use latido_platform::user::User;
@@ -63,15 +66,18 @@ pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
             )
         }
         Question::Icmp { host } => echo::ask(host, limit),
+        Question::Process(name) => local::process(name, options.matches.as_deref()),
+        Question::Interface(name) => local::interface(name),
+        Question::File(path) => local::file(path),
         Question::Dns { host, port, name, answer } => {
             dns::ask((host, *port), name, answer.as_deref(), options.matches.as_deref(), limit)
         }
-        Question::Exec { command, user: None } => {
-            program::ask(command, options.strict, user, limit)
-        }
-        Question::Exec { command, user: Some(name) } => {
-            let user = User::lookup(name, None).map_err(CheckError::NotAsked)?;
-            program::ask(command, options.strict, Some(&user), limit)
+        Question::Exec { command, user: name } => {
+            let named = name.as_ref().map(|name| User::lookup(name, None)).transpose();
+            let named = named.map_err(CheckError::NotAsked)?;
+            let result = program::ask(command, options.strict, named.as_ref().or(user), limit);
+            warnings::note(check, &result);
+            result
         }
     }
 }

@@ -106,7 +106,9 @@ pub(super) fn ask(
     let with = |exit| if said.is_empty() { exit } else { msg!(answer_with_exit, said, exit) };
     match output.get_mut().end()? {
         ChildExit::Exited(0) => Ok(said.into()),
-        ChildExit::Exited(1) if !strict => Ok(with(msg!(answer_exit_warning))),
+        ChildExit::Exited(1) if !strict => {
+            Ok(msg!(answer_warning, answer = with(msg!(answer_exit_warning))))
+        }
         ChildExit::Exited(code) => bad(with(msg!(answer_exit, code))),
         ChildExit::Signalled(signal) => bad(msg!(answer_killed, signal)),
     }

@@ -3,6 +3,7 @@ mod direct;
 mod order;
 mod pins;
 mod serial;
+mod virtual_macs;
 
 use super::compare::rule_name;
 use super::diagnostic::{At, Diagnostics, Located};
@@ -391,6 +392,7 @@ fn check_groups(raw: &Raw, report: &mut Diagnostics) {
         let message = format!("{} groups: the limit is {GROUPS_MAX}", groups.len());
         report.error(extra.name.at, message, "merge groups that move together");
     }
+    virtual_macs::check(groups, report);
     let mut seen: Vec<(&RawResource, usize)> = Vec::new();
     for (index, group) in groups.iter().enumerate() {
         let name = &group.name;
@@ -399,7 +401,7 @@ fn check_groups(raw: &Raw, report: &mut Diagnostics) {
             let message = format!("group {} is already defined in line {line}", name.value);
             report.error(name.at, message, "merge the two, or rename one");
         }
-        if group.resources.is_empty() {
+        if group.resources.is_empty() && group.notify.is_empty() {
             let cure = "add `resources = [{ address = \"192.168.0.20/24\" }]`, or remove the group";
             report.error(name.at, format!("group {} has no resources", name.value), cure);
         }
@@ -603,8 +605,8 @@ fn make_group(group: RawGroup, nodes: &[String]) -> GroupConfig {
         })
         .collect();
     let needs = group.needs.into_iter().map(|condition| condition.value).collect();
-    let (failback, objective) = (group.failback, group.objective);
-    GroupConfig { name: group.name.value, prefer, failback, resources, needs, objective }
+    let RawGroup { name, failback, objective, tracks, notify, .. } = group;
+    GroupConfig { name: name.value, prefer, failback, resources, needs, tracks, notify, objective }
 }
 
 /// The default start and stop timeout. A resource that `replaces` a script gets a script's timeout,

@@ -104,6 +104,12 @@ pub enum Question {
         /// Whom it runs as; `None`: nobody of importance.
         user: Option<String>,
     },
+    /// A process of this name runs on this machine.
+    Process(String),
+    /// This interface is up and has a carrier.
+    Interface(String),
+    /// This file is missing, is empty or contains 0.
+    File(String),
 }
 
 /// What a service speaks.
@@ -187,7 +193,10 @@ impl Check {
                 fill(host, name);
                 *port = number.filter(|_| *port == 0).unwrap_or(*port);
             }
-            Question::Icmp { host } => fill(host, name),
+            Question::Icmp { host }
+            | Question::Process(host)
+            | Question::Interface(host)
+            | Question::File(host) => fill(host, name),
             Question::Http { url, .. } => {
                 let mut site = name.to_owned();
                 if name.contains(':') {
@@ -216,7 +225,7 @@ impl Check {
             .optional("matches", options.matches.as_ref())
             .changed("head", options.head, false)
             .changed("follow_redirects", options.follow_redirects, false)
-            .changed("strict", options.strict, false)
+            .changed("strict", options.strict, usual.options.strict)
             .changed("every", self.every, usual.every)
             .changed("timeout", self.timeout, usual.timeout)
             .changed("rise", self.rise, usual.rise)
@@ -235,6 +244,9 @@ impl Question {
             Question::Icmp { host } => format!("icmp {host}"),
             Question::Dns { host, name, .. } => format!("dns {name} at {host}"),
             Question::Exec { command, .. } => command.join(" "),
+            Question::Process(name) => ["process ", name].concat(),
+            Question::Interface(name) => ["interface ", name].concat(),
+            Question::File(path) => ["file ", path].concat(),
         }
     }
 
@@ -248,6 +260,9 @@ impl Question {
                 .optional("contains", contains.as_ref())
                 .changed("verify", *verify, true),
             Question::Icmp { host } => entry("icmp", host),
+            Question::Process(name) => entry("process", name),
+            Question::Interface(name) => entry("interface", name),
+            Question::File(path) => entry("file", path),
             Question::Dns { host, port, name, answer } => entry("dns", place(host, *port))
                 .put("name", name)
                 .optional("answer", answer.as_ref()),

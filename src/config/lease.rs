@@ -298,7 +298,16 @@ mod tests {
     fn group(resources: Vec<Resource>) -> GroupConfig {
         let (prefer, needs) = (vec![0], Vec::new());
         let failback = Failback::Manual;
-        GroupConfig { name: "web".into(), prefer, failback, resources, needs, objective: None }
+        GroupConfig {
+            name: "web".into(),
+            prefer,
+            failback,
+            resources,
+            needs,
+            tracks: Vec::new(),
+            notify: Vec::new(),
+            objective: None,
+        }
     }
 
     fn config(rule: Rule, timing: [u64; 3], groups: Vec<GroupConfig>) -> NodeConfig {

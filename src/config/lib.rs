@@ -31,6 +31,7 @@ mod mac;
 mod migrate;
 pub mod monitor;
 mod monitoring;
+mod notify_programs;
 mod outline;
 mod panel;
 mod programs;
@@ -44,6 +45,7 @@ mod settings;
 mod state_file;
 mod suggest;
 mod sync;
+mod tracking;
 mod uplink;
 mod url;
 mod values;
@@ -87,6 +89,7 @@ pub use locate::about;
 pub use mac::Mac;
 pub use migrate::{KEYS_FILE, link_table, migrate, migrate_with_keys};
 pub use monitoring::{Monitoring, OnFailure, Stray};
+pub use notify_programs::NotifyProgram;
 pub use outline::Cost;
 pub use outline::{
     ConfigDifference, differences as file_differences, group_setting, identity, resources_told,
@@ -106,6 +109,7 @@ pub use state_file::StateFile;
 pub use suggest::suggest;
 pub use sync::SYNC_DOOR;
 pub use sync::{FileSync, SYNC_PORT, WhenUnsure};
+pub use tracking::{Track, TrackedCheck};
 pub use uplink::{UPLINK_CONDITION, Uplink};
 pub use url::UrlParts;
 pub use values::{format_duration, parse_duration};
@@ -349,6 +353,10 @@ pub struct GroupConfig {
     pub resources: Vec<Resource>,
     /// Conditions that its owner must meet, provided that some node meets them.
     pub needs: Vec<String>,
+    /// Checks that run on every node and decide where it runs.
+    pub tracks: Vec<Track>,
+    /// Programs that are called when a node's role changes.
+    pub notify: Vec<NotifyProgram>,
     /// The availability objective as a fraction, such as 0.999.
     pub objective: Option<f64>,
 }

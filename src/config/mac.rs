@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 /// A unicast MAC address: neither multicast nor all zeros.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Mac([u8; 6]);
+pub struct Mac(pub(super) [u8; 6]);
 
 impl Mac {
     /// Its six bytes.

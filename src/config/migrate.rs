@@ -118,20 +118,24 @@ fn group_table(config: &NodeConfig, group: &GroupConfig) -> String {
         let percent = format!("{:.4}", objective * 100.0);
         format!("{}%", percent.trim_end_matches('0').trim_end_matches('.'))
     });
-    let line = |resource| format!("  {},\n", resource_fields(resource).toml());
+    let names = (&*config.cluster, &*group.name);
+    let line = |resource| format!("  {},\n", resource_fields(resource, names).toml());
     let resources: String = group.resources.iter().map(line).collect();
     entry("name", &group.name)
         .put("prefer", Vec::from_iter(prefer))
         .put("failback", failback_name(group.failback))
         .list("needs", &group.needs)
+        .list("track", &Vec::from_iter(group.tracks.iter().map(super::Track::fields)))
+        .list("notify", &Vec::from_iter(group.notify.iter().map(super::NotifyProgram::fields)))
         .optional("objective", objective)
         .put("resources", RawToml(format!("[\n{resources}]")))
         .under("[[group]]")
 }
 
-fn resource_fields(resource: &Resource) -> TomlEntries {
+/// `names`: those of the cluster and the group.
+fn resource_fields(resource: &Resource, names: (&str, &str)) -> TomlEntries {
     let kind = match &resource.kind {
-        ResourceSpec::Address(address) => address_fields(address),
+        ResourceSpec::Address(address) => address_fields(address, names),
         ResourceSpec::Service { name, script_dirs } => {
             entry("service", name).list("script_dirs", script_dirs)
         }
@@ -158,7 +162,9 @@ fn resource_fields(resource: &Resource) -> TomlEntries {
     fields.optional("replaces", resource.replaces.as_ref())
 }
 
-fn address_fields(address: &AddressConfig) -> TomlEntries {
+fn address_fields(address: &AddressConfig, (cluster, group): (&str, &str)) -> TomlEntries {
+    let is_generated =
+        |mac: &[u8; 6]| *mac == super::announcing::virtual_mac(cluster, group, address.address);
     let (usual, Announcing { every, check, neighbours }) =
         (Announcing::default(), &address.announcing);
     entry("address", format_prefixed(address.address, address.prefix))
@@ -168,7 +174,8 @@ fn address_fields(address: &AddressConfig) -> TomlEntries {
         .put_if(*every != usual.every, "reannounce", OrFalse((!every.is_zero()).then_some(every)))
         .changed("announce_check", *check, usual.check)
         .list("neighbours", neighbours)
-        .changed("virtual_mac", address.virtual_mac.is_some(), false)
+        .changed("virtual_mac", address.virtual_mac.iter().any(is_generated), false)
+        .optional("virtual_mac", address.virtual_mac.filter(|it| !is_generated(it)).map(super::Mac))
 }
 
 fn log_table(log: &Log) -> String {

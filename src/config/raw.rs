@@ -70,6 +70,8 @@ pub(super) struct RawGroup {
     pub(super) failback: Failback,
     pub(super) resources: Vec<RawResource>,
     pub(super) needs: Vec<Located<String>>,
+    pub(super) tracks: Vec<super::Track>,
+    pub(super) notify: Vec<super::NotifyProgram>,
     pub(super) objective: Option<f64>,
 }
 

@@ -2,6 +2,7 @@
 //! name, and how `latido.toml` writes it.
 use super::write::{TomlEntries, entry, quoted_keys};
 use super::{BalanceConfig, GroupConfig, IpvsPart, ResourceSpec};
+use latido_platform::netlink::DropRoute;
 use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
@@ -67,6 +68,9 @@ pub struct Route {
     pub src: Option<IpAddr>,
     /// The table it stands in; `None`: the main one.
     pub table: Option<u32>,
+    /// How it drops packets; `None`: it forwards them.
+    #[serde(default)]
+    pub drops: Option<DropRoute>,
 }
 
 impl Route {
@@ -76,6 +80,9 @@ impl Route {
             Some((network, bits)) => format!("{network}/{bits}"),
             None => "default".to_owned(),
         };
+        if let Some(drops) = self.drops {
+            text = [drops.word(), &text].join(" ");
+        }
         let mut add = |word: &str, value: Option<String>| {
             text.extend(value.map(|value| format!(" {word} {value}")));
         };

@@ -20,6 +20,8 @@ pub(super) enum Mark {
     Health = 0xd9,
     /// Drained servers, and what else load balancers share: `balance.rs`.
     Balance = 0xda,
+    /// The results of tracked checks; only in snapshots.
+    Tracking = 0xdb,
 }
 
 impl Mark {

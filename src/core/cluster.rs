@@ -73,6 +73,9 @@ pub struct Cluster {
     /// Likewise.
     #[cfg_attr(feature = "_record", serde(skip))]
     pub(super) balance: super::balance::BalanceNotes,
+    /// The results of this node's tracked checks. Saved apart, too.
+    #[cfg_attr(feature = "_record", serde(skip))]
+    pub(super) tracking: [super::tracking::Tracking; GROUPS_MAX],
 
     // What this node does.
     pub(super) groups: [Group; GROUPS_MAX],
@@ -128,6 +131,7 @@ impl Cluster {
             replicas: Replicas::default(),
             health: HealthTable::default(),
             balance: Default::default(),
+            tracking: Default::default(),
             groups: Default::default(),
             standby: false,
             maintained: false,
@@ -208,6 +212,10 @@ impl Cluster {
                 if suits {
                     self.explain_failure(group);
                 }
+            }
+            Input::Tracked { group, tracking } => {
+                self.tracking[group.index()] = tracking;
+                (self.outbox.urgent, changed) = (true, true);
             }
             Input::Maintained { on } => changed |= self.maintain(on),
             Input::Health { group, health } => {

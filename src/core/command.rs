@@ -125,7 +125,7 @@ impl Cluster {
             if group.phase == Phase::Blocked || self.blocked_elsewhere(id) {
                 return Err(Refusal::Blocked(id));
             }
-            if !listed || !group.able {
+            if !listed || !group.able || self.is_excluded_by_tracking(id) {
                 return Err(Refusal::NotAble(id));
             }
         }

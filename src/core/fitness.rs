@@ -45,14 +45,15 @@ impl Cluster {
     pub(super) fn poor_score(&self, id: GroupId) -> Option<u8> {
         let Fitness { failing, unsuited, .. } = self.groups[id.index()].fitness;
         let failing = failing.is_some().then_some(SCORE_FAILING);
-        failing.or(unsuited.then_some(SCORE_UNSUITED))
+        failing.or((unsuited || self.fails_tracking(id)).then_some(SCORE_UNSUITED))
     }
 
     /// What keeps this node, which runs `id`, from serving it well, and the score that another node
     /// must exceed to serve it better.
     pub(super) fn shortcoming(&self, id: GroupId) -> Option<(StopReason, u8)> {
         if self.score(id) == 0 {
-            return Some((StopReason::HandOver, 0));
+            let is_tracked = self.fails_tracking(id);
+            return Some((if is_tracked { StopReason::Tracking } else { StopReason::HandOver }, 0));
         }
         let fitness = &self.groups[id.index()].fitness;
         // Where clients get nothing, the other nodes set the pace by their turns.

@@ -74,6 +74,8 @@ pub enum HealthReason {
     CutOff,
     /// That node is silent, and may be running it.
     Silent(NodeId),
+    /// A tracked check fails on its owner, or did when that stopped it.
+    Tracking,
 }
 
 impl HealthReason {
@@ -86,7 +88,9 @@ impl HealthReason {
 
     const fn state(self) -> HealthState {
         match self {
-            Self::Check(_) | Self::Resource(_) | Self::Unreachable => HealthState::Failing,
+            Self::Check(_) | Self::Resource(_) | Self::Unreachable | Self::Tracking => {
+                HealthState::Failing
+            }
             Self::Starting | Self::NoAnswerYet(_) | Self::Restart(_) => HealthState::Starting,
             Self::Unchecked | Self::CutOff | Self::Silent(_) => HealthState::Unknown,
             Self::ByHand => HealthState::Stopped,
@@ -239,6 +243,7 @@ impl Cluster {
     pub(super) fn own_fault(&self, id: GroupId) -> Option<HealthReason> {
         let group = &self.groups[id.index()];
         let local = self.health.groups[id.index()].local.fault;
+        let local = local.or(self.fails_tracking(id).then_some(HealthReason::Tracking));
         let local = if group.able { local } else { Some(HealthReason::Unreachable) };
         let failure = local.filter(|fault| fault.state() == HealthState::Failing);
         match (group.phase, group.job.map(|job| job.kind)) {
@@ -371,8 +376,10 @@ impl Cluster {
         let mut outage = entry.outage();
         if entry.state != HealthState::Serving || entry.served_by != Some(owner) {
             // The resources have answered all the time, but not to the clients.
-            let cut =
-                matches!(entry.reason, Some(HealthReason::Unreachable | HealthReason::CutOff));
+            let cut = matches!(
+                entry.reason,
+                Some(HealthReason::Unreachable | HealthReason::CutOff | HealthReason::Tracking)
+            );
             entry.changed = match outage {
                 Some(_) if cut => Beginning::at(now),
                 _ if owner == self.config.me => Beginning::at(entry.local.since.min(now)),
@@ -511,6 +518,7 @@ const fn stopped_for(reason: StopReason) -> HealthReason {
         StopReason::Again => HealthReason::StopFailed,
         StopReason::ByHand => HealthReason::ByHand,
         StopReason::Unsuited => HealthReason::Condition,
+        StopReason::Tracking => HealthReason::Tracking,
         StopReason::BetterFiles(_) => HealthReason::BetterFiles,
     }
 }

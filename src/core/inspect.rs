@@ -100,6 +100,7 @@ impl Cluster {
             disks: _,
             // The search never tells how resources are.
             health: _,
+            tracking: _,
             // Which files differ follows from the peers' frames.
             peer_configs: PeerConfigs { another: _, theirs, letter: _, left: _, telling: _ },
             list,

@@ -177,6 +177,13 @@ pub enum Input<'a> {
         /// The note.
         note: super::balance::BalanceNote,
     },
+    /// The result of a group's tracked checks has changed.
+    Tracked {
+        /// Which group.
+        group: GroupId,
+        /// The result.
+        tracking: super::tracking::Tracking,
+    },
     /// From now on these keys: nothing else changes, no frame is left out and none repeats.
     // Never saved as an input; the others keep their numbers because this one is the last.
     #[cfg_attr(feature = "_record", serde(skip))]
@@ -699,6 +706,8 @@ pub enum StopReason {
     Unsuited,
     /// This node has a better copy of its files.
     BetterFiles(NodeId),
+    /// A tracked check fails here.
+    Tracking,
 }
 
 /// When [`Input::Tick`] is due, and why.

@@ -214,6 +214,7 @@ mod switchover;
 #[cfg(test)]
 mod test_settings;
 pub mod time;
+pub mod tracking;
 mod transmit;
 mod voter;
 mod voter_lists;

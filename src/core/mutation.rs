@@ -82,9 +82,17 @@ pub enum Mutation {
     NeverWaits,
     /// Rule 17: a group is stopped for a switchover before its files are copied.
     HandsOverUncopied,
+    /// Rule 15: a group starts before its tracked checks have a result.
+    StartsUnchecked,
+    /// Rule 15: a group without a successor stays where a required check fails.
+    StaysWhereForbidden,
 }
 
 impl Mutation {
+    /// Those that concern tracked checks.
+    pub const OF_TRACKING: [Mutation; 2] =
+        [Mutation::StartsUnchecked, Mutation::StaysWhereForbidden];
+
     /// Those that concern a group's files.
     pub const OF_FILES: [Mutation; 9] = [
         Mutation::StartsOnOlderFiles,

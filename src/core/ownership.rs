@@ -63,7 +63,8 @@ impl Cluster {
         {
             claim.waits_since = self.now;
         }
-        let unfit = self.score(id) == 0 || self.is_barred(id, self.config.me);
+        let unfit =
+            self.score(id) == 0 || self.is_barred(id, self.config.me) || self.awaits_tracking(id);
         if !self.claim_stands(id) || unfit || self.is_stopped_by_hand(id) {
             self.withdraw(id);
         } else if self.may_take(id) {
@@ -114,6 +115,9 @@ impl Cluster {
         }
         if self.is_stopped_by_hand(id) {
             return self.stop(id, StopReason::ByHand);
+        }
+        if self.is_forbidden(id) {
+            return self.stop(id, StopReason::Tracking);
         }
         if let Some(node) = self.better_files(id) {
             // Whatever its services still write, this copy has lost.
@@ -193,7 +197,7 @@ impl Cluster {
         let state = &self.groups[id.index()];
         let backing_off = state.back_off_until.is_some_and(|until| self.now < until);
         let unwanted = self.parting.begun || self.is_stopped_by_hand(id);
-        if !self.ready || unwanted || backing_off {
+        if !self.ready || unwanted || backing_off || self.awaits_tracking(id) {
             return false;
         }
         // Most often another node has the group: the cheapest question comes first.

@@ -25,13 +25,20 @@ pub(super) struct Rank {
     place: usize,
 }
 
+impl Rank {
+    /// Whether the node's score is higher than this.
+    pub(super) fn exceeds(self, score: u8) -> bool {
+        self.lacks < u8::MAX - score
+    }
+}
+
 impl Cluster {
     /// How well this node could serve `group`; 0: not at all.
     pub(super) fn score(&self, group: GroupId) -> u8 {
         let state = &self.groups[group.index()];
         let can = state.able && !self.parting.begun && self.may_try(group);
         let listed = self.config.prefer(group).contains(&self.config.me);
-        if !can || !listed {
+        if !can || !listed || self.is_excluded_by_tracking(group) {
             return 0;
         }
         let connected = if self.config.settle.is_some() { self.guard.references } else { 0 };
@@ -167,7 +174,7 @@ impl Cluster {
         {
             // For a bad condition no node is troubled that is to stand back, nor one that is late.
             let pressing = reason != StopReason::Unsuited;
-            let better = |(rank, _): &(Rank, NodeId)| rank.lacks < u8::MAX - exceeded;
+            let better = |(rank, _): &(Rank, NodeId)| rank.exceeds(exceeded);
             if let Some((_, node)) = self.successor(group, pressing).filter(better) {
                 return Some((reason, node));
             }

@@ -65,6 +65,9 @@ impl Cluster {
         if self.balance.iter().any(Option::is_some) {
             len += save_section(Mark::Balance, &self.balance, out.get_mut(len..)?)?;
         }
+        if self.tracking.iter().any(|it| *it != super::tracking::Tracking::Passing) {
+            len += save_section(Mark::Tracking, &self.tracking, out.get_mut(len..)?)?;
+        }
         let (used, rest) = (!self.replicas.used.is_empty(), out.get_mut(len..)?);
         Some(len + if used { save_section(Mark::Replicas, &self.replicas, rest)? } else { 0 })
     }
@@ -88,6 +91,9 @@ impl Cluster {
         }
         if let Some(notes) = appendix::find(Mark::Balance, rest) {
             cluster.balance = postcard::from_bytes(notes).ok()?;
+        }
+        if let Some(tracking) = appendix::find(Mark::Tracking, rest) {
+            cluster.tracking = postcard::from_bytes(tracking).ok()?;
         }
         appendix::is_sections(rest).then_some(cluster)
     }

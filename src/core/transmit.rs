@@ -174,7 +174,7 @@ impl Cluster {
                 .with_wanted(group.wanted.is_some())
                 .with_pinned(group.pinned)
                 .with_declined(group.declined)
-                .with_blind(self.is_blind(id))
+                .with_blind(self.is_blind(id) || self.awaits_tracking(id))
                 .with_word(group.word.count())
                 .with_failed(group.failed.until.is_some() && group.able && !self.parting.begun),
             claim,

@@ -78,6 +78,8 @@ const CHECKS: CompanionSpec = CompanionSpec {
         Order::AllChecks,
         Order::Checked,
         Order::ServerChecked,
+        Order::Tracked,
+        Order::CheckWarning,
         Order::Condition,
     ],
 };
@@ -134,7 +136,14 @@ const MONITOR: CompanionSpec = CompanionSpec {
     limits: &[(CORE, 0)],
     // It exits by itself when its connection closes, once running alerts have finished.
     outlives: true,
-    requests: &[Order::Status, Order::Note, Order::Monitor, Order::Told, Order::Condition],
+    requests: &[
+        Order::Status,
+        Order::Note,
+        Order::Monitor,
+        Order::CheckWarning,
+        Order::Told,
+        Order::Condition,
+    ],
 };
 const SPECS: [&CompanionSpec; 5] = [&CHECKS, &DESK, &SYNC, &UPLINK, &MONITOR];
 
@@ -154,7 +163,7 @@ pub(super) fn start(
     (defects, told): (Defects, CompanionReports),
     ways: Arc<UplinkRouting>,
 ) -> std::io::Result<()> {
-    let checks = users(config).into_iter().map(|user| Companion::new(&CHECKS, user, None));
+    let checks = users(config, node).into_iter().map(|user| Companion::new(&CHECKS, user, None));
     let monitor = watched::place(&desk);
     let others = [
         (config.desk.is_wanted(), &DESK, Some(desk)),
@@ -206,7 +215,8 @@ pub(super) fn start(
 }
 
 /// One entry per checks companion: the user its programs run as, or `None` for all other checks.
-fn users(config: &NodeConfig) -> BTreeSet<Option<String>> {
+fn users(config: &NodeConfig, node: &str) -> BTreeSet<Option<String>> {
+    let me = latido_config::position_of(&config.nodes, node).unwrap_or_default();
     let resources = config.groups.iter().flat_map(|group| &group.resources);
     let user = |question: &Question| match question {
         Question::Exec { user, .. } => user.clone(),
@@ -215,6 +225,7 @@ fn users(config: &NodeConfig) -> BTreeSet<Option<String>> {
     resources
         .flat_map(|resource| &resource.checks)
         .chain(config.balance.checks())
+        .chain(config.tracked_checks(me).iter().map(|it| &it.track.check))
         .map(|check| user(&check.question))
         .collect_tree()
 }

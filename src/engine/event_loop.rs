@@ -2,6 +2,7 @@
 mod links;
 mod peer_death;
 mod restart;
+mod roles;
 mod sensors;
 mod timer;
 
@@ -104,6 +105,7 @@ pub(super) struct EngineParts {
     /// Requests about DRBD disks, for their thread.
     pub(super) disks: super::drbd::SharedDisks,
     pub(super) balancer: Option<Arc<latido_node::balance::Balancer>>,
+    pub(super) roles: super::programs::NotifiedGroups,
 }
 
 /// The loop's state.
@@ -392,6 +394,8 @@ impl Engine {
 
     /// Carries out everything that the core says.
     fn act(&mut self, memory: &mut MemoryFile) {
+        // Before a claim turns into a start: BACKUP precedes MASTER.
+        self.report_roles();
         self.drain(memory);
         while let Some((node, request)) = self.unarmed.take() {
             let outcome = Fenced::Failed;

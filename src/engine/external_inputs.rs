@@ -6,8 +6,9 @@ use super::startup::Startup;
 use crate::control::Conditions;
 use crate::control::facts::Facts;
 use crate::supervisor;
-use latido_config::{Durability, NodeConfig, replace_file};
+use latido_config::{Durability, NodeConfig, TrackedCheck, replace_file};
 use latido_core::id::GroupId;
+use latido_core::tracking::Tracking;
 use latido_node::resource::Orders;
 use latido_platform::mailbox::Sender;
 use latido_platform::{clock, thread};
@@ -36,20 +37,21 @@ impl Startup<'_> {
             conditions.recall(&saved);
         }
         let first = !supervisor::is_started_again();
+        super::tracking::start(facts, first)?;
         let people = (self.teller, &self.defects);
         let disks = drbd::start((config, self.me), runtime, (conditions, &sender), people, first)?;
         if first {
             super::file_sync::recall(config, (&self.options.state_dir, self.me), conditions);
         }
         let orders = facts.orders.clone().ok_or(io::ErrorKind::NotConnected)?;
-        start(config, runtime, conditions, orders, sender).map(|()| disks)
+        start(config, runtime, facts, orders, sender).map(|()| disks)
     }
 }
 
 fn start(
     config: &NodeConfig,
     runtime: &Path,
-    conditions: &Conditions,
+    facts: &Facts,
     orders: Orders,
     sender: Sender<SensorEvent>,
 ) -> io::Result<()> {
@@ -60,15 +62,15 @@ fn start(
         group.conditions().into_iter().chain(always).collect()
     };
     let needs: Vec<Vec<String>> = config.groups.iter().map(needs).collect();
-    let conditions = conditions.clone();
-    let mut told = (vec![true; needs.len()], false);
+    let (conditions, tracked) = (facts.conditions.clone(), facts.tracked.clone());
+    let mut told = (vec![(true, Tracking::Passing); needs.len()], false);
     // Before the first group is claimed.
-    pass_on(&conditions, &needs, &orders, &sender, &mut told);
+    pass_on(&conditions, (&needs, &tracked), &orders, &sender, &mut told);
     thread::start("conditions", STACK, move || {
         let mut seen = 0;
         loop {
             seen = conditions.wait(seen);
-            if !pass_on(&conditions, &needs, &orders, &sender, &mut told) {
+            if !pass_on(&conditions, (&needs, &tracked), &orders, &sender, &mut told) {
                 return;
             }
             if let Err(error) = replace_file(&file, &conditions.save(), 0o600, Durability::Process)
@@ -86,10 +88,10 @@ fn start(
 /// Forwards changes. False: the engine has exited.
 fn pass_on(
     conditions: &Conditions,
-    needs: &[Vec<String>],
+    (needs, tracked): (&[Vec<String>], &[TrackedCheck]),
     orders: &Orders,
     sender: &Sender<SensorEvent>,
-    (suited, maintained): &mut (Vec<bool>, bool),
+    (suited, maintained): &mut (Vec<(bool, Tracking)>, bool),
 ) -> bool {
     let now = conditions.maintained(clock::now()).is_some();
     if std::mem::replace(maintained, now) != now {
@@ -100,7 +102,11 @@ fn pass_on(
     }
     for ((id, needs), told) in GroupId::all().zip(needs).zip(suited) {
         let suits = conditions.suit(needs);
-        if std::mem::replace(told, suits) != suits && !sender.put(SensorEvent::Suits(id, suits)) {
+        let tracking = super::tracking::of_group(id.index(), tracked, conditions);
+        let before = std::mem::replace(told, (suits, tracking));
+        if before.0 != suits && !sender.put(SensorEvent::Suits(id, suits))
+            || before.1 != tracking && !sender.put(SensorEvent::Tracked(id, tracking))
+        {
             return false;
         }
     }

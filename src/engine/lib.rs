@@ -36,6 +36,7 @@ mod startup;
 mod state_writer;
 pub mod supervisor;
 mod systemd_status;
+mod tracking;
 mod uplinks;
 mod voters;
 mod watchdog;

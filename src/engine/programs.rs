@@ -6,8 +6,10 @@
 //! restarts them.
 use crate::control::{Conditions, Defects};
 use latido_config::{NodeConfig, Program};
+use latido_core::id::GroupId;
+use latido_core::tracking::GroupRole;
 use latido_messages::{Message, msg};
-use latido_node::logging::{HookSettings, Logger};
+use latido_node::logging::{HookSettings, Logger, NotifyCall};
 use latido_platform::backoff::Backoff;
 use latido_platform::gate::Tag;
 use latido_platform::output::ScriptOutput;
@@ -63,6 +65,14 @@ pub(super) fn for_scripts(config: &NodeConfig, runtime: &Path) -> Vec<(String, S
     std::iter::once(place).chain(config.environment.iter().cloned()).collect()
 }
 
+/// The groups that have notify programs on this node, each with the role that was queued last.
+pub(super) type NotifiedGroups = Vec<(GroupId, Option<GroupRole>)>;
+
+pub(super) fn notified_groups(config: &NodeConfig, me: usize) -> NotifiedGroups {
+    let all = GroupId::all().zip(&config.groups);
+    all.filter(|it| !config.notify_programs(it.1, me).is_empty()).map(|it| (it.0, None)).collect()
+}
+
 /// The programs of an engine, until it ends.
 pub(super) struct Programs {
     runtime: PathBuf,
@@ -90,20 +100,25 @@ impl Programs {
         let mut environment = latido_node::resource::environment(who.node, who.ha_dir);
         environment.push(("LATIDO_NODE".to_owned(), who.node.to_owned()));
         environment.extend(for_scripts(config, runtime));
-        if let Some(hooks) = config.hooks.clone() {
-            // Hooks are run by a process that does not inherit this environment.
+        let runner = |lock| {
+            // The runner process does not inherit this environment.
             let text = |(name, value): (OsString, OsString)| {
                 Some((name.into_string().ok()?, value.into_string().ok()?))
             };
             let own = std::env::vars_os().filter_map(text);
-            teller.call(HookSettings {
-                program: hooks.program,
-                timeout: hooks.timeout,
-                events: hooks.events,
+            HookSettings {
                 environment: own.chain(environment.iter().cloned()).collect(),
-                lock: runtime.join("hooks"),
+                lock: runtime.join(lock),
                 node: who.node.to_owned(),
-            });
+                ..HookSettings::default()
+            }
+        };
+        if let Some(latido_config::Hooks { program, timeout, events }) = config.hooks.clone() {
+            teller.call(HookSettings { program, timeout, events, ..runner("hooks") });
+        }
+        let notify = NotifyCall::all(config, me);
+        if !notify.is_empty() {
+            teller.call(HookSettings { notify, ..runner("notify") });
         }
         let (runtime, defects) = (runtime.to_owned(), defects.clone());
         let conditions = Conditions::default();

@@ -38,8 +38,8 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-/// Mailbox capacity: before the loop starts there may be two messages per group and one per link.
-const LETTERS: usize = 128;
+/// Mailbox capacity: before the loop starts there may be several messages per group.
+const LETTERS: usize = 128 + GROUPS_MAX;
 
 /// The handle for changing running resources, and the leftovers among them.
 type RunningParts = (latido_node::resource::GroupChanger, Arc<latido_node::resource::Leftovers>);
@@ -156,6 +156,7 @@ impl Startup<'_> {
             copier,
             disks,
             balancer,
+            roles: programs::notified_groups(config, me),
         };
         Ok((parts, server))
     }
@@ -225,6 +226,13 @@ impl Startup<'_> {
         (facts.defects, facts.conditions) = (self.defects.clone(), self.conditions.clone());
         (facts.resource_board, facts.orders) = (resources.board(), Some(resources.orders()));
         facts.takeovers = takeovers(&watchdog.counted(self.config), gate.silencer());
+        facts.tracked = self.config.tracked_checks(self.me);
+        for check in &facts.tracked {
+            check
+                .groups
+                .iter()
+                .for_each(|(group, _)| facts.needs[*group].1.push(check.condition.clone()));
+        }
         facts.watchdog = watchdog.board();
         facts.files.reserve(self.config.nodes.len());
         facts

@@ -37,10 +37,13 @@ impl ListedProcess {
     /// All in the network namespace of this one: those of containers are not this machine's.
     pub fn all() -> impl Iterator<Item = ListedProcess> {
         let own = fs::read_link("/proc/thread-self/ns/net").ok();
-        let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-        let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
         let is_here = move |pid: &i32| fs::read_link(format!("/proc/{pid}/ns/net")).ok() == own;
-        pids.filter(is_here).filter_map(ListedProcess::of)
+        pids().filter(is_here).filter_map(ListedProcess::of)
+    }
+
+    /// All, including those of containers. This needs no privileges.
+    pub fn in_all_namespaces() -> impl Iterator<Item = ListedProcess> {
+        pids().filter_map(ListedProcess::of)
     }
 
     /// Its command line.
@@ -62,4 +65,9 @@ impl ListedProcess {
     pub fn watch(&self) -> Option<WatchedProcess> {
         WatchedProcess::open(self.pid)
     }
+}
+
+fn pids() -> impl Iterator<Item = i32> {
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok())
 }

@@ -29,6 +29,29 @@ pub fn is_ours(link: &Interface) -> bool {
         && link.alias.as_deref().is_some_and(|alias| alias.starts_with(NOTE))
 }
 
+/// Makes another daemon's macvlans with this MAC address ours. They keep their names.
+///
+/// # Errors
+/// A message with the kernel's error.
+pub fn adopt(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<(), Message> {
+    for link in socket.links().map_err(text)? {
+        if link.mac == Some(mac) && link.kind.as_deref() == Some("macvlan") && !is_ours(&link) {
+            socket.set_alias(link.index, NOTE).map_err(text)?;
+            socket.set_ipv4(link.index, &OURS).map_err(text)?;
+        }
+    }
+    Ok(())
+}
+
+/// The interface with the [`name`] for this MAC address, or else an adopted one.
+fn find(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<Option<Interface>, Message> {
+    let is_it = |link: &Interface| link.mac == Some(mac) && is_ours(link);
+    match socket.link(&name(mac)).map_err(text)? {
+        None => Ok(socket.links().map_err(text)?.into_iter().find(is_it)),
+        named => Ok(named),
+    }
+}
+
 /// Ensures that a macvlan with this MAC address is up on `parent`; true if it was created.
 /// `address` is not added yet. `former`: an externally removed predecessor, whose saved settings
 /// are inherited.
@@ -43,7 +66,7 @@ pub fn ensure(
     former: Option<&Interface>,
 ) -> Result<(Interface, bool), Message> {
     let name = name(mac);
-    if let Some(link) = socket.link(&name).map_err(text)? {
+    if let Some(link) = find(socket, mac)? {
         if !is_ours(&link) {
             return Err(msg!(virtual_mac_foreign, name));
         }
@@ -129,13 +152,24 @@ fn quieten_ipv6(name: &str, address: IpAddr) -> io::Result<()> {
 /// # Errors
 /// A message with the kernel's error.
 pub fn remove(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, Message> {
-    match socket.link(&name(mac)).map_err(text)? {
+    match find(socket, mac)? {
         Some(link) if is_ours(&link) => remove_link(socket, &link).map(|()| true),
         _ => Ok(false),
     }
 }
 
-/// The same of an interface that [`is_ours`].
+/// The same, unless a floating address that shares it is still there.
+///
+/// # Errors
+/// A message with the kernel's error.
+pub fn remove_unused(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, Message> {
+    let Some(link) = find(socket, mac)?.filter(is_ours) else { return Ok(false) };
+    let all = socket.addresses().map_err(text)?;
+    let is_used = all.iter().any(|it| it.index == link.index && !it.is_the_machines());
+    if is_used { Ok(false) } else { remove_link(socket, &link).map(|()| true) }
+}
+
+/// Removes an interface that [`is_ours`].
 ///
 /// # Errors
 /// A message with the kernel's error.

@@ -131,6 +131,9 @@ impl World {
             PendingInput::Suits { group, suits } => {
                 self.give(node, now, Input::Suits { group, suits })
             }
+            PendingInput::Tracked { group, tracking } => {
+                self.give(node, now, Input::Tracked { group, tracking })
+            }
             PendingInput::Maintained { on } => self.give(node, now, Input::Maintained { on }),
             PendingInput::Report { group, job, outcome } => {
                 self.trace.push(self.now, node, TraceLine::Report(group.index(), outcome));
@@ -340,6 +343,10 @@ impl World {
         }
         for (index, service) in machine.services.iter().enumerate() {
             queue.push_back(PendingInput::Able { group: Setup::group(index), able: service.able });
+            if service.tracking != latido_core::tracking::Tracking::Passing {
+                let (group, tracking) = (Setup::group(index), service.tracking);
+                queue.push_back(PendingInput::Tracked { group, tracking });
+            }
             if !service.suits {
                 queue.push_back(PendingInput::Suits { group: Setup::group(index), suits: false });
             }

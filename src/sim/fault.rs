@@ -88,6 +88,8 @@ pub enum Fault {
     Mute(usize, usize, bool),
     /// Whether every condition that a group needs is good on a machine.
     Suits(usize, usize, bool),
+    /// The result of a group's tracked checks on a machine.
+    Tracked(usize, usize, latido_core::tracking::Tracking),
     /// People begin or end their work on a machine.
     Maintain(usize, bool),
     /// An operator's command.
@@ -170,6 +172,7 @@ impl World {
                 let group = super::Setup::group(group);
                 self.enqueue(node, PendingInput::Suits { group, suits });
             }
+            Fault::Tracked(node, group, tracking) => self.track(node, group, tracking),
             Fault::Maintain(node, on) => self.maintain(node, on),
             Fault::Command(node, command) => {
                 self.command_sent(node, command);
@@ -423,6 +426,7 @@ impl Fault {
             Fault::Breaks(..) => "service that fails",
             Fault::Mute(..) => "service that gives no good answer",
             Fault::Suits(..) => "condition",
+            Fault::Tracked(..) => "tracked check",
             Fault::Maintain(..) => "maintenance",
             Fault::Command(..) => "command",
             Fault::Data(DataFault::Write) => "write",

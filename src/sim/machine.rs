@@ -8,6 +8,7 @@ use latido_core::io::{Command, Event, Fenced, Outcome, Reply};
 use latido_core::limits::GROUPS_MAX;
 use latido_core::replica::Replica;
 use latido_core::time::{Duration, Instant};
+use latido_core::tracking::Tracking;
 use latido_core::{Cluster, Config};
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -29,6 +30,7 @@ pub(super) enum PendingInput {
     Health { group: GroupId, health: LocalHealth },
     References { reached: u8 },
     Suits { group: GroupId, suits: bool },
+    Tracked { group: GroupId, tracking: Tracking },
     Maintained { on: bool },
     Report { group: GroupId, job: JobId, outcome: Outcome },
     Fenced { node: NodeId, request: JobId, outcome: Fenced },
@@ -110,6 +112,7 @@ pub struct SimService {
     pub(super) restart_failed: bool,
     /// Every condition that it needs is good.
     pub(super) suits: bool,
+    pub(super) tracking: Tracking,
     pub(super) recovery: Recovery,
     /// Until when (true time) a stop may take before this machine's reset or watchdog ends it.
     pub(super) stopped_until: u64,
@@ -139,6 +142,7 @@ impl SimService {
             mute: false,
             restart_failed: false,
             suits: true,
+            tracking: Tracking::Passing,
             recovery: Recovery::default(),
             stopped_until: u64::MAX,
             killed: false,

@@ -184,7 +184,8 @@ impl<'a> OutageTracker<'a> {
             "group-stopped" => {
                 self.stop = seconds(record.took_ms);
                 // Where the other node's records are missing, it has most likely taken the group.
-                let away = ["hand-over", "connected", "failing", "unsuited"].contains(&cause);
+                let away =
+                    ["hand-over", "connected", "failing", "unsuited", "tracking"].contains(&cause);
                 if let ServedBy::Nobody { since, planned, cause } = self.service.clone()
                     && away
                     && self.nodes.len() == 1

@@ -10,6 +10,10 @@ pub(super) fn condition_problems(report: &Report) -> Vec<Message> {
         let (name, node) = (&condition.name, &report.node);
         let groups = Message::join(&condition.needed_by, ", ");
         let why = (!condition.why.is_empty()).then(|| report.messages.get(&condition.why));
+        if let Some(required) = condition.required {
+            let fails = condition.state == Quality::Bad;
+            return fails.then(|| msg!(problem_tracking, name, node, why, required, groups));
+        }
         match condition.state.known()? {
             _ if condition.needed_by.is_empty() => None,
             Quality::Good => None,

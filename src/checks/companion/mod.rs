@@ -1,4 +1,5 @@
-//! The companion `watch`: runs the checks of the resources that run here, and of real servers.
+//! The companion `watch`: runs the checks of the resources that run here, of real servers, and
+//! those that groups track.
 //!
 //! A process of its own, because it reads what strangers say and waits for them. It runs ([`run`])
 //! as an unprivileged user of its own. Its standard input is a connection to the control socket
@@ -8,8 +9,10 @@
 //! Each question takes a thread for as long as it lasts, so that a slow one holds up no other.
 mod real_servers;
 mod scheduler;
+mod tracking;
 
 pub use crate::{CheckError, CheckResult, ask};
+pub use tracking::tracked_result;
 
 use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::{ChecksReport, Client};
@@ -30,6 +33,7 @@ pub fn run(user: Option<String>) -> u8 {
     let role = |listed: &ChecksReport| {
         let servers = of_servers(listed).unwrap_or_default();
         let all = listed.checks.iter().map(|it| &it.check).chain(servers.iter().map(|it| &it.1));
+        let all = all.chain(listed.tracked.iter().map(|it| &it.check));
         let commands = all.filter_map(|check| match &check.question {
             Question::Exec { command, user: named } if *named == user => Some(command.clone()),
             _ => None,
@@ -38,14 +42,22 @@ pub fn run(user: Option<String>) -> u8 {
         let list = ProgramList { user, commands, programs: Vec::new() };
         Privileges::Role(CompanionRole::Checks, Some(list))
     };
-    let work = |client, listed| {
+    let work = |client, listed: ChecksReport| {
         let client = Arc::new(Mutex::new(client));
         let start = |all| real_servers::start(all, client.clone()).map_err(|it| it.to_string());
         if let Err(why) = of_servers(&listed).and_then(start) {
             return CompanionExit::Failed(format!("cannot check the real servers: {why}"));
         }
-        let mut round = CheckLoop::new(client, user.clone());
-        companion::repeat(|| round.turn())
+        for task in listed.tracked.into_iter().filter(|it| user_of(&it.check) == user.as_deref()) {
+            if let Err(error) = tracking::start(task, client.clone()) {
+                return CompanionExit::Failed(format!("cannot start a thread: {error}"));
+            }
+        }
+        let mut round = CheckLoop::new(client.clone(), user.clone());
+        companion::repeat(|| {
+            crate::report_warnings(&client);
+            round.turn()
+        })
     };
     companion::main(c"latido-watch", AfterEngine::Killed, Client::all_checks, role, work)
 }

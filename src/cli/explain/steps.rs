@@ -159,6 +159,9 @@ fn told(input: Input<'_>, names: &Names) -> String {
             )
         }
         Input::Health { group: id, health } => format!("{} here: {health:?}", group(id)),
+        Input::Tracked { group: id, tracking } => {
+            format!("the tracked checks of {}: {tracking:?}", group(id))
+        }
         Input::Disk { step } => format!("DRBD: {step:?}"),
         Input::Balance { .. } => "the load balancer has news for its peers".to_owned(),
         Input::Maintained { on } => format!("maintenance is {}", yes(on, "on", "off")),

@@ -46,6 +46,7 @@ fn why(cause: &str) -> Message {
         "unchecked" => msg!(outage_unchecked),
         "boot" => msg!(outage_boot),
         "better-files" => msg!(outage_better_files),
+        "tracking" => msg!(outage_tracking),
         "cut-off" => msg!(outage_cut_off),
         "silent" => msg!(outage_silent),
         _ => msg!(outage_stopped),

@@ -213,6 +213,15 @@ fn group_lines(group: &GroupReport, report: &Report, language: Language) -> Stri
     if !health.is_unsaid() {
         text.push_str(&wrapped("  ", "    ", &say(health_line(health, report))));
     }
+    let tracked =
+        report.conditions.iter().filter(|it| it.required.is_some() && it.needed_by.contains(name));
+    let checks = Message::join(
+        tracked.map(|it| msg!(status_tracked, name = it.name, state = it.state.as_str())),
+        ", ",
+    );
+    if !checks.is_empty() {
+        text.push_str(&wrapped("  ", "    ", &say(msg!(status_tracking, checks))));
+    }
     if group.stopped_by_hand {
         text.push_str(&wrapped("  ", "  ", &say(msg!(status_stopped_by_hand, group = name))));
     }

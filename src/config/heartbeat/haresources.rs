@@ -228,6 +228,8 @@ fn read_group(
         failback: hacf.failback.unwrap_or(Failback::Auto),
         resources,
         needs: Vec::new(),
+        tracks: Vec::new(),
+        notify: Vec::new(),
         objective: None,
     })
 }

@@ -9,13 +9,16 @@ use std::time::Duration;
 use toml::de::DeValue;
 
 /// The check types other than service banners, each with its specific keys.
-const KINDS: [(&str, &[&str]); 6] = [
+const KINDS: [(&str, &[&str]); 9] = [
     ("http", HTTP_KEYS),
     ("https", HTTP_KEYS),
     ("icmp", &[]),
     ("dns", &["name", "answer", "matches"]),
     ("exec", &["user", "strict"]),
     ("tcp", &["send", "matches"]),
+    ("process", &["matches"]),
+    ("interface", &[]),
+    ("file", &[]),
 ];
 const HTTP_KEYS: &[&str] =
     &["status", "contains", "verify", "matches", "host", "head", "follow_redirects"];
@@ -27,6 +30,7 @@ enum CheckSubject {
     Resource,
     Watch,
     RealServer,
+    Track,
 }
 
 /// The checks of a resource.
@@ -60,6 +64,11 @@ pub(super) fn of_watch(table: &TomlTable, report: &mut Diagnostics) -> Option<Ch
     read_one(&table.table("check", "a check", report)?, CheckSubject::Watch, report)
 }
 
+/// A tracked check of a group.
+pub(super) fn of_track(table: &TomlTable, report: &mut Diagnostics) -> Option<Check> {
+    read_one(table, CheckSubject::Track, report)
+}
+
 fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) -> Option<Check> {
     let services = Protocol::ALL.into_iter().filter(|it| *it != Protocol::Tcp).map(Protocol::word);
     let kinds: Vec<&str> = KINDS.iter().map(|(key, _)| *key).chain(services).collect();
@@ -69,7 +78,10 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
             own.push(key);
         }
     }
-    let known: Vec<&str> = kinds.iter().chain(&own).chain(&TIMES).copied().collect();
+    let mut known: Vec<&str> = kinds.iter().chain(&own).chain(&TIMES).copied().collect();
+    if subject == CheckSubject::Track {
+        known.extend(super::tracking::TRACK_KEYS);
+    }
     table.only(&known, report);
     let found: Vec<&str> = kinds.into_iter().filter(|key| table.has(key)).collect();
     let [kind] = found[..] else {
@@ -90,9 +102,10 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
     let question = question(table, kind, subject, report)?;
     let mut check = match subject {
         CheckSubject::RealServer => server_check(question),
+        CheckSubject::Track => crate::tracking::default_check(question),
         CheckSubject::Resource | CheckSubject::Watch => Check::new(question),
     };
-    check.options = options(table, report);
+    check.options = options(table, check.options.strict, report);
     validate_options(&check, table, report);
     for (key, place) in [("every", &mut check.every), ("timeout", &mut check.timeout)] {
         let Some(span) = table.duration(key, report) else { continue };
@@ -115,11 +128,12 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
     Some(check)
 }
 
-fn options(table: &TomlTable, report: &mut Diagnostics) -> CheckOptions {
+fn options(table: &TomlTable, strict: bool, report: &mut Diagnostics) -> CheckOptions {
     let [matches, send, host] =
         ["matches", "send", "host"].map(|key| table.string(key, report).map(|it| it.value));
-    let [head, follow_redirects, strict] =
-        ["head", "follow_redirects", "strict"].map(|key| table.boolean(key, report) == Some(true));
+    let [head, follow_redirects] =
+        ["head", "follow_redirects"].map(|key| table.boolean(key, report) == Some(true));
+    let strict = table.boolean("strict", report).unwrap_or(strict);
     CheckOptions { matches, send, host, head, follow_redirects, strict }
 }
 
@@ -170,6 +184,28 @@ fn question(
             }
         }
         "icmp" => Question::Icmp { host: text("icmp", report)? },
+        "process" => {
+            let name = text("process", report)?;
+            if name.is_empty() || name.starts_with('/') {
+                let fix = "write the name as `ps -e` shows it, without a directory";
+                report.error(table.at(kind), "invalid process name", fix);
+            }
+            Question::Process(name)
+        }
+        "interface" => {
+            let name = text("interface", report)?;
+            if let Err(fix) = values::interface(&name) {
+                report.error(table.at(kind), format!("`{name}` is not a valid interface"), fix);
+            }
+            Question::Interface(name)
+        }
+        "file" => {
+            let path = text("file", report)?;
+            if !path.starts_with('/') {
+                report.error(table.at(kind), "`file` needs an absolute path", "start it with `/`");
+            }
+            Question::File(path)
+        }
         "dns" => {
             let (host, port) = place(&table.string("dns", report)?, Some(53), subject, report)?;
             let Some(name) = text("name", report) else {
@@ -236,7 +272,7 @@ fn place(
         None => (text, None),
     };
     if let Err(cure) = values::peer(host)
-        && !(subject != CheckSubject::Resource && host == EACH_HOST)
+        && !(matches!(subject, CheckSubject::Watch | CheckSubject::RealServer) && host == EACH_HOST)
     {
         report.error(written.at, format!("`{host}` is not a valid host"), cure);
         return None;

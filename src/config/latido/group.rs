@@ -5,7 +5,7 @@ use super::super::suggest::did_you_mean;
 use super::super::{AddressConfig, Failback, Monitoring, ResourceSpec, announcing, values};
 use super::announcing::RawAnnouncing;
 use super::table::{TomlTable, keys_of};
-use super::{checks, monitoring, resource_kinds};
+use super::{checks, monitoring, resource_kinds, tracking};
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -54,7 +54,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGro
     let cluster = cluster.map(|name| name.value).unwrap_or_default();
     let nodes = nodes.and_then(|table| table.strings("nodes", &mut Diagnostics::default()));
     let monitoring = monitoring::usual(document, report);
-    let mut groups = Vec::new();
+    let mut groups: Vec<RawGroup> = Vec::new();
     for table in document.tables("group", "[[group]]", report) {
         table.only(keys_of("[[group]]"), report);
         if !table.has("name") {
@@ -85,12 +85,16 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGro
             .into_iter()
             .filter_map(|resource| read_resource(&resource, &usual, report))
             .collect();
+        let all_nodes = nodes.as_deref().unwrap_or_default();
+        let tracked = groups.iter().map(|group| group.tracks.len()).sum();
         groups.push(RawGroup {
             name: name.unwrap_or(Located::new(String::new(), table.at)),
             prefer: prefer.into_iter().map(lower).collect(),
             failback,
             resources,
             needs: table.strings("needs", report).unwrap_or_default(),
+            tracks: tracking::tracks(&table, all_nodes, tracked, report),
+            notify: tracking::notify(&table, all_nodes, report),
             objective: objective(&table, report),
         });
     }
@@ -267,10 +271,7 @@ fn read_address(
         // The group's `neighbours` apply only to its IPv4 addresses.
         announcing.neighbours.clear();
     }
-    let virtual_mac = table
-        .boolean("virtual_mac", report)
-        .filter(|wanted| *wanted)
-        .map(|_| announcing::virtual_mac(usual.cluster, usual.group, address));
+    let virtual_mac = virtual_mac(table, usual, address, report);
     Some(ResourceSpec::Address(AddressConfig {
         address,
         prefix,
@@ -281,6 +282,25 @@ fn read_address(
         virtual_mac,
         spare: false,
     }))
+}
+
+/// `true` for a generated MAC address, or the address itself.
+fn virtual_mac(
+    table: &TomlTable,
+    usual: &GroupDefaults<'_>,
+    address: IpAddr,
+    report: &mut Diagnostics,
+) -> Option<[u8; 6]> {
+    let Some(text) = table.value("virtual_mac")?.value.as_str() else {
+        let generated = || announcing::virtual_mac(usual.cluster, usual.group, address);
+        return table.boolean("virtual_mac", report)?.then(generated);
+    };
+    let mac = text.parse().ok().map(crate::Mac::octets);
+    if mac.is_none() {
+        let message = "`virtual_mac` must be true or false, or a unicast MAC address";
+        report.error(table.at("virtual_mac"), message, "for example \"00:00:5e:00:01:33\"");
+    }
+    mac
 }
 
 fn read_service(table: &TomlTable, report: &mut Diagnostics) -> Option<ResourceSpec> {

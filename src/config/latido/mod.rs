@@ -18,6 +18,7 @@ mod resource_kinds;
 mod sync;
 mod syntax;
 mod table;
+mod tracking;
 mod uplink;
 mod watchdog;
 mod web;

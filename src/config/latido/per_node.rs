@@ -30,7 +30,7 @@ fn local_keys(name: &str, table: &DeTable<'_>) -> &'static str {
         "ipvs" => "sync",
         "page" => "listen certificate key users",
         "watchdog" | "panel" | "health" | "self_fence" | "hooks" | "program" | "environment"
-        | "metrics" | "log" => "*",
+        | "metrics" | "log" | "group.track" | "group.notify" => "*",
         _ => "",
     }
 }
@@ -55,6 +55,8 @@ fn walk<'i>(
         let inner = match (name, key) {
             ("", _) => key,
             ("group", "resources") => "group.resources",
+            ("group", "track") => "group.track",
+            ("group", "notify") => "group.notify",
             _ => continue,
         };
         let items = match value.get_mut() {

@@ -102,6 +102,11 @@ pub(in super::super) fn parse_route(text: &str) -> Result<Route, (String, String
         "for example \"default via 192.168.1.1 dev eth0\" or \"10.8.0.0/24 via 10.0.0.2\"";
     let wrong = |message: String| (message, CURE.to_owned());
     let mut words = text.split_whitespace();
+    let drops = words
+        .clone()
+        .next()
+        .and_then(latido_platform::netlink::DropRoute::from_word)
+        .inspect(|_| _ = words.next());
     let to = match words.next() {
         None => return Err(wrong("this route has no destination".into())),
         Some("default") => None,
@@ -119,7 +124,7 @@ pub(in super::super) fn parse_route(text: &str) -> Result<Route, (String, String
             Some((address, bits))
         }
     };
-    let mut route = Route { to, via: None, dev: None, metric: None, src: None, table: None };
+    let mut route = Route { to, via: None, dev: None, metric: None, src: None, table: None, drops };
     while let Some(word) = words.next() {
         let Some(value) = words.next() else {
             return Err(wrong(format!("`{word}` needs a value")));
@@ -141,10 +146,11 @@ pub(in super::super) fn parse_route(text: &str) -> Result<Route, (String, String
             other => return Err(wrong(format!("unknown route option `{other}`"))),
         }
     }
-    if route.via.is_none() && route.dev.is_none() {
-        return Err(wrong("this route has neither a gateway nor an interface".into()));
+    match (route.via.is_some() || route.dev.is_some(), drops) {
+        (false, None) => Err(wrong("this route has neither a gateway nor an interface".into())),
+        (true, Some(_)) => Err(wrong("a route that drops packets takes no `via` or `dev`".into())),
+        _ => Ok(route),
     }
-    Ok(route)
 }
 
 /// `{ ocf = "heartbeat:Filesystem", device = "…", directory = "…" }`: any key that is not in

@@ -46,6 +46,8 @@ const KEYS: [(&str, &[&str]); 25] = [
             "prefer",
             "failback",
             "needs",
+            "track",
+            "notify",
             "resources",
             "reannounce",
             "announce_check",

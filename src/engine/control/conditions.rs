@@ -49,6 +49,9 @@ struct ConditionTable {
     conditions: BTreeMap<String, ConditionEntry>,
     /// Maintenance: until when; the last moment there is, if nobody has said.
     maintained: Option<u64>,
+    /// The conditions that hold results of tracked checks, each with what is checked.
+    #[serde(default)]
+    tracked: Vec<(String, String)>,
     #[serde(skip)]
     changes: u64,
 }
@@ -105,6 +108,22 @@ impl Conditions {
         }
     }
 
+    /// Sets the tracked checks. Discards the results of those that have changed, or `all` results.
+    pub(crate) fn track(&self, tracked: Vec<(String, String)>, all: bool) {
+        let mut table = self.lock();
+        for old in std::mem::replace(&mut table.tracked, tracked) {
+            if all || !table.tracked.contains(&old) {
+                table.conditions.remove(&old.0);
+                table.changes += 1;
+            }
+        }
+    }
+
+    /// `None`: it was never set.
+    pub(crate) fn is_bad(&self, name: &str) -> Option<bool> {
+        self.lock().conditions.get(name).map(|entry| entry.bad)
+    }
+
     /// Whether nothing that is needed is bad. What nobody tells any more moves nothing: it counts
     /// as it was told last.
     pub fn suit(&self, needs: &[String]) -> bool {
@@ -140,6 +159,7 @@ impl Conditions {
                 }),
                 since_s: told.map_or(0, |told| now.micros().saturating_sub(told.since) / 1_000_000),
                 needed_by: by.map(|(group, _)| group.clone()).collect(),
+                required: None,
             }
         };
         names.into_iter().map(report).collect()

@@ -4,10 +4,19 @@ use latido_core::limits::LINKS_MAX;
 use latido_messages::Message;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+/// The lifetime of a brief defect, and limits for their number and length.
+const BRIEF: Duration = Duration::from_secs(3);
+const BRIEF_MAX: usize = 16;
+const BRIEF_CHARACTERS: usize = 1000;
 
 /// What cannot be written or used now, in words, each with its cure. Not the engine's thread's.
 #[derive(Clone, Debug, Default)]
-pub struct Defects(Arc<Mutex<BTreeMap<&'static str, Defect>>>);
+pub struct Defects(Arc<Mutex<BTreeMap<&'static str, Defect>>>, Arc<Mutex<BriefDefects>>);
+
+/// Defects that a companion repeats every second while they last, each with its expiry.
+type BriefDefects = Vec<(Message, Instant)>;
 
 #[derive(Debug, PartialEq, Eq)]
 struct Defect {
@@ -27,6 +36,23 @@ impl Defects {
         self.put(what, Defect { why: why.into(), blocks: true })
     }
 
+    /// Adds a defect that expires unless it is repeated.
+    pub(super) fn add_briefly(&self, why: Message) {
+        let (why, expires, mut all) =
+            (why.one_line(BRIEF_CHARACTERS), Instant::now() + BRIEF, self.brief());
+        if let Some(known) = all.iter_mut().find(|known| known.0 == why) {
+            known.1 = expires;
+        } else if all.len() < BRIEF_MAX {
+            all.push((why, expires));
+        }
+    }
+
+    fn brief(&self) -> MutexGuard<'_, BriefDefects> {
+        let mut all = self.1.lock().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|(_, expires)| *expires > Instant::now());
+        all
+    }
+
     /// `what` works.
     pub fn remove(&self, what: &'static str) {
         self.lock().remove(what);
@@ -44,8 +70,9 @@ impl Defects {
 
     /// Those that block, or the others.
     pub(super) fn messages(&self, blocks: bool) -> Vec<Message> {
-        let defects = self.lock();
-        defects.values().filter(|it| it.blocks == blocks).map(|it| it.why.clone()).collect()
+        let (defects, brief) = (self.lock(), self.brief());
+        let lasting = defects.values().filter(|it| it.blocks == blocks).map(|it| &it.why);
+        lasting.chain(brief.iter().filter(|_| !blocks).map(|it| &it.0)).cloned().collect()
     }
 
     fn put(&self, what: &'static str, defect: Defect) -> bool {

@@ -30,6 +30,13 @@ pub(super) fn answer(request: &ControlRequest, facts: &Facts) -> Option<DirectAn
         Order::Drain | Order::Enable | Order::ServerChecked => {
             crate::balance::command(request, facts).map(|reply| (reply, None))
         }
+        Order::Tracked => Ok((crate::tracking::take_result(request, facts), None)),
+        Order::CheckWarning => {
+            facts
+                .defects
+                .add_briefly(request.messages.get(request.why.as_deref().unwrap_or_default()));
+            Ok((ControlReply::done(None), None))
+        }
         _ => return None,
     })
 }
@@ -63,6 +70,7 @@ pub(super) fn list(order: Order, facts: &Facts) -> ChecksReport {
     ChecksReport {
         ok: true,
         balance,
+        tracked: if order == Order::AllChecks { crate::tracking::tasks(facts) } else { Vec::new() },
         checks: checks::current(&facts.checks, &facts.resource_board),
     }
 }
@@ -81,7 +89,7 @@ fn condition(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Co
     let name =
         request.name.as_deref().ok_or_else(|| ControlReply::no("a name is required", SAMPLE))?;
     let own = ["health", "failfast"].contains(&name) || name.starts_with("drbd:");
-    if own || facts.told.has(name) {
+    if own || facts.told.has(name) || facts.tracked_as(name).is_some() {
         let why = format!("{name} is set by Latido itself");
         return Err(ControlReply::no(why, "choose another name and add it to the groups' `needs`"));
     }
@@ -210,5 +218,8 @@ pub(super) fn conditions(
     let mut all = facts.conditions.report_with(&facts.needs, clock::now(), messages);
     // Already reported as `unfit`.
     all.retain(|condition| condition.name != "health");
+    for condition in &mut all {
+        condition.required = facts.tracked_as(&condition.name).map(|it| it.is_required());
+    }
     all
 }

@@ -76,6 +76,8 @@ pub struct Facts {
     pub conditions: Conditions,
     /// The groups, and the conditions that each needs.
     pub needs: Vec<(String, Vec<String>)>,
+    /// The tracked checks of this node.
+    pub tracked: Vec<latido_config::TrackedCheck>,
     /// What is known of each resource here.
     pub resource_board: resource::ResourceTable,
     /// What would make a takeover fail here.
@@ -161,6 +163,11 @@ pub fn takeovers(config: &NodeConfig, silencer: Silencer) -> Vec<std::time::Dura
 }
 
 impl Facts {
+    /// The tracked check that sets this condition.
+    pub(crate) fn tracked_as(&self, condition: &str) -> Option<&latido_config::TrackedCheck> {
+        self.tracked.iter().find(|check| check.condition == condition)
+    }
+
     /// What a configuration says. `silencer`: by what the leases are counted here.
     pub fn of(
         config: &NodeConfig,
@@ -222,6 +229,7 @@ impl Facts {
             watchdog: watchdog::WatchdogStatus::default(),
             unfit: Unfit::default(),
             conditions: Conditions::default(),
+            tracked: Vec::new(),
             needs: config.groups.iter().map(|it| (it.name.clone(), it.conditions())).collect(),
             resource_board: resource::ResourceTable::default(),
             obstacles: Default::default(),

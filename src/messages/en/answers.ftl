@@ -50,4 +50,5 @@ answer-cannot-run-as = cannot run { $program } as { $user }: { $error }
 answer-exit = exit code { $code }
 answer-exit-warning = exit code 1: warning, treated as success
 answer-with-exit = { $said } ({ $exit })
+answer-warning = { $answer }
 answer-killed = killed by signal { $signal }

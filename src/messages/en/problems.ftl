@@ -43,8 +43,8 @@ problem-group-silent-owner = { $group } is not running on any connected node; { 
 problem-group-no-standby = No other node could take over { $group }: { $nodes } { $nodes ->
         [one] reports that it
        *[other] report that they
-    } cannot run it. Usually a start has failed there, or an interface for its addresses is missing or without
-    carrier: see `latido status` on { $nodes }.
+    } cannot run it. Usually a start or a tracked check has failed there, or an interface for its addresses is
+    missing or without carrier: see `latido status` on { $nodes }.
 problem-group-left-over = { $group } { $owner ->
         [none] may still be partly running on { $node }
        *[other] may be running on both { $node } and { $owner }

@@ -50,4 +50,5 @@ answer-cannot-run-as = { $program } no se puede ejecutar como { $user }: { $erro
 answer-exit = código de salida { $code }
 answer-exit-warning = código de salida 1: una advertencia, que se da por buena
 answer-with-exit = { $said } ({ $exit })
+answer-warning = { $answer }
 answer-killed = terminó por la señal { $signal }

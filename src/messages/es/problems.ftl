@@ -44,8 +44,8 @@ problem-group-silent-owner = { $group } no se ejecuta en ningún nodo conectado;
 problem-group-no-standby = Ningún otro nodo podría hacerse cargo de { $group }: { $nodes } { $nodes ->
         [one] indica que no puede
        *[other] indican que no pueden
-    } ejecutarlo. Casi siempre ha fallado allí un arranque, o una interfaz de sus direcciones falta o no tiene
-    portadora: `latido status` en { $nodes } lo muestra.
+    } ejecutarlo. Casi siempre ha fallado allí un arranque o una comprobación de seguimiento, o una interfaz de
+    sus direcciones falta o no tiene portadora: `latido status` en { $nodes } lo muestra.
 problem-group-left-over = { $group } { $owner ->
         [none] puede seguir funcionando en parte en { $node }
        *[other] puede estar ejecutándose a la vez en { $node } y en { $owner }

@@ -50,6 +50,7 @@ pub(super) fn follow(watcher: &Arc<Watcher>) {
         }
         conditions = present;
         watcher.note_certificates();
+        latido_checks::report_warnings(&watcher.engine);
         watcher.wait(SECOND, |board, _| board.ending);
     }
 }

@@ -3,6 +3,8 @@
 //! A small separate process, the runner, reads events from a pipe and runs the program for each in
 //! order. It survives an engine restart or crash until all events are delivered. A program that
 //! hangs or fails delays only the events after it.
+//!
+//! The groups' notify programs have a runner of their own: `notify_programs.rs`.
 use super::Notice;
 use super::record::EventNames;
 use super::text::LogMessage;
@@ -24,6 +26,9 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// Time between SIGTERM and SIGKILL.
 const GRACE: Duration = Duration::from_secs(1);
+/// How long a clean shutdown waits for hooks, and for notify programs, which may stop services.
+const LAST_HOOKS: Duration = Duration::from_secs(5);
+const LAST_NOTIFY_CALLS: Duration = Duration::from_secs(60);
 /// Maximum bytes of runner output per read.
 const READ_MAX: usize = 4096;
 
@@ -44,6 +49,9 @@ pub struct HookSettings {
     pub lock: PathBuf,
     /// This node's name.
     pub node: String,
+    /// If there are any, the runner makes these calls instead of running `program`.
+    #[serde(default)]
+    pub notify: Vec<super::NotifyCall>,
 }
 
 /// An event, as the program finds it on its standard input.
@@ -148,6 +156,8 @@ pub(super) struct HookSender {
     caller: Option<HookProcess>,
     /// Consecutive events dropped because the pipe was full.
     lost: u32,
+    /// The last line about each group's role, which a new runner gets first.
+    roles: [String; latido_core::limits::GROUPS_MAX],
 }
 
 /// The runner process.
@@ -161,7 +171,7 @@ struct HookProcess {
 
 impl HookSender {
     pub(super) fn new(calls: HookSettings) -> HookSender {
-        HookSender { calls, caller: None, lost: 0 }
+        HookSender { calls, caller: None, lost: 0, roles: Default::default() }
     }
 
     /// Starts the runner if needed. Returns any error, for the log.
@@ -172,7 +182,7 @@ impl HookSender {
     fn caller(&mut self) -> Result<&HookProcess, String> {
         let caller = match self.caller.take() {
             Some(caller) => caller,
-            None => HookProcess::start(&self.calls)
+            None => HookProcess::start(&self.calls, &self.roles.concat())
                 .map_err(|error| format!("hooks: cannot start the runner process: {error}"))?,
         };
         Ok(self.caller.insert(caller))
@@ -188,6 +198,16 @@ impl HookSender {
         names: &Names,
         sentence: &LogMessage,
     ) -> Result<(), String> {
+        if !self.calls.notify.is_empty() {
+            let Notice::Role(group, role) = notice else { return Ok(()) };
+            let line = [role.word(), " ", names.group(group), "\n"].concat();
+            let sent = self.caller().map(|caller| caller.send(line.as_bytes()));
+            self.roles[group.index()] = line;
+            if sent?.is_err() {
+                self.caller = None;
+            }
+            return Ok(());
+        }
         let Notice::Core(event) = notice else { return Ok(()) };
         let Some(told) = told(event, names, &self.calls.node, sentence) else { return Ok(()) };
         let events = &self.calls.events;
@@ -242,8 +262,9 @@ impl HookSender {
         }
     }
 
-    /// Closes the queue and waits up to `limit` for it to drain. Runner output goes to `say`.
-    pub(super) fn finish(mut self, limit: Duration, say: impl Fn(&str)) {
+    /// Closes the queue and waits a while for it to drain. Runner output goes to `say`.
+    pub(super) fn finish(mut self, say: impl Fn(&str)) {
+        let limit = if self.calls.notify.is_empty() { LAST_HOOKS } else { LAST_NOTIFY_CALLS };
         if let Some(caller) = &mut self.caller {
             caller.events = None;
         }
@@ -261,7 +282,7 @@ impl HookSender {
 }
 
 impl HookProcess {
-    fn start(calls: &HookSettings) -> std::io::Result<HookProcess> {
+    fn start(calls: &HookSettings, lines: &str) -> std::io::Result<HookProcess> {
         let (input, events) = pipe_with(PipeFlags::CLOEXEC)?;
         let (words, output) = pipe_with(PipeFlags::CLOEXEC)?;
         // Not the path: a package upgrade may have replaced the file.
@@ -270,6 +291,7 @@ impl HookProcess {
         let process = spawn_to_stay(command, input, output)?;
         let mut first = serde_json::to_vec(calls)?;
         first.push(b'\n');
+        first.extend(lines.as_bytes());
         let mut rest = &first[..];
         while !rest.is_empty() {
             let written = rustix::io::retry_on_intr(|| rustix::io::write(&events, rest))?;
@@ -295,10 +317,13 @@ pub fn call() {
     let mut lines = std::io::stdin().lock().lines().map_while(Result::ok);
     let calls =
         lines.next().and_then(|line| serde_json::from_slice::<HookSettings>(line.as_bytes()).ok());
-    let Some(calls) = calls.filter(|calls| !calls.program.is_empty()) else { return };
+    let Some(calls) = calls else { return };
     // Wait for the previous runner to exit. Without the lock file they run concurrently.
     let lock = std::fs::File::create(&calls.lock);
     let _ = lock.as_ref().map(|file| flock(file, FlockOperation::LockExclusive));
+    if calls.program.is_empty() {
+        return super::notify_programs::serve(calls, &mut lines);
+    }
     for line in lines {
         let told: HookEvent = serde_json::from_slice(line.as_bytes()).unwrap_or_default();
         if let Err(why) = call_once(&calls, &told) {
@@ -315,11 +340,20 @@ fn call_once(calls: &HookSettings, told: &HookEvent) -> Result<(), String> {
     let mut command = user_program::command(program);
     command.args(&calls.program[1..]).envs(calls.environment.iter().cloned());
     command.envs(told.variables());
-    let (mut child, pipe) =
+    let started =
         spawn_told(command, &told.line()).map_err(|error| format!("cannot start: {error}"))?;
-    let mut output = ScriptOutput::new(pipe, "hooks", program.clone(), log::Level::Debug);
-    let Some(ended) = child.run_until(Instant::now() + calls.timeout, GRACE, &mut output) else {
-        let limit = latido_config::format_duration(calls.timeout);
+    await_exit(started, program, calls.timeout)
+}
+
+/// Waits for a program, and kills it after `timeout`. An error includes its last line of output.
+pub(super) fn await_exit(
+    (mut child, pipe): (Child, OwnedFd),
+    program: &str,
+    timeout: Duration,
+) -> Result<(), String> {
+    let mut output = ScriptOutput::new(pipe, "hooks", program.to_owned(), log::Level::Debug);
+    let Some(ended) = child.run_until(Instant::now() + timeout, GRACE, &mut output) else {
+        let limit = latido_config::format_duration(timeout);
         return Err(format!("timed out after {limit} and was killed"));
     };
     output.finish();

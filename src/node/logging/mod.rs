@@ -11,6 +11,7 @@ mod hooks;
 mod keys;
 mod limit;
 mod nodes;
+mod notify_programs;
 mod record;
 mod sink;
 pub mod systemd;
@@ -22,6 +23,7 @@ pub(crate) use event_log::{log_about, log_node_event};
 pub use heartbeat::{daemon as heartbeat_line, link_word};
 pub use hooks::{HookSettings, call};
 pub use keys::{origin, other_cluster};
+pub use notify_programs::NotifyCall;
 pub use sink::{LogSettings, stderr};
 pub use sink::{ago, short_date, stamp_at};
 pub use text::{LogMessage, event};
@@ -49,4 +51,6 @@ pub enum Notice {
     CannotRemember(i32),
     /// The engine was asked to end by a signal.
     AskedToEnd,
+    /// This node's role in a group that has notify programs.
+    Role(latido_core::id::GroupId, latido_core::tracking::GroupRole),
 }

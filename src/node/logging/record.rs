@@ -93,6 +93,7 @@ impl RecordBuilder {
                 });
             }
             Notice::Core(event) => event,
+            Notice::Role(..) => return None,
             Notice::AskedToEnd => return Some(Record::saying("ending", level, &sentence.says())),
             _ => return None,
         };
@@ -212,6 +213,7 @@ fn stop_word(reason: StopReason) -> Option<&'static str> {
         StopReason::Failing => "failing",
         StopReason::Unsuited => "unsuited",
         StopReason::BetterFiles(_) => "better-files",
+        StopReason::Tracking => "tracking",
         StopReason::Leftover | StopReason::Again => return None,
     })
 }

@@ -127,6 +127,9 @@ pub(super) fn notice(notice: Notice, names: &Names) -> LogMessage {
             (Level::Error, msg!(event_runtime_dir_error, error))
         }
         Notice::AskedToEnd => (Level::Notice, msg!(event_asked_to_end)),
+        Notice::Role(id, role) => {
+            (Level::Info, msg!(event_group_role, group = names.group(id), role = role.word()))
+        }
     })
 }
 
@@ -146,6 +149,7 @@ pub(super) fn source(notice: Notice) -> u64 {
         Notice::Overslept(_)
         | Notice::SupervisorGone
         | Notice::CannotRemember(_)
+        | Notice::Role(..)
         | Notice::AskedToEnd => {}
     }
     // The highest bit is reserved for other log lines.

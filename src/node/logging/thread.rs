@@ -29,8 +29,6 @@ const RECORDS: usize = 256;
 const KEPT: usize = 64;
 /// Interval between warnings about an unwritable log file.
 const TELL_APART: std::time::Duration = std::time::Duration::from_secs(3600);
-/// How long a clean shutdown waits for hooks; nothing depends on this daemon by then.
-const LAST_CALLS: std::time::Duration = std::time::Duration::from_secs(5);
 /// Longest text of one record, in characters: a script may print anything.
 const TEXT_MAX: usize = 512;
 
@@ -91,10 +89,16 @@ pub struct NoticeSender {
 impl NoticeSender {
     /// Logs what happened at `now`. Dropped notices are counted.
     pub fn tell(&mut self, now: Instant, notice: Notice) {
-        if self.queue.enqueue((now, notice)).is_err() {
+        if !self.offer(now, notice) {
             self.shared.lost.fetch_add(1, Ordering::Relaxed);
         }
+    }
+
+    /// The same for a caller that tries again. Returns false if the queue is full.
+    pub fn offer(&mut self, now: Instant, notice: Notice) -> bool {
+        let queued = self.queue.enqueue((now, notice)).is_ok();
         self.shared.ring();
+        queued
     }
 }
 
@@ -154,9 +158,9 @@ impl Logger {
         self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Enables hooks.
+    /// Enables hooks or notify programs.
     pub fn call(&self, calls: HookSettings) {
-        *self.shared.hooks() = Some(HookSender::new(calls));
+        self.shared.hooks().push(HookSender::new(calls));
         self.shared.ring();
     }
 
@@ -199,10 +203,10 @@ impl Logger {
         if let Some(journal) = self.journal() {
             journal.finish(std::time::Duration::from_secs(1));
         }
-        if self.shared.orderly.load(Ordering::Acquire)
-            && let Some(hooks) = self.shared.hooks().take()
-        {
-            hooks.finish(LAST_CALLS, |text| super::stderr(Level::Warning, text));
+        if self.shared.orderly.load(Ordering::Acquire) {
+            for hooks in self.shared.hooks().drain(..) {
+                hooks.finish(|text| super::stderr(Level::Warning, text));
+            }
         }
     }
 
@@ -275,7 +279,7 @@ struct LoggerShared {
     history: History,
     /// The current log file error, if any.
     trouble: Mutex<Option<Message>>,
-    hooks: Mutex<Option<HookSender>>,
+    hooks: Mutex<Vec<HookSender>>,
     journal: OnceLock<Journal>,
 }
 
@@ -285,7 +289,7 @@ impl LoggerShared {
         let _ = rustix::io::write(&self.bell, &1u64.to_ne_bytes());
     }
 
-    fn hooks(&self) -> MutexGuard<'_, Option<HookSender>> {
+    fn hooks(&self) -> MutexGuard<'_, Vec<HookSender>> {
         self.hooks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -369,9 +373,8 @@ impl LogWriter {
             // Wake up to report suppressed lines even if nothing else happens.
             let waits = self.chronicle.as_ref().is_some_and(HeartbeatLog::waits);
             let patience = Timespec { tv_sec: if waits { 1 } else { 5 }, tv_nsec: 0 };
-            let words = self.shared.hooks().as_ref().and_then(HookSender::words);
-            let fds = [Some(self.shared.bell.as_fd()), words.as_ref().map(|words| words.as_fd())];
-            let fds = fds.into_iter().flatten();
+            let words: Vec<_> = self.shared.hooks().iter().filter_map(HookSender::words).collect();
+            let fds = words.iter().map(|words| words.as_fd()).chain([self.shared.bell.as_fd()]);
             let mut fds: Vec<_> =
                 fds.map(|fd| PollFd::from_borrowed_fd(fd, PollFlags::IN)).collect();
             let _ = poll(&mut fds, Some(&patience));
@@ -437,13 +440,13 @@ impl LogWriter {
     }
 
     /// Runs a hook operation and logs its errors.
-    fn call_hooks<I: IntoIterator<Item = String>>(
-        &mut self,
-        work: impl FnOnce(&mut HookSender) -> I,
-    ) {
-        let complaints = self.shared.hooks().as_mut().map(work);
-        for complaint in complaints.into_iter().flatten() {
-            self.put(Level::Warning, kin(&complaint), &complaint, uptime());
+    fn call_hooks<I: IntoIterator<Item = String>>(&mut self, work: impl Fn(&mut HookSender) -> I) {
+        let mut complaints = Vec::new();
+        self.shared.hooks().iter_mut().for_each(|hooks| complaints.extend(work(hooks)));
+        for complaint in complaints {
+            if self.put(Level::Warning, kin(&complaint), &complaint, uptime()) {
+                self.keep(Level::Warning, complaint.into(), None);
+            }
         }
     }
 

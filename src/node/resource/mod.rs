@@ -53,6 +53,7 @@ pub use leftover::{Leftovers, is_same};
 pub use native::act;
 pub use ocf::described;
 pub use orders::Orders;
+pub(crate) use output_reader::OutputReader;
 pub use output_reader::read_on;
 pub use pacemaker::{CrmView, answer};
 pub use partial_change::{GroupChange, GroupChanger};

@@ -18,7 +18,7 @@ use std::process::Command;
 const FILE_MAX: u64 = 64 << 10;
 
 /// A reader that has been started, and reads only when this was dropped, in whatever way.
-pub(super) struct OutputReader {
+pub(crate) struct OutputReader {
     process: Child,
     /// The reader begins when this is closed.
     _turn: OwnedFd,
@@ -29,7 +29,7 @@ impl OutputReader {
     ///
     /// # Errors
     /// No process or no descriptor is to be had.
-    pub(super) fn appoint(
+    pub(crate) fn appoint(
         dir: &Path,
         (group, resource): (&str, &str),
         pipe: &OwnedFd,
@@ -43,7 +43,7 @@ impl OutputReader {
     }
 
     /// Lets it read from now on.
-    pub(super) fn take_over(self) -> Child {
+    pub(crate) fn take_over(self) -> Child {
         self.process
     }
 }

@@ -46,8 +46,9 @@ pub(super) fn stop(it: &Route) -> NativeResult {
     // The route was removed with its interface.
     let Ok(wanted) = build(&mut socket, it) else { return Ok(()) };
     let routes = socket.routes(is_ipv4(it)).map_err(kernel_error)?;
-    // Keep an identical route that Latido did not add.
-    for route in routes.iter().filter(|route| is_it(route, &wanted) && route.is_ours()) {
+    // Keep an identical route that Latido did not add or adopt.
+    let is_ours = |route: &TableRoute| route.is_ours() || route.is_from_keepalived();
+    for route in routes.iter().filter(|route| is_it(route, &wanted) && is_ours(route)) {
         if socket.delete_route(route).map_err(kernel_error)? {
             println!("{}: removed", it.text());
         }
@@ -103,6 +104,7 @@ fn build(socket: &mut NetlinkSocket, it: &Route) -> Result<TableRoute, Message> 
         route.set_index(link.index);
     }
     it.via.into_iter().for_each(|via| route.set_gateway(via));
+    it.drops.into_iter().for_each(|drops| route.set_drops(drops));
     route.set_source(it.src);
     it.metric.into_iter().for_each(|metric| route.set_metric(metric));
     it.table.into_iter().for_each(|table| route.set_table(table));
@@ -141,6 +143,7 @@ fn is_it(route: &TableRoute, wanted: &TableRoute) -> bool {
         && route.metric() == AFTER_DHCP;
     (is_beside(route, wanted) || has_left_room)
         && !route.is_source_copy()
+        && route.has_type_of(wanted)
         && route.gateway() == wanted.gateway()
         && (wanted.index().is_none() || route.index() == wanted.index())
         && (wanted.source().is_none() || route.source() == wanted.source())

@@ -391,7 +391,7 @@ impl Worker {
             }
         }
         if let Some(mac) = wanted.virtual_mac
-            && let Err(why) = virtual_mac::remove(&mut self.socket, mac)
+            && let Err(why) = virtual_mac::remove_unused(&mut self.socket, mac)
         {
             failure.get_or_insert(why);
         }
@@ -479,7 +479,7 @@ impl Worker {
         if there.is_empty() {
             // A crash may have left its interface, which must not receive another node's traffic.
             if let Some(mac) = wanted.virtual_mac
-                && virtual_mac::remove(&mut self.socket, mac)?
+                && virtual_mac::remove_unused(&mut self.socket, mac)?
             {
                 info!(target: "resource", "{label}: removed a leftover virtual MAC");
             }
@@ -509,8 +509,8 @@ impl Worker {
 fn remove(socket: &mut NetlinkSocket, place: &IfAddress) -> Result<bool, Message> {
     let link = socket.link_by_index(place.index).map_err(kernel_error)?;
     let removed = socket.delete_address(place).map_err(kernel_error)?;
-    if let Some(link) = link.filter(virtual_mac::is_ours) {
-        virtual_mac::remove_link(socket, &link)?;
+    if let Some(mac) = link.filter(virtual_mac::is_ours).and_then(|link| link.mac) {
+        virtual_mac::remove_unused(socket, mac)?;
     }
     Ok(removed)
 }

@@ -23,7 +23,7 @@ pub use monitor::{IfName, NetChange, NetlinkMonitor};
 pub(crate) use nftables::{NftHook, NftRule, NftStep, Nftables};
 pub use route::KernelRoute;
 pub use rule::RoutingRule;
-pub use table::TableRoute;
+pub use table::{DropRoute, TableRoute};
 
 use codec::{NetlinkRequest, attributes, message, text, u32_at};
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};

@@ -23,6 +23,8 @@ const RTA_NH_ID: u16 = 30;
 pub(super) const RTPROT_LATIDO: u8 = 76;
 /// The protocol number for a copy of a default route with a different source address.
 const RTPROT_SOURCE: u8 = 77;
+/// The protocol numbers of keepalived's routes, since and before its version 2.1.
+const RTPROT_KEEPALIVED: [u8; 2] = [18, 112];
 /// A route that the kernel has cloned for one destination.
 const RTM_F_CLONED: u32 = 0x200;
 /// The only route flag that may be written back; the others report status.
@@ -31,6 +33,36 @@ const RTNH_F_ONLINK: u8 = 4;
 const CACHEINFO_EXPIRES: usize = 8;
 /// The kernel's default metric for IPv6 routes.
 const IPV6_METRIC: u32 = 1024;
+
+/// The types of routes that drop packets: ip-route(8).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[repr(u8)]
+pub enum DropRoute {
+    /// Silently.
+    Blackhole = libc::RTN_BLACKHOLE,
+    /// With the ICMP error "host unreachable".
+    Unreachable = libc::RTN_UNREACHABLE,
+    /// With the ICMP error "administratively prohibited".
+    Prohibit = libc::RTN_PROHIBIT,
+}
+
+impl DropRoute {
+    /// Its name in `ip route`.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Blackhole => "blackhole",
+            Self::Unreachable => "unreachable",
+            Self::Prohibit => "prohibit",
+        }
+    }
+
+    /// The type with this name.
+    pub fn from_word(word: &str) -> Option<DropRoute> {
+        [Self::Blackhole, Self::Unreachable, Self::Prohibit]
+            .into_iter()
+            .find(|it| it.word() == word)
+    }
+}
 
 /// A routing table entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,6 +102,21 @@ impl TableRoute {
     /// Whether it was created by [`TableRoute::new`] rather than by the system.
     pub fn is_ours(&self) -> bool {
         self.header[5] == RTPROT_LATIDO
+    }
+
+    /// Whether keepalived added it.
+    pub fn is_from_keepalived(&self) -> bool {
+        RTPROT_KEEPALIVED.contains(&self.header[5])
+    }
+
+    /// Makes it drop packets.
+    pub fn set_drops(&mut self, drops: DropRoute) {
+        (self.header[6], self.header[7]) = (libc::RT_SCOPE_UNIVERSE, drops as u8);
+    }
+
+    /// Whether both forward packets, or drop them in the same way.
+    pub fn has_type_of(&self, other: &TableRoute) -> bool {
+        self.header[7] == other.header[7]
     }
 
     /// A copy marked as ours, for a table that has no other route to this destination.
@@ -228,7 +275,9 @@ impl TableRoute {
     fn parse(kind: u16, payload: &[u8]) -> Option<TableRoute> {
         let mut header: [u8; RTMSG] = payload.get(..RTMSG)?.try_into().ok()?;
         let flags = u32_at(&header, 8)?;
-        let is_known = header[7] == libc::RTN_UNICAST || header[5] == RTPROT_LATIDO;
+        let is_known = header[7] == libc::RTN_UNICAST
+            || header[5] == RTPROT_LATIDO
+            || RTPROT_KEEPALIVED.contains(&header[5]);
         if kind != RTM_NEWROUTE || !is_known || flags & RTM_F_CLONED != 0 {
             return None;
         }

@@ -379,6 +379,7 @@ pub(super) fn logged_in() -> View {
     own.links[1].error = Some("eth1 has no carrier".into());
     own.nodes[0].links[1].state = LinkState::Down.into();
     let condition = |state: &str, why: &str| ConditionReport {
+        required: None,
         name: "uplink".into(),
         state: state.into(),
         why: why.into(),

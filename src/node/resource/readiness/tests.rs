@@ -10,6 +10,8 @@ fn found(kinds: Vec<ResourceSpec>) -> Vec<String> {
         failback: Failback::Manual,
         resources: kinds.into_iter().map(Resource::new).collect(),
         needs: Vec::new(),
+        tracks: Vec::new(),
+        notify: Vec::new(),
         objective: None,
     };
     let look = |how| obstacles(&group, std::slice::from_ref(&group), how);

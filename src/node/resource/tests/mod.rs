@@ -93,6 +93,8 @@ impl Lab {
             failback: Failback::Auto,
             resources,
             needs: Vec::new(),
+            tracks: Vec::new(),
+            notify: Vec::new(),
             objective: None,
         };
         let groups: Vec<GroupConfig> = groups.into_iter().map(group).collect();

@@ -318,7 +318,8 @@ fn to(text: &str) -> Route {
     let mut words = text.split(' ');
     let network = words.next().and_then(|network| network.split_once('/'));
     let to = network.map(|(network, bits)| (ip(network), bits.parse().expect("a number")));
-    let mut route = Route { to, via: None, dev: None, metric: None, src: None, table: None };
+    let mut route =
+        Route { to, via: None, dev: None, metric: None, src: None, table: None, drops: None };
     while let (Some(word), Some(value)) = (words.next(), words.next()) {
         match word {
             "via" => route.via = Some(ip(value)),

@@ -1,0 +1,52 @@
+//! The groups' tracked checks. They run on every node, each in its own thread.
+use crate::{CheckError, CheckResult, RiseFall};
+use latido_api::checks::TrackingTask;
+use latido_api::{Client, ControlRequest, Order};
+use latido_messages::msg;
+use latido_platform::thread::{self, lock};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+const STACK: usize = 128 << 10;
+/// A result that differs only in its text is reported at most this often.
+const REMIND: Duration = Duration::from_secs(10);
+
+/// The result of a tracked check. One that cannot run does not pass, even if inverted.
+pub fn tracked_result(result: CheckResult, invert: bool) -> CheckResult {
+    match result {
+        Ok(answer) if invert => Err(CheckError::Bad(msg!(answer_inverted, answer))),
+        Err(CheckError::Bad(answer)) if invert => Ok(msg!(answer_inverted, answer)),
+        other => other,
+    }
+}
+
+/// Runs a check until the process ends.
+pub(super) fn start(task: TrackingTask, client: Arc<Mutex<Client>>) -> std::io::Result<()> {
+    thread::start("track", STACK, move || run(&task, &client)).map(drop)
+}
+
+fn run(task: &TrackingTask, client: &Mutex<Client>) {
+    let (check, mut state) = (&task.check, RiseFall::default());
+    state.failed = task.failed == Some(true);
+    // The very first result counts at once.
+    let mut steps = task.failed.map_or((1, 1), |_| (check.rise, check.fall));
+    let mut reported = None;
+    loop {
+        let begun = Instant::now();
+        let result = tracked_result(crate::ask(check, None), task.invert);
+        state.count(result.is_ok(), std::mem::replace(&mut steps, (check.rise, check.fall)), false);
+        let (Ok(text) | Err(CheckError::Bad(text) | CheckError::NotAsked(text))) = result;
+        let is_known = reported.as_ref().is_some_and(|(failed, known, at)| {
+            *failed == state.failed && (*known == text || begun - *at < REMIND)
+        });
+        if !is_known && !state.is_contradicted() {
+            let mut request = ControlRequest::of(Order::Tracked);
+            request.name = Some(task.condition.clone());
+            request.state = Some(if state.failed { "bad" } else { "good" }.to_owned());
+            request.why = Some(request.messages.add(&text));
+            // The main thread notices a lost connection.
+            reported = lock(client).send(&request).ok().map(|_| (state.failed, text, begun));
+        }
+        std::thread::sleep(check.every.saturating_sub(begun.elapsed()));
+    }
+}

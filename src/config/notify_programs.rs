@@ -1,0 +1,63 @@
+//! `notify` of a group: programs that are called when this node's role changes, as by keepalived.
+use super::write::{TomlEntries, entry};
+use super::{GroupConfig, NodeConfig};
+use latido_core::tracking::GroupRole;
+use std::time::Duration;
+
+/// A notify program.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NotifyProgram {
+    /// The role that it is called for. `None`: all, with four more arguments.
+    pub(super) on: Option<GroupRole>,
+    /// Its path and its own arguments.
+    pub command: Vec<String>,
+    /// Its user; `None`: root.
+    pub user: Option<String>,
+    /// Its Unix group; `None`: the user's.
+    pub group: Option<String>,
+    /// It is killed after this time.
+    pub timeout: Duration,
+    /// The nodes that call it; empty: all.
+    pub(super) nodes: Vec<String>,
+    /// The additional arguments, where they differ from the defaults.
+    pub(super) kind: Option<String>,
+    pub(super) name: Option<String>,
+    pub(super) priority: Option<u32>,
+}
+
+impl NotifyProgram {
+    pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
+
+    /// The command line for a new role in `group`; `None`: it is not called for that role.
+    pub fn command_for(&self, group: &str, role: GroupRole) -> Option<Vec<String>> {
+        let mut command = self.command.clone();
+        if self.on.is_none() {
+            let (kind, name) = (self.kind.as_deref(), self.name.as_deref());
+            let priority = self.priority.unwrap_or(100).to_string();
+            for word in [kind.unwrap_or("INSTANCE"), name.unwrap_or(group), role.word(), &priority]
+            {
+                command.push(word.to_owned());
+            }
+        }
+        self.on.is_none_or(|on| on == role).then_some(command)
+    }
+
+    pub(super) fn fields(&self) -> TomlEntries {
+        entry("exec", &self.command)
+            .optional("on", self.on.map(|role| role.word().to_ascii_lowercase()))
+            .optional("user", self.user.as_ref())
+            .optional("group", self.group.as_ref())
+            .changed("timeout", self.timeout, Self::TIMEOUT)
+            .list("nodes", &self.nodes)
+            .optional("type", self.kind.as_ref())
+            .optional("name", self.name.as_ref())
+            .optional("priority", self.priority)
+    }
+}
+
+impl NodeConfig {
+    /// The notify programs that node number `me` calls for `group`.
+    pub fn notify_programs<'a>(&self, group: &'a GroupConfig, me: usize) -> Vec<&'a NotifyProgram> {
+        group.notify.iter().filter(|it| self.applies(group, &it.nodes, me)).collect()
+    }
+}

@@ -1,0 +1,121 @@
+//! `track` of a group: checks that run on every node, for services that Latido does not start.
+use super::write::{ToToml, TomlEntries};
+use super::{Check, NodeConfig, Question};
+use std::time::Duration;
+
+/// A check that decides where a group runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Track {
+    /// What is checked.
+    pub check: Check,
+    /// Its name in the status; by default that of what is checked.
+    pub label: Option<String>,
+    /// The group never runs where it fails. Otherwise it prefers a node where it passes.
+    pub required: bool,
+    /// A failure counts as a pass, and a pass as a failure.
+    pub invert: bool,
+    /// The nodes that run it; empty: all.
+    pub nodes: Vec<String>,
+}
+
+/// A tracked check of one node. It runs once, however many groups track it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TrackedCheck {
+    /// The condition that holds its result.
+    pub condition: String,
+    /// The check, as its first group has it.
+    pub track: Track,
+    /// The index of each group that tracks it, and whether that group requires it.
+    pub groups: Vec<(usize, bool)>,
+}
+
+/// The longest label, in bytes.
+pub(super) const LABEL_MAX: usize = 40;
+
+pub(super) fn is_label_character(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "_.-".contains(c)
+}
+
+/// A tracked check with the default settings.
+pub(super) fn default_check(question: Question) -> Check {
+    let mut check = Check::new(question);
+    check.every = Duration::from_secs(1);
+    // Mail servers delay their greeting.
+    if !matches!(check.question, Question::Service { protocol: super::Protocol::Smtp, .. }) {
+        check.timeout = Duration::from_secs(2);
+    }
+    check.options.strict = matches!(check.question, Question::Exec { .. });
+    check
+}
+
+impl Track {
+    /// The beginning of the conditions' names.
+    pub const PREFIX: &str = "track:";
+
+    fn name(&self) -> String {
+        let subject = match &self.check.question {
+            Question::Service { protocol, .. } => protocol.word(),
+            Question::Http { .. } => "http",
+            Question::Icmp { .. } => "icmp",
+            Question::Dns { .. } => "dns",
+            Question::Exec { command, .. } => command.first().map_or("", String::as_str),
+            Question::Process(name) | Question::Interface(name) | Question::File(name) => name,
+        };
+        let name = self.label.as_deref().or(subject.rsplit('/').next()).unwrap_or_default();
+        name.chars().filter(|c| is_label_character(*c)).take(LABEL_MAX).collect()
+    }
+
+    /// What is checked, without the times: a result stays valid as long as this is the same.
+    pub fn subject(&self) -> String {
+        let mut check = Check::new(self.check.question.clone());
+        check.options = self.check.options.clone();
+        check.table().put("invert", self.invert).toml()
+    }
+
+    pub(super) fn fields(&self) -> TomlEntries {
+        (self.check.changes_from(&default_check(self.check.question.clone())))
+            .optional("label", self.label.as_ref())
+            .changed("required", self.required, false)
+            .changed("invert", self.invert, false)
+            .list("nodes", &self.nodes)
+    }
+}
+
+impl TrackedCheck {
+    /// Whether any group requires it.
+    pub fn is_required(&self) -> bool {
+        self.groups.iter().any(|(_, required)| *required)
+    }
+}
+
+impl NodeConfig {
+    /// Whether an entry of `group` that is limited to `nodes` applies to node number `me`.
+    pub(super) fn applies(&self, group: &super::GroupConfig, nodes: &[String], me: usize) -> bool {
+        let is_named = self.nodes.get(me).is_some_and(|name| nodes.contains(name));
+        group.prefer.contains(&me) && (nodes.is_empty() || is_named)
+    }
+
+    /// The tracked checks of node number `me`.
+    pub fn tracked_checks(&self, me: usize) -> Vec<TrackedCheck> {
+        let mut all: Vec<TrackedCheck> = Vec::new();
+        for (index, group) in self.groups.iter().enumerate() {
+            for track in group.tracks.iter().filter(|it| self.applies(group, &it.nodes, me)) {
+                let (name, user) = (track.name(), (index, track.required));
+                let is_same = |other: &Track| {
+                    (&other.check, other.invert) == (&track.check, track.invert)
+                        && other.label == track.label
+                };
+                if let Some(known) = all.iter_mut().find(|known| is_same(&known.track)) {
+                    known.groups.push(user);
+                    continue;
+                }
+                let condition = match all.iter().filter(|it| it.track.name() == name).count() {
+                    0 => [Track::PREFIX, &name].concat(),
+                    namesakes => format!("{}{name}:{}", Track::PREFIX, namesakes + 1),
+                };
+                all.push(TrackedCheck { condition, track: track.clone(), groups: vec![user] });
+            }
+        }
+        all
+    }
+}

@@ -1,0 +1,16 @@
+//! Delivery of this node's roles to the groups' notify programs.
+use super::Engine;
+use latido_node::logging::Notice;
+
+impl Engine {
+    /// Queues each role that has changed. If the queue is full, the next call tries again.
+    pub(super) fn report_roles(&mut self) {
+        for (group, reported) in &mut self.parts.roles {
+            if let Some(role) = self.parts.cluster.role(*group).filter(|it| Some(*it) != *reported)
+                && self.parts.tongue.offer(self.now, Notice::Role(*group, role))
+            {
+                *reported = Some(role);
+            }
+        }
+    }
+}

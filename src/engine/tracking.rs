@@ -1,0 +1,92 @@
+//! The results of tracked checks. Each is a condition, which the checks companion sets.
+use crate::control::Conditions;
+use crate::control::facts::Facts;
+use latido_api::Level;
+use latido_api::checks::TrackingTask;
+use latido_api::protocol::{ControlReply, ControlRequest};
+use latido_config::TrackedCheck;
+use latido_core::tracking::Tracking;
+use latido_messages::{Message, msg};
+use latido_node::logging::log_event;
+use latido_platform::thread;
+use std::time::{Duration, Instant};
+
+/// How long the companion may take to start.
+const COMPANION_START: Duration = Duration::from_secs(10);
+const STACK: usize = 64 << 10;
+
+/// Discards results that no longer apply, all of them in a daemon's `first` engine, and limits the
+/// wait for new ones.
+pub(super) fn start(facts: &Facts, first: bool) -> std::io::Result<()> {
+    let (mut checks, conditions) = (facts.tracked.clone(), facts.conditions.clone());
+    let subject = |it: &TrackedCheck| (it.condition.clone(), it.track.subject());
+    conditions.track(checks.iter().map(subject).collect(), first);
+    if checks.is_empty() {
+        return Ok(());
+    }
+    let begun = Instant::now();
+    let give_up = move || {
+        while !checks.is_empty() {
+            std::thread::sleep(Duration::from_secs(1));
+            checks.retain(|it| conditions.is_bad(&it.condition).is_none());
+            for check in checks.iter().filter(|it| begun.elapsed() > patience(it)) {
+                record(check, true, &msg!(tracking_no_result), &conditions);
+            }
+        }
+    };
+    thread::start("tracking", STACK, give_up).map(drop)
+}
+
+/// How long a group waits for a check's first result.
+fn patience(check: &TrackedCheck) -> Duration {
+    COMPANION_START + if check.is_required() { check.track.check.timeout } else { Duration::ZERO }
+}
+
+/// The combined result for a group.
+pub(super) fn of_group(group: usize, checks: &[TrackedCheck], conditions: &Conditions) -> Tracking {
+    let mut worst = Tracking::Passing;
+    for check in checks {
+        for (_, required) in check.groups.iter().filter(|(index, _)| *index == group) {
+            worst = worst.max(match conditions.is_bad(&check.condition) {
+                None => Tracking::Pending,
+                Some(false) => Tracking::Passing,
+                Some(true) if *required => Tracking::Forbidden,
+                Some(true) => Tracking::Failing,
+            });
+        }
+    }
+    worst
+}
+
+/// The checks, for the companion.
+pub(super) fn tasks(facts: &Facts) -> Vec<TrackingTask> {
+    let task = |TrackedCheck { condition, track, .. }: &TrackedCheck| TrackingTask {
+        condition: condition.clone(),
+        check: track.check.clone(),
+        invert: track.invert,
+        failed: facts.conditions.is_bad(condition),
+    };
+    facts.tracked.iter().map(task).collect()
+}
+
+/// Takes a result from the companion.
+pub(super) fn take_result(request: &ControlRequest, facts: &Facts) -> ControlReply {
+    let Some(check) = facts.tracked_as(request.name.as_deref().unwrap_or_default()) else {
+        return ControlReply::no("no such check", "request the list again");
+    };
+    let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
+    record(check, request.state.as_deref() != Some("good"), &answer, &facts.conditions);
+    ControlReply::done(None)
+}
+
+fn record(check: &TrackedCheck, bad: bool, answer: &Message, conditions: &Conditions) {
+    let (name, label) = (&check.condition, check.track.check.question.text());
+    let why = if answer.is_empty() { label.into() } else { msg!(labelled, label, text = answer) };
+    if conditions.is_bad(name).unwrap_or(false) != bad {
+        let level = if bad { Level::Warning } else { Level::Notice };
+        log_event(level, name, &msg!(tracking_changed, bad, why));
+    }
+    if let Err(why) = conditions.set(name, bad, &why, None) {
+        log_event(Level::Error, name, &why);
+    }
+}

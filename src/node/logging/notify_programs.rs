@@ -1,0 +1,163 @@
+//! The groups' notify programs, as the runner process of `hooks.rs` calls them.
+//!
+//! Each group has a thread, so its programs run in order and delay no other group's. The last role
+//! is kept in the runtime directory: a new engine repeats it, and that must call nothing.
+use super::hooks::{HookSettings, await_exit};
+use crate::resource::OutputReader;
+use latido_config::{NodeConfig, name_hash};
+use latido_core::tracking::GroupRole;
+use latido_platform::process::{Child, Launch, spawn_as};
+use latido_platform::thread::{self, lock};
+use latido_platform::user::User;
+use latido_platform::{permissions, user_program};
+use serde::{Deserialize, Serialize};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::time::Duration;
+
+/// If more changes are waiting, the oldest is dropped: the present role matters most.
+const WAITING_MAX: usize = 8;
+const STACK: usize = 256 << 10;
+/// In place of a role: the previous daemon has called the programs for BACKUP or FAULT.
+const NOT_MASTER: &str = "not MASTER";
+
+/// A notify program with its arguments for one role.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NotifyCall {
+    group: String,
+    role: String,
+    command: Vec<String>,
+    user: Option<String>,
+    user_group: Option<String>,
+    timeout: Duration,
+}
+
+impl NotifyCall {
+    /// All calls of node number `me`, in the order of the file.
+    pub fn all(config: &NodeConfig, me: usize) -> Vec<NotifyCall> {
+        let mut calls = Vec::new();
+        for group in &config.groups {
+            for program in config.notify_programs(group, me) {
+                for role in GroupRole::ALL {
+                    calls.extend(program.command_for(&group.name, role).map(|command| {
+                        NotifyCall {
+                            group: group.name.clone(),
+                            role: role.word().to_owned(),
+                            command,
+                            user: program.user.clone(),
+                            user_group: program.group.clone(),
+                            timeout: program.timeout,
+                        }
+                    }));
+                }
+            }
+        }
+        calls
+    }
+
+    /// Records that the daemon which Latido replaces has made the calls for a group's role.
+    ///
+    /// # Errors
+    /// The runtime directory is not writable.
+    pub fn note_inherited(runtime: &Path, group: &str, is_master: bool) -> io::Result<()> {
+        let role = if is_master { GroupRole::Master.word() } else { NOT_MASTER };
+        std::fs::write(role_file(runtime, group), role)
+    }
+
+    /// `readers` gets the process that reads the output of services which the program starts.
+    fn run(&self, settings: &HookSettings, readers: &mut Vec<Child>) -> Result<(), String> {
+        let (program, arguments) = self.command.split_first().ok_or("no program")?;
+        let name = self.user.as_deref().or(self.user_group.as_ref().map(|_| "root"));
+        let user = name.map(|name| User::find(name, self.user_group.as_deref())).transpose()?;
+        if user.as_ref().is_none_or(|user| user.uid == 0) {
+            permissions::reject_untrusted_command(&self.command)?;
+        }
+        let mut command = user_program::command(program);
+        command.args(arguments).envs(settings.environment.iter().cloned());
+        command.env("LATIDO_GROUP", &self.group);
+        user.iter().for_each(|user| _ = command.envs(user.environment()));
+        let (child, pipe) = spawn_as(command, &Launch { user: user.as_ref(), ..Launch::default() })
+            .map_err(|error| format!("cannot start: {error}"))?;
+        let dir = settings.lock.with_file_name("output");
+        let reader = OutputReader::appoint(&dir, (&self.group, program), &pipe);
+        let result = await_exit((child, pipe), program, self.timeout);
+        readers.retain_mut(|reader| reader.ended().is_none());
+        readers.extend(reader.ok().map(OutputReader::take_over));
+        result
+    }
+}
+
+fn role_file(runtime: &Path, group: &str) -> PathBuf {
+    runtime.join(format!("notified-{:08x}", name_hash(group)))
+}
+
+/// The roles of a group that wait for their calls. `None` ends the queue.
+#[derive(Default)]
+struct RoleQueue(Mutex<Vec<Option<GroupRole>>>, Condvar);
+
+impl RoleQueue {
+    /// Returns whether the oldest role was dropped.
+    fn push(&self, role: Option<GroupRole>) -> bool {
+        let mut waiting = lock(&self.0);
+        waiting.push(role);
+        self.1.notify_one();
+        waiting.len() > WAITING_MAX && waiting.remove(0).is_some()
+    }
+
+    fn pop(&self) -> Option<GroupRole> {
+        let waiting = self.1.wait_while(lock(&self.0), |waiting| waiting.is_empty());
+        waiting.unwrap_or_else(PoisonError::into_inner).remove(0)
+    }
+}
+
+/// Serves lines of the form `ROLE GROUP` until they end and all calls are made.
+pub(super) fn serve(settings: HookSettings, lines: &mut dyn Iterator<Item = String>) {
+    let (settings, mut threads) = (Arc::new(settings), Vec::new());
+    let mut queues: Vec<(&str, Arc<RoleQueue>)> = Vec::new();
+    for NotifyCall { group, .. } in &settings.notify {
+        if queues.iter().all(|(known, _)| known != group) {
+            let (queue, name, settings) = (Arc::default(), group.clone(), settings.clone());
+            queues.push((group, Arc::clone(&queue)));
+            match thread::start("notify", STACK, move || follow(&name, &queue, &settings)) {
+                Ok(thread) => threads.push(thread),
+                Err(error) => warn(group, format_args!("cannot start a thread: {error}")),
+            }
+        }
+    }
+    for line in lines {
+        let (role, group) = line.split_once(' ').unwrap_or_default();
+        let queue = queues.iter().find(|(known, _)| *known == group);
+        if queue.zip(GroupRole::from_word(role)).is_some_and(|(it, role)| it.1.push(Some(role))) {
+            warn(group, format_args!("the programs are too slow; an old state was skipped"));
+        }
+    }
+    queues.iter().for_each(|(_, queue)| _ = queue.push(None));
+    threads.into_iter().for_each(|thread| _ = thread.join());
+}
+
+fn follow(group: &str, queue: &RoleQueue, settings: &HookSettings) {
+    let file = role_file(latido_config::directory(&settings.lock), group);
+    let (mut last, mut readers) = (std::fs::read_to_string(&file).unwrap_or_default(), Vec::new());
+    while let Some(role) = queue.pop() {
+        let word = role.word();
+        let is_standby = matches!(role, GroupRole::Backup | GroupRole::Fault);
+        if last != word && !(last == NOT_MASTER && is_standby) {
+            // If this process is killed now, its successor makes the calls for any role.
+            let _ = std::fs::remove_file(&file);
+            for call in settings.notify.iter().filter(|it| it.group == group && it.role == word) {
+                if let Err(why) = call.run(settings, &mut readers) {
+                    warn(group, format_args!("{} for {word}: {why}", call.command.join(" ")));
+                }
+            }
+        }
+        // Without the file, a reload repeats the calls.
+        let _ = std::fs::write(&file, word);
+        last = word.to_owned();
+    }
+}
+
+fn warn(group: &str, text: std::fmt::Arguments<'_>) {
+    // The write fails if the engine has exited.
+    let _ = writeln!(io::stdout(), "group {group}: notify: {text}");
+}
