@@ -279,7 +279,7 @@ pub fn run(args: CheckArgs) -> ExitCode {
             .into_iter()
             .map(|it| (it.clone(), load_as(&it, args.node.as_deref())))
             .collect();
-        return now::run(&read, args.json);
+        return now::run(&read, args.node.as_deref(), args.json);
     }
     let alone = sources.len() == 1;
     let mut outcome = check_as(sources, args.node.as_deref());
@@ -416,6 +416,15 @@ fn summary(config: &NodeConfig, tried: &Tried) -> String {
         let _ = writeln!(text, "{head} {}: {nodes}; {failback}", group.name);
         let resources: Vec<String> = group.resources.iter().map(describe).collect();
         let _ = writeln!(text, "            {}", resources.join(" → "));
+        for track in &group.tracks {
+            let how = if track.required { "runs only" } else { "prefers a node" };
+            let result = if track.invert { "fails" } else { "passes" };
+            let _ = writeln!(
+                text,
+                "            {how} where this {result}: {}",
+                track.check.question.text()
+            );
+        }
     }
     text.push_str(&times::text(config, tried));
     if config.rule == Rule::AssumeDead && timing.dead < KERNEL_LIFETIME {

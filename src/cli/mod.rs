@@ -1,4 +1,5 @@
 //! The command line: parses, dispatches, and decides the exit code in one place.
+mod adopt;
 mod advise;
 mod apply;
 mod balance;
@@ -189,6 +190,8 @@ enum CliCommand {
     Watchdog(watchdog::WatchdogArgs),
     /// Set up two machines over ssh, or replace a dead node.
     Pair(pair::PairArgs),
+    /// Replace a running keepalived or Heartbeat on both nodes.
+    Adopt(adopt::AdoptArgs),
     /// Copy this node's configuration to all nodes and reload.
     Apply(apply::ApplyArgs),
     /// Move groups to the other node.
@@ -246,6 +249,7 @@ fn run_command() -> ExitCode {
     }
     match parse() {
         CliCommand::Pair(args) => pair::run(&args),
+        CliCommand::Adopt(args) => adopt::run(&args),
         CliCommand::Apply(args) => apply::run(&args),
         CliCommand::Agent { protocol } => remote::agent::run(protocol),
         CliCommand::Switchover(args) => switchover::run(&args),

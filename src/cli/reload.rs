@@ -1,7 +1,9 @@
 //! `latido reload`: reloads the configuration and reports the effect on this node's groups.
 use super::DaemonArgs;
 use super::command::{CommandError, conclude, is_under_way, state, timed};
+use crate::cli::check::now::ask_tracked;
 use crate::cli::durations;
+use crate::setup::old_daemons::{self, OldDaemon};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, Order};
 use latido_core::io::Phase;
@@ -35,7 +37,7 @@ pub(super) struct ReloadArgs {
     /// Maximum time to wait for resources to stop and start.
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = durations::seconds)]
     wait: u32,
-    /// Reload even if a working virtual service would have no available real server.
+    /// Reload even if a new tracked check fails, or a virtual service would have no real server.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -44,7 +46,11 @@ pub(super) struct ReloadArgs {
 
 pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
     let dir = &args.place.runtime_dir;
-    let tried = if args.force { Ok(()) } else { super::balance::preflight::refuse_reload(dir) };
+    let tried = if args.force {
+        Ok(())
+    } else {
+        super::balance::preflight::refuse_reload(dir).and_then(|()| try_new_file(dir))
+    };
     let done = tried.and_then(|()| read_again(dir, false, args.wait));
     let checked = |note| match super::mon::mistake(dir) {
         Some(mistake) => {
@@ -53,6 +59,34 @@ pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
         None => Ok(note),
     };
     conclude(Order::Reload, done.and_then(checked))
+}
+
+/// Refuses a file that shares an address with another daemon, or has a new tracked check that fails:
+/// one typing mistake in a required check would stop its group on all nodes.
+fn try_new_file(runtime_dir: &Path) -> Result<(), CommandError> {
+    let status = Client::connect(runtime_dir)?.status()?;
+    let source = latido_config::source_of(&status.config.source);
+    // The daemon reports an invalid file.
+    let Some(mut new) = latido_config::load_as(&source, Some(&status.node)).config else {
+        return Ok(());
+    };
+    let refuse =
+        |why, fix: &str| Err(CommandError::Failed(format!("nothing was changed: {why}; {fix}")));
+    if let Some((why, fix)) = old_daemons::conflict(&OldDaemon::all(), &new) {
+        return refuse(why, &fix);
+    }
+    let loaded =
+        latido_config::load_draft(&runtime_dir.join(latido_engine::LOADED_FILE), &status.node)
+            .config;
+    for group in &mut new.groups {
+        let old = loaded.iter().flat_map(|it| &it.groups).find(|it| it.name == group.name);
+        group.tracks.retain(|track| old.is_some_and(|old| !old.tracks.contains(track)));
+    }
+    let me = new.find_node(Some(&status.node)).unwrap_or(0);
+    match ask_tracked(&new, me).iter().find_map(|(_, asked)| asked.failure()) {
+        Some(why) => refuse(why, "correct it and try `latido check --now`, or add --force"),
+        None => Ok(()),
+    }
 }
 
 /// Reloads the configuration. It is applied once a new engine responds, and complete once that

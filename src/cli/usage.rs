@@ -11,7 +11,7 @@ First steps:
 ";
 
 const GROUPS: [(&str, &str); 5] = [
-    ("Set up", "demo pair apply init keygen check doctor page migrate image"),
+    ("Set up", "demo pair adopt apply init keygen check doctor page migrate image"),
     ("Look", "status events report explain resource balance monitor notify uplink ddns"),
     ("Act", "switchover takeover standby failback maintenance start stop reload"),
     ("Data", "sync drbd"),

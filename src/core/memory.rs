@@ -7,7 +7,7 @@ use super::admin_stop::Wishes;
 use super::cluster::Cluster;
 use super::fence::{Fence, Seen};
 use super::group::Grant;
-use super::id::{Incarnation, NodeId, Term};
+use super::id::{GroupSet, Incarnation, NodeId, Term};
 use super::io::Phase;
 use super::limits::{GROUPS_MAX, VOTERS_MAX};
 use super::mutation::{Mutation, on};
@@ -203,6 +203,23 @@ impl Cluster {
         // While nothing ran here by right the others may have come up, and own by a proof about us.
         if self.groups.iter().all(|group| group.adoptable.is_none()) && !on(Mutation::OldProofs) {
             self.fences.iter_mut().for_each(Fence::outdate);
+        }
+    }
+
+    /// Another kind of daemon has left these groups running here: they are adopted like a
+    /// predecessor's. Without a lease, so not under `majority`. To be called before the first input.
+    pub fn inherit_groups(&mut self, owned: GroupSet, pinned: GroupSet) {
+        // What an earlier Latido on this machine was told no longer applies.
+        self.standby = false;
+        for id in self.config.group_ids() {
+            let group = &mut self.groups[id.index()];
+            (group.pinned, group.declined, group.grant) = (pinned.contains(id), false, None);
+group.word = Default::default();
+            if owned.contains(id) {
+                group.term =
+                    Term { count: group.term.count.saturating_add(1), node: self.config.me };
+                (group.adoptable, group.half_started) = (Some((group.term, self.now)), false);
+            }
         }
     }
 

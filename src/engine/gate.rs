@@ -29,6 +29,7 @@ impl LeaseGate {
     pub(super) fn open(
         config: &NodeConfig,
         runtime_dir: &Path,
+        open: (latido_core::id::GroupSet, Instant),
         teller: &Logger,
         defects: &Defects,
     ) -> Self {
@@ -38,7 +39,7 @@ impl LeaseGate {
             (None, GateFact::Unneeded)
         } else {
             let tag = Tag::of_directory(runtime_dir);
-            match Gate::open_in(runtime_dir, &groups) {
+            match Gate::open_for(runtime_dir, &groups, open) {
                 Ok(gate) => {
                     let outside = outside(config);
                     for place in gate.ungated().places().iter().chain(&outside) {

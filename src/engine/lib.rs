@@ -4,6 +4,7 @@
 //! (scripts, opening links, files, clients) runs on other threads, which report through bounded
 //! mailboxes.
 mod admin_state;
+mod adoption;
 mod balance;
 mod child_roles;
 mod companion_dirs;
@@ -44,6 +45,7 @@ mod web;
 mod wires;
 pub mod witness;
 
+pub use adoption::{AWAITING_PEER, Adoption};
 pub use child_roles::run_child_role;
 pub use last_good::LOADED_FILE;
 pub use last_good::source as kept_source;
@@ -136,7 +138,7 @@ pub fn run(options: &EngineOptions) -> u8 {
         );
         return refuse(supervisor::EXIT_BUSY, &why);
     }
-    if !again {
+    if !again && Adoption::offered(runtime.path()).is_none() {
         match latido_node::resource::own_address(&config) {
             Ok(None) => {}
             Ok(Some(why)) => return refuse(supervisor::EXIT_CONFIG, &why),
@@ -248,6 +250,11 @@ fn serve(
     latido_config::settings(config, me, in_force, Silencer::Lifetime)?;
     let (mut memory, remembered) = runtime.memory().map_err(|error| error.to_string())?;
     let remembered = last_good::rename(remembered, runtime);
+    let adoption = Adoption::offered(runtime.path());
+    adoption
+        .iter()
+        .try_for_each(|it| it.record(config, runtime.path()))
+        .map_err(say("cannot adopt"))?;
     // The previous engine's list is stale.
     let _ = runtime.note_not_stopped(&[]);
     let warnings = note(runtime, &OwnedResources::of(config), supervisor::guardian_pid());
@@ -267,8 +274,17 @@ fn serve(
         Programs::new(config, me, place, &defects).map_err(say("cannot open a descriptor"))?;
     let ways = UplinkRouting::new(config, &config.nodes[me], runtime.path());
     let ways = Arc::new(ways);
-    let startup =
-        Startup { options, config, me, runtime, teller: &teller, defects, conditions, ways };
+    let startup = Startup {
+        options,
+        config,
+        me,
+        runtime,
+        teller: &teller,
+        defects,
+        conditions,
+        ways,
+        adoption,
+    };
     let noted = (voters, leases);
     let (mut engine, server) =
         startup.engine(in_force, remembered, noted, signals, tongue, started)?;

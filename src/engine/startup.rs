@@ -1,5 +1,6 @@
 //! Construction of the engine's parts: threads that may block, their mailboxes, the core.
 use super::admin_state::AdminStopWriter;
+use super::adoption::{self, Adoption};
 use super::event_loop::{Engine, EngineParts};
 use super::gate::LeaseGate;
 use super::interfaces::{self, SensorEvent};
@@ -54,6 +55,7 @@ pub(super) struct Startup<'a> {
     pub(super) defects: Defects,
     pub(super) conditions: Conditions,
     pub(super) ways: Arc<UplinkRouting>,
+    pub(super) adoption: Option<Adoption>,
 }
 
 impl Startup<'_> {
@@ -165,7 +167,9 @@ impl Startup<'_> {
 impl Startup<'_> {
     /// The lease gate. The resource threads wait for it to cover a new interface.
     fn gate(&self, resources: &latido_node::resource::Resources) -> LeaseGate {
-        let gate = LeaseGate::open(self.config, self.runtime.path(), self.teller, &self.defects);
+        let open = self.adoption.unwrap_or_default().open_until();
+        let gate =
+            LeaseGate::open(self.config, self.runtime.path(), open, self.teller, &self.defects);
         gate.guard(resources);
         gate
     }
@@ -249,7 +253,10 @@ impl Startup<'_> {
         let places = (runtime.path(), self.options.state_dir.as_path());
         let watchdog = watchdog::WatchdogFeeder::choose(config, places, teller);
         let counted = watchdog.counted(config);
-        let settings = latido_config::settings(&counted, me, in_force, gate.silencer())?;
+        let mut settings = latido_config::settings(&counted, me, in_force, gate.silencer())?;
+        if adoption::awaits_peer(places.1) {
+            settings = adoption::await_peer(&settings, (places.1, places.0), &self.defects)?;
+        }
         Ok((watchdog, settings))
     }
 
@@ -289,6 +296,9 @@ impl Startup<'_> {
     ) -> Result<(RecordedCluster, AdminStopWriter, DumpSender), String> {
         let say = |error: io::Error| format!("cannot start a thread: {error}");
         let wishes = self.wishes(&mut cluster).map_err(say)?;
+        if let Some(adoption) = self.adoption {
+            adoption.accept(self.config, self.runtime.path(), &mut cluster)?;
+        }
         let cluster = RecordedCluster::new(cluster);
         let place = (self.me, self.options.state_dir.as_path());
         let flight =
@@ -307,10 +317,12 @@ impl Startup<'_> {
         let guards = Guards::start_noting(config, Some(notes), move |one| _ = sender.put(one));
         let guards = guards.map_err(say)?;
         let board = guards.board();
+        // The old daemon never gives way. The core ignores this once the peer has been heard.
+        let yields = adoption::awaits_peer(&options.state_dir);
         resources.tell_contests(move |contest| {
             let AddressConflict { group, interface, ours, holder, heard } = contest;
             board.note_rival(Rival::new(group, interface, holder, clock::now(), heard));
-            if board.gives_way(interface, ours, &holder) {
+            if yields || board.gives_way(interface, ours, &holder) {
                 let _ = referee.put(GuardFinding::Contested(group));
             }
         });

@@ -4,6 +4,7 @@
 pub(crate) mod card;
 pub(crate) mod doctor;
 pub(crate) mod initial_config;
+pub(crate) mod old_daemons;
 
 pub use initial_config::{InitialConfig, first_config};
 

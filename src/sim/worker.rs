@@ -9,6 +9,7 @@ use super::world::{SimEvent, World};
 use latido_core::Rule;
 use latido_core::id::JobId;
 use latido_core::time::Duration;
+use latido_core::tracking::Tracking;
 
 /// What has failed more often in a row is the core's business, too.
 const RESTARTS: u32 = 3;
@@ -138,12 +139,20 @@ impl World {
         self.schedule(self.now + takes, SimEvent::Done { node, group, ticket });
     }
 
+    pub(super) fn track(&mut self, node: usize, group: usize, tracking: Tracking) {
+        self.machines[node].services[group].tracking = tracking;
+        self.enqueue(node, PendingInput::Tracked { group: Setup::group(group), tracking });
+    }
+
     /// Everything that can go wrong with a service while it runs is over.
     pub(super) fn mend_service(&mut self, node: usize, group: usize) {
         let service = &mut self.machines[node].services[group];
         (service.breaks, service.kill) = (false, ScriptBehaviour::Works);
         if !service.suits {
             self.apply(Fault::Suits(node, group, true));
+        }
+        if self.machines[node].services[group].tracking != Tracking::Passing {
+            self.track(node, group, Tracking::Passing);
         }
         if self.machines[node].services[group].mute {
             self.apply(Fault::Mute(node, group, false));

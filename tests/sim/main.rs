@@ -27,6 +27,7 @@ mod surprises;
 mod swarm;
 #[cfg(feature = "mutate")]
 mod teeth;
+mod tracking;
 mod turns;
 mod wires;
 mod witnesses;

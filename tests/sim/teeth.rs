@@ -22,7 +22,7 @@ fn variable(name: &str) -> Option<u64> {
 }
 
 fn all() -> impl Iterator<Item = Mutation> {
-    Mutation::ALL.into_iter().chain(Mutation::OF_FILES)
+    Mutation::ALL.into_iter().chain(Mutation::OF_FILES).chain(Mutation::OF_TRACKING)
 }
 
 /// The swarm in which a mistake matters.
@@ -37,6 +37,7 @@ fn play(mutation: Mutation) -> Play {
         Mutation::ForgetsLeases => forgotten_leases,
         Mutation::StartsBesideWhatIsHeard => heard_to_be_there,
         _ if Mutation::OF_FILES.contains(&mutation) => data_swarm::run,
+_ if Mutation::OF_TRACKING.contains(&mutation) => crate::tracking::play,
         _ => harsh::run,
     }
 }

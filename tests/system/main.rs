@@ -33,6 +33,7 @@ mod services;
 mod shipped;
 mod storage;
 mod sync;
+mod tracking;
 mod uplink;
 mod web;
 mod witness;

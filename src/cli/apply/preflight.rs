@@ -106,7 +106,7 @@ pub(super) fn check(
     owned: Vec<String>,
     force: bool,
 ) -> Result<(), String> {
-    let (how, mut problems) = (Scrutiny { doctor: false, owned }, 0);
+    let (how, mut problems) = (Scrutiny { adopting: false, doctor: false, owned }, 0);
     for target in targets {
         let old =
             Some(target.old_file()).filter(|old| target.loaded.is_some() || old.bytes != new.bytes);

@@ -43,7 +43,7 @@ pub(super) fn run(
     let update_all = || {
         for target in &order {
             keep_records(target, new, &args.without)?;
-            update(target, new, args.wait)?;
+            update(target, new, args.wait, args.force)?;
             let expect =
                 Expectation { checks: &summary.checks, new_groups: false, recovers: false };
             verify(target, &expect, args.wait)?;
@@ -135,7 +135,7 @@ fn keep_records(
     Ok(())
 }
 
-fn update(target: &ApplyTarget<'_>, new: &FileContents, seconds: u32) -> Result<(), String> {
+fn update(target: &ApplyTarget<'_>, new: &FileContents, seconds: u32, force: bool) -> Result<(), String> {
     let ApplyTarget { machine, path, on_disk, status, .. } = target;
     // The file may contain passwords: the stricter permissions win.
     let file = FileContents { mode: new.mode & on_disk.mode, ..new.clone() };
@@ -150,9 +150,11 @@ fn update(target: &ApplyTarget<'_>, new: &FileContents, seconds: u32) -> Result<
     for group in status.groups.iter().filter(|group| is_serving(group) && !has_failed(group)) {
         machine.on_rollback(&["latido", "resource", "clear", &daemon, "--", &group.name])?;
     }
-    machine.on_rollback(&["latido", "reload", &daemon])?;
+    machine.on_rollback(&["latido", "reload", &daemon, "--force"])?;
     machine.write(path, &file)?;
-    machine.start(&["latido", "reload", &daemon, "--wait", &wait], seconds.saturating_add(30))?;
+    let mut reload = vec!["latido", "reload", &daemon, "--wait", &wait];
+reload.extend(force.then_some("--force"));
+machine.start(&reload, seconds.saturating_add(30))?;
     progress(format_args!("{}: {}", machine.name, machine.wait()?));
     Ok(())
 }

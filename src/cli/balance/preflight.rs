@@ -1,11 +1,10 @@
 //! Refusal of reloads and switchovers that would leave a working virtual service without servers.
-use crate::cli::check::now::{TimedCheck, ask_all};
+use crate::cli::check::now::ask_servers;
 use crate::cli::command::CommandError;
 use latido_api::balance::{RealServerState, VirtualServiceReport};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, Order};
-use latido_checks::companion::CheckError;
-use latido_config::{RealServer, VirtualService, load_as, source_of};
+use latido_config::{VirtualService, load_as, source_of};
 use latido_core::io::NodeState;
 use std::path::Path;
 
@@ -83,27 +82,7 @@ fn outage(now: &VirtualServiceReport, new: &VirtualService) -> Option<String> {
     }
     // Usually one quick check settles it.
     if let Some(same) = usable.iter().find(|it| it.rule.address.to_string() == *up) {
-        failure_of_all(new, std::slice::from_ref(same))?;
+        ask_servers(new, std::slice::from_ref(same))?;
     }
-    failure_of_all(new, &usable)
-}
-
-/// The first failure, if each of these servers fails a check.
-fn failure_of_all(service: &VirtualService, servers: &[RealServer]) -> Option<String> {
-    let mut checks = Vec::new();
-    for server in servers {
-        for check in service.checks_of(server) {
-            checks.push((server.rule.address.to_string(), check));
-        }
-    }
-    let mut failed = ask_all(checks);
-    // Another user may be unable to run checks that the daemon can run.
-    let is_root = rustix::process::geteuid().is_root();
-    failed.retain(|it| {
-        it.answer.as_ref().is_err_and(|it| is_root || matches!(it, CheckError::Bad(_)))
-    });
-    failed.dedup_by(|one, other| one.name == other.name);
-    let TimedCheck { check, answer, .. } =
-        failed.first().filter(|_| failed.len() == servers.len())?;
-    Some(format!("{}: {}", check.question.text(), answer.as_ref().err()?.text()))
+    ask_servers(new, &usable)
 }

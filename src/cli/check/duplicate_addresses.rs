@@ -27,6 +27,7 @@ pub(super) fn taken(
         let ResourceSpec::Address(address) = &resource.kind else { return None };
         match probe {
             AddressProbe::Except(owned) if owned.contains(&address.address.to_string()) => None,
+AddressProbe::Adopting => None,
             _ => place(address, here),
         }
     });
@@ -136,7 +137,7 @@ fn ask(
     Ok(answers)
 }
 
-/// Whether Latido or Heartbeat runs in this network namespace.
+/// Whether Latido, keepalived or Heartbeat runs in this network namespace.
 fn cluster_runs() -> bool {
     let network = |process: &Path| fs::read_link(process.join("ns/net")).ok();
     let ours = network(Path::new("/proc/self"));
@@ -147,7 +148,7 @@ fn cluster_runs() -> bool {
         let program = words.next().unwrap_or_default().rsplit(|byte| *byte == b'/').next();
         let runs = match program {
             Some(b"latido") => words.next() == Some(b"run"),
-            Some(name) => name.starts_with(b"heartbeat"),
+            Some(name) => name.starts_with(b"heartbeat") || name == b"keepalived",
             None => false,
         };
         runs && network(&process) == ours

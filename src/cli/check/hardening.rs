@@ -193,6 +193,10 @@ fn programs(config: &NodeConfig) -> (bool, Vec<String>) {
     let plan = super::super::mon::plan(config);
     let resources = config.groups.iter().flat_map(|group| &group.resources);
     let checks = resources.flat_map(|resource| &resource.checks).chain(config.balance.checks());
+    let checks = checks.chain(config.groups.iter().flat_map(|it| &it.tracks).map(|it| &it.check));
+    programs.extend(
+        config.groups.iter().flat_map(|it| &it.notify).filter_map(|it| it.command.first().cloned()),
+    );
     for check in checks.chain(plan.services().filter_map(|(_, service)| service.check.as_ref())) {
         if let Question::Exec { command, .. } = &check.question {
             programs.extend(command.first().cloned());

@@ -3,6 +3,7 @@ use super::{
     direct_links, drbd, duplicate_addresses, interfaces, notify, ocf, page, programs, serial, sync,
     uplink,
 };
+use crate::setup::old_daemons::{self, OldDaemon};
 use latido_config::{Diagnostic, NodeConfig, ResourceSpec, Severity, about};
 use latido_messages::ids;
 use latido_node::resource::Inspection;
@@ -24,6 +25,8 @@ pub(in crate::cli) enum AddressProbe<'a> {
     UnlessRunning,
     /// All but these.
     Except(&'a [String]),
+    /// None: the daemon that is about to be replaced has them, perhaps on this machine.
+    Adopting,
 }
 
 impl HostFinding {
@@ -95,7 +98,11 @@ pub(in crate::cli) fn look(
         }
         Err(why) => Some(HostFinding::warning("", why, "see `ip address`")),
     };
-    found.extend(own.map(|finding| HostFinding { severity: Severity::Error, ..finding }));
+    // An address that such a daemon has added looks like the machine's own.
+    let old = old_daemons::conflict(&OldDaemon::all(), config)
+        .map(|(what, fix)| HostFinding::warning("", what, fix));
+    let own = own.map(|finding| HostFinding { severity: Severity::Error, ..finding });
+    found.extend(old.or(own).filter(|_| !matches!(probe, AddressProbe::Adopting)));
     if let Some(here) = interfaces::LocalNetwork::look(config) {
         found.extend(interfaces::look(config, &here));
         found.extend(direct_links::look(config, &here));
@@ -106,6 +113,7 @@ pub(in crate::cli) fn look(
     found.extend(serial::missing(config));
     found.extend(programs::missing(config));
     found.extend(programs::of_real_servers(config));
+    found.extend(programs::of_groups(config, node));
     found.extend(programs::untrusted(config));
     found.extend(super::hardening::look(config));
     found.extend(sync::look(config));

@@ -1,7 +1,10 @@
 //! `latido check --now`: runs every check once, in parallel, from this process.
 use crate::cli::show;
-use latido_checks::companion::{CheckError, CheckResult, ask};
-use latido_config::{Check, ConfigSource, Loaded, format_duration};
+use latido_checks::companion::{CheckError, CheckResult, ask, tracked_result};
+use latido_config::{
+    Check, ConfigSource, Loaded, NodeConfig, RealServer, TrackedCheck, VirtualService,
+    format_duration,
+};
 use latido_platform::sort::SharedSort;
 use latido_platform::thread;
 use latido_platform::user::User;
@@ -18,20 +21,31 @@ const AT_ONCE: usize = 128;
 /// A check with its result and duration.
 pub(in crate::cli) struct TimedCheck {
     /// The group and the resource; for a real server also its address.
-    pub(in crate::cli) name: String,
-    pub(in crate::cli) check: Check,
+    name: String,
+    check: Check,
     pub(in crate::cli) answer: CheckResult,
     took: Duration,
 }
 
+impl TimedCheck {
+    /// A sentence, unless it has passed.
+    pub(in crate::cli) fn failure(&self) -> Option<String> {
+        let why = self.answer.as_ref().err()?.text();
+        Some(format!("{} fails ({}: {why})", self.name, self.check.question.text()))
+    }
+}
+
 /// Runs the checks and prints the results. Exits with 1 if one fails or a configuration is invalid.
-pub(super) fn run(read: &[(ConfigSource, Loaded)], json: bool) -> ExitCode {
-    let mut checks = Vec::new();
+pub(super) fn run(read: &[(ConfigSource, Loaded)], node: Option<&str>, json: bool) -> ExitCode {
+    let (mut checks, mut asked) = (Vec::new(), Vec::new());
     for (source, loaded) in read {
         let Some(config) = &loaded.config else {
             eprintln!("latido: {} has errors: see `latido check`", source.path().display());
             return ExitCode::FAILURE;
         };
+        asked.extend(
+            ask_tracked(config, config.find_node(node).unwrap_or(0)).into_iter().map(|it| it.1),
+        );
         for group in &config.groups {
             for resource in &group.resources {
                 let name = format!("{}/{}", group.name, resource.name);
@@ -46,14 +60,52 @@ pub(super) fn run(read: &[(ConfigSource, Loaded)], json: bool) -> ExitCode {
             }
         }
     }
-    let asked = ask_all(checks);
+    asked.extend(ask_all(checks));
     let printed = show(&if json { in_json(&asked) } else { text(&asked) });
     let fine = asked.iter().all(|one| one.answer.is_ok());
     if fine && printed { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
+/// Runs the tracked checks of node number `me`.
+pub(in crate::cli) fn ask_tracked(
+    config: &NodeConfig,
+    me: usize,
+) -> Vec<(TrackedCheck, TimedCheck)> {
+    let tracked = config.tracked_checks(me);
+    let asked =
+        ask_all(tracked.iter().map(|it| (it.condition.clone(), it.track.check.clone())).collect());
+    let judge = |(check, asked): (TrackedCheck, TimedCheck)| {
+        let answer = tracked_result(asked.answer, check.track.invert);
+        (check, TimedCheck { answer, ..asked })
+    };
+    tracked.into_iter().zip(asked).map(judge).collect()
+}
+
+/// The first failure, if each of these servers fails a check.
+pub(in crate::cli) fn ask_servers(
+    service: &VirtualService,
+    servers: &[RealServer],
+) -> Option<String> {
+    let mut checks = Vec::new();
+    for server in servers {
+        for check in service.checks_of(server) {
+            checks.push((server.rule.address.to_string(), check));
+        }
+    }
+    let mut failed = ask_all(checks);
+    // Another user may be unable to run checks that the daemon can run.
+    let is_root = rustix::process::geteuid().is_root();
+    failed.retain(|it| {
+        it.answer.as_ref().is_err_and(|it| is_root || matches!(it, CheckError::Bad(_)))
+    });
+    failed.dedup_by(|one, other| one.name == other.name);
+    let TimedCheck { check, answer, .. } =
+        failed.first().filter(|_| failed.len() == servers.len())?;
+    Some(format!("{}: {}", check.question.text(), answer.as_ref().err()?.text()))
+}
+
 /// Returns the results in configuration order.
-pub(in crate::cli) fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
+fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
     // Run programs unprivileged by default, as the companion does.
     let is_root = rustix::process::geteuid().is_root();
     let user = if is_root { User::without_rights().ok() } else { None };

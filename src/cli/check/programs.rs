@@ -79,6 +79,34 @@ pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<HostFinding> {
     found
 }
 
+/// Warns about tracked checks and notify programs that cannot run here.
+pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
+    let mut found: Vec<HostFinding> = Vec::new();
+    let mut examine = |command: &[String], user: Option<&str>, fix| {
+        let why = server_check_obstacle(command, user);
+        let finding =
+            command.first().zip(why).map(|(word, why)| HostFinding::warning(word, why, fix));
+        found.extend(finding.filter(|it| !found.contains(it)));
+    };
+    for tracked in config.tracked_checks(node) {
+        if let Question::Exec { command, user } = &tracked.track.check.question {
+            examine(
+                command,
+                user.as_deref(),
+                "repair this node or correct `track`; until then the check fails",
+            );
+        }
+    }
+    for program in config.groups.iter().flat_map(|group| config.notify_programs(group, node)) {
+        examine(
+            &program.command,
+            program.user.as_deref().or(Some("root")),
+            "repair this node or correct `notify`",
+        );
+    }
+    found
+}
+
 /// Warns about programs that fail the permission check or share a user with a companion, and about
 /// a configuration that others can change. Resources and fence devices are checked elsewhere.
 pub(super) fn untrusted(config: &NodeConfig) -> Vec<HostFinding> {

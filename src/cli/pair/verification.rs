@@ -13,8 +13,11 @@ const SERVE_SECONDS: u32 = 90;
 pub(super) fn examine(plan: &PairPlan<'_>, force: bool) -> Result<(), String> {
     let ConfigSummary { nodes, addresses, .. } = &plan.summaries[0];
     let may_serve = nodes.len() > 2 || plan.machines[..2].iter().any(|node| node.running);
-    let how =
-        Scrutiny { doctor: true, owned: if may_serve { addresses.clone() } else { Vec::new() } };
+    let how = Scrutiny {
+        adopting: false,
+        doctor: true,
+        owned: if may_serve { addresses.clone() } else { Vec::new() },
+    };
     let mut problems = 0;
     for (index, node) in plan.machines[..2].iter().enumerate().filter(|(_, node)| !node.running) {
         match node.machine.examine(&plan.draft(index), None, &how)? {

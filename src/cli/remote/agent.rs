@@ -1,4 +1,4 @@
-//! `latido agent`: carries out the requests of `latido pair` and `latido apply` on one machine.
+//! `latido agent`: carries out the requests of `pair`, `adopt` and `apply` on one machine.
 use super::protocol::{self, AgentRequest, CommandOutput, FILE_MAX, TimedReader, encode};
 use super::transaction::Transaction;
 use super::{FileContents, PROGRAM, THIS_PROGRAM, inspection, link_probe, survey};
@@ -83,6 +83,7 @@ impl SetupAgent {
                 done()
             }
             AgentRequest::Rollback => encode(&self.changes.roll_back()),
+            AgentRequest::Adopt(request) => request.answer(&mut self.changes),
         }
     }
 
@@ -123,6 +124,13 @@ fn read(path: &str, size_max: u64) -> Result<Option<FileContents>, String> {
     }
     let bytes = fs::read(path).map_err(explain)?;
     Ok(Some(FileContents { bytes, mode: metadata.mode() & 0o777 }))
+}
+
+/// The output of a program. An exit code other than 0 is an error.
+pub(in crate::cli) fn output_of(words: &[&str]) -> Result<String, String> {
+    let CommandOutput { success, text } =
+        execute(&super::session::owned(words), &[], super::transaction::UNDO_SECONDS)?;
+    if success { Ok(text) } else { Err(text) }
 }
 
 /// Runs a program without a shell.

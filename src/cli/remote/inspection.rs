@@ -58,6 +58,8 @@ pub(in crate::cli) struct Scrutiny {
     pub(in crate::cli) doctor: bool,
     /// The floating addresses that a node may own now. All others must be unused.
     pub(in crate::cli) owned: Vec<String>,
+    /// keepalived or Heartbeat has the addresses and devices, and is about to be replaced.
+    pub(in crate::cli) adopting: bool,
 }
 
 /// A finding of `check` or `doctor`.
@@ -67,6 +69,13 @@ pub(super) struct Concern {
     pub(super) fix: String,
     /// Something that the configuration needs does not work on this machine.
     pub(super) serious: bool,
+}
+
+impl ConfigDraft {
+    /// The configuration, and the index of the draft's node.
+    pub(in crate::cli) fn load(&self) -> Result<(NodeConfig, usize), String> {
+        load(self).map(|loaded| (loaded.config, loaded.node))
+    }
 }
 
 struct LoadedDraft {
@@ -161,12 +170,15 @@ pub(super) fn examine(draft: &ConfigDraft, how: Scrutiny) -> Result<Vec<Concern>
     for found in warnings {
         add(found.message, found.cure, found.stops_group);
     }
-    for found in machine_findings(&config, node, AddressProbe::Except(&how.owned)).0 {
+    let probe =
+        if how.adopting { AddressProbe::Adopting } else { AddressProbe::Except(&how.owned) };
+    for found in machine_findings(&config, node, probe).0 {
         add(found.message, found.cure, true);
     }
     if how.doctor {
         let root = Path::new("/");
-        for found in doctor::look(root, crate::setup::detect(root).1.as_ref(), Some(&config)) {
+        let profile = crate::setup::detect(root).1;
+        for found in doctor::diagnose(root, profile.as_ref(), Some(&config), how.adopting) {
             if found.level >= FindingLevel::Warning {
                 add(found.what, found.cure, found.level == FindingLevel::Fault);
             }

@@ -1,4 +1,4 @@
-//! Changes to several machines over ssh, for `latido pair` and `latido apply`.
+//! Changes to several machines over ssh, for `latido pair`, `adopt` and `apply`.
 //!
 //! The command starts `latido agent` as root on each machine, including this one, and sends it
 //! requests on its standard input. Names and paths travel in these requests, never through a shell.
@@ -17,9 +17,10 @@ mod transaction;
 pub(super) use hosts::{Destination, KnownHosts};
 pub(super) use inspection::{ConfigDraft, ConfigSummary, LinkEnd, Scrutiny};
 pub(super) use link_probe::{ProbeOutcome, ProbePlan};
-pub(super) use protocol::FileContents;
+pub(super) use protocol::{FileContents, encode};
 pub(super) use session::{AgentSession, finish, lock_all, wait_until};
 pub(super) use survey::{NetworkPort, Survey};
+pub(super) use transaction::Transaction;
 
 /// The installed program, as the systemd units name it.
 pub(super) const PROGRAM: &str = "/usr/bin/latido";

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::time::Duration;
 
 /// Printed by `latido agent --protocol`. Change it whenever a request or a reply changes.
-pub(super) const VERSION: &str = "latido-agent-2";
+pub(super) const VERSION: &str = "latido-agent-3";
 /// The time between two keepalives.
 pub(super) const KEEPALIVE: Duration = Duration::from_secs(2);
 /// After this long without a message, the agent rolls back.
@@ -43,6 +43,7 @@ pub(super) enum AgentRequest {
     OnRollback(Vec<String>),
     Commit,
     Rollback,
+    Adopt(crate::cli::adopt::AdoptRequest),
 }
 
 /// A file's bytes and permissions.
@@ -70,7 +71,7 @@ pub(in crate::cli) struct CommandOutput {
     pub(in crate::cli) text: String,
 }
 
-pub(super) fn encode(value: &impl Serialize) -> Vec<u8> {
+pub(in crate::cli) fn encode(value: &impl Serialize) -> Vec<u8> {
     // Cannot fail: a vector has room for everything.
     let mut message = postcard::to_extend(value, vec![0; 4]).unwrap_or_else(|_| vec![0; 4]);
     let length = u32::try_from(message.len() - 4).unwrap_or(u32::MAX);

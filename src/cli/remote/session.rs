@@ -7,6 +7,7 @@ use super::{
     ConfigDraft, ConfigSummary, Destination, FileContents, ProbeOutcome, ProbePlan, Scrutiny,
     Survey, progress,
 };
+use crate::cli::adopt::AdoptRequest;
 use latido_api::report::Report;
 use latido_platform::thread;
 use serde::de::DeserializeOwned;
@@ -76,7 +77,7 @@ impl AgentSession {
         }
         self.pending.set(Some(match request {
             AgentRequest::Run(_, _, seconds) => *seconds,
-            AgentRequest::Rollback => UNDO_SECONDS,
+            AgentRequest::Rollback | AgentRequest::Adopt(_) => UNDO_SECONDS,
             _ => 0,
         }));
         if write(&self.input, &protocol::encode(request)) { Ok(()) } else { Err(self.close()) }
@@ -96,7 +97,8 @@ impl AgentSession {
         format!("lost the connection to {}", self.name)
     }
 
-    fn reply<T: DeserializeOwned>(&self) -> Result<T, String> {
+    /// The reply to the last request.
+    pub(in crate::cli) fn reply<T: DeserializeOwned>(&self) -> Result<T, String> {
         match postcard::from_bytes::<Result<T, String>>(&self.read_reply()?) {
             Ok(reply) => reply.map_err(|why| self.error(&why)),
             Err(_) => Err(self.close()),
@@ -152,6 +154,25 @@ impl AgentSession {
 
     pub(in crate::cli) fn commit(&self) -> Result<(), String> {
         self.call(&AgentRequest::Commit)
+    }
+
+    pub(in crate::cli) fn roll_back(&self) -> Result<(), String> {
+        self.call(&AgentRequest::Rollback)
+    }
+
+    pub(in crate::cli) fn is_lost(&self) -> bool {
+        thread::lock(&self.input).is_none()
+    }
+
+    pub(in crate::cli) fn start_adopt(&self, request: AdoptRequest) -> Result<(), String> {
+        self.send(&AgentRequest::Adopt(request))
+    }
+
+    pub(in crate::cli) fn adopt<T: DeserializeOwned>(
+        &self,
+        request: AdoptRequest,
+    ) -> Result<T, String> {
+        self.call(&AgentRequest::Adopt(request))
     }
 
     /// Starts a command; [`AgentSession::wait`] returns its result.
@@ -256,7 +277,7 @@ fn write(input: &Mutex<Option<ChildStdin>>, message: &[u8]) -> bool {
     thread::lock(input).as_mut().is_some_and(|pipe| pipe.write_all(message).is_ok())
 }
 
-fn owned(words: &[&str]) -> Vec<String> {
+pub(super) fn owned(words: &[&str]) -> Vec<String> {
     words.iter().map(|word| (*word).to_owned()).collect()
 }
 
@@ -274,7 +295,7 @@ pub(in crate::cli) fn lock_all(machines: &[AgentSession]) -> Result<(), String> 
         ));
     }
     for machine in sorted {
-        let busy = machine.error("another `latido pair` or `latido apply` is still running");
+        let busy = machine.error("another `latido pair`, `adopt` or `apply` is still running");
         let mut attempt =
             || Ok(if machine.call(&AgentRequest::TryLock)? { None } else { Some(busy.clone()) });
         if attempt()?.is_some() {
@@ -315,9 +336,9 @@ pub(in crate::cli) fn finish(
     progress(format_args!("Failed. Rolling back."));
     for machine in machines.iter().rev() {
         why += "\n  ";
-        why += &match machine.call::<()>(&AgentRequest::Rollback) {
+        why += &match machine.roll_back() {
             Ok(()) => machine.error("rolled back"),
-            Err(_) if thread::lock(&machine.input).is_none() => machine.error(
+            Err(_) if machine.is_lost() => machine.error(
                 "unreachable; it rolls back by itself unless it has lost power. Run the command \
                  again when it is back",
             ),

@@ -19,7 +19,7 @@ enum UndoStep {
 
 /// The steps that undo all changes since the last commit. A file may be written once.
 #[derive(Default)]
-pub(super) struct Transaction(Vec<UndoStep>);
+pub(in crate::cli) struct Transaction(Vec<UndoStep>);
 
 fn backup_of(path: &Path) -> PathBuf {
     path.with_added_extension("latido-backup")
@@ -56,7 +56,7 @@ impl Transaction {
         self.0.push(UndoStep::Run(command));
     }
 
-    pub(super) fn commit(&mut self) {
+    pub(in crate::cli) fn commit(&mut self) {
         for step in std::mem::take(&mut self.0) {
             if let UndoStep::Restore(path) = step {
                 // A leftover backup is harmless.

@@ -11,7 +11,8 @@ refusal-no-taker = no other node can take over { $group }
 refusal-no-taker-fix = see `latido status`: another node must be alive (not late), not in standby, and able
     to run it; with DRBD, its conditions must be good, too
 refusal-not-able = this node cannot run { $name }
-refusal-not-able-fix = see `latido status`: if a start failed, fix it and run
+refusal-not-able-fix = see `latido status`: if a tracked check fails, repair its service; if a start
+    failed, fix it and run
     `latido failback --group { $name }`; if there is no carrier, check the cable; if the node is not in
     `prefer`, add it
 refusal-preferred-away = no preferred node of { $group } is available

@@ -61,3 +61,7 @@ companion-no-sync = files are not being synchronised
 companion-no-uplink = uplinks are not being monitored or switched
 companion-no-monitor = this node is not monitoring any watched service
 companion-failed = { $missing }: { $why }; running services are not affected; restarting it within { $pause }
+adoption-awaits-peer = There is no standby: `latido adopt` has not finished. The other node may still run
+    keepalived or Heartbeat, so this node takes over nothing until it hears Latido there. If the command was
+    interrupted, run `latido adopt --undo`. If the other node is powered off and stays off, remove { $file }
+    and run `systemctl restart latido`.

@@ -11,7 +11,8 @@ refusal-no-taker = ningún otro nodo puede asumir { $group }
 refusal-no-taker-fix = consulte `latido status`: otro nodo tiene que estar vivo (sin retraso), no en reserva,
     y poder ejecutarlo; con DRBD, además, sus condiciones tienen que estar bien
 refusal-not-able = este nodo no puede ejecutar { $name }
-refusal-not-able-fix = consulte `latido status`: tras un arranque fallido, corríjalo y
+refusal-not-able-fix = consulte `latido status`: si falla una comprobación de seguimiento, repare su
+    servicio; tras un arranque fallido, corríjalo y
     `latido failback --group { $name }`; sin portadora, revise el cable; si no está en `prefer`, añádalo
 refusal-preferred-away = ningún nodo preferido de { $group } está disponible
 refusal-preferred-away-fix = consulte `latido status`; termine allí su reserva con `latido failback`

@@ -60,3 +60,7 @@ companion-no-uplink = las conexiones a Internet no se vigilan, y se quedan como 
 companion-no-monitor = no se vigila ningún servicio desde este nodo
 companion-failed = { $missing }: { $why }; los servicios en marcha no se ven afectados; se reiniciará en
     { $pause } como máximo
+adoption-awaits-peer = No hay nodo de reserva: `latido adopt` no ha terminado. Puede que el otro nodo siga
+    ejecutando keepalived o Heartbeat, así que este nodo no se hace cargo de nada hasta que oiga a Latido allí.
+    Si la orden se interrumpió, ejecute `latido adopt --undo`. Si el otro nodo está apagado y seguirá así,
+    borre { $file } y ejecute `systemctl restart latido`.

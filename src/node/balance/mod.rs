@@ -20,7 +20,7 @@ mod table;
 
 pub use director::{BalanceEvent, BalancePlaces};
 pub use kernel::{forwarding_problem, obstacle, real_server_problem};
-pub use record::remove_recorded;
+pub use record::{record_kernel, remove_recorded};
 
 use drains::DrainCounters;
 use latido_api::checks::{CheckFinding, CheckId};

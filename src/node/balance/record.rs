@@ -61,6 +61,29 @@ impl IpvsRecord {
     }
 }
 
+/// Records what another daemon has put into the kernel for these services as our own. A server that
+/// it has taken out counts as failed until it passes its checks.
+///
+/// # Errors
+/// The table cannot be read, or the record cannot be written.
+pub fn record_kernel(config: &latido_config::BalanceConfig, runtime: &Path) -> io::Result<()> {
+    if !config.is_used() {
+        return Ok(());
+    }
+    let mut socket = IpvsSocket::open()?;
+    let mut record = IpvsRecord { daemons: true, ..IpvsRecord::default() };
+    for key in socket.services()?.iter().map(|rule| rule.key) {
+        let Some(service) = config.services.iter().find(|it| it.rule.key == key) else { continue };
+        let found = socket.servers(key)?;
+        record.services.push(key);
+        for address in service.servers.iter().map(|server| server.rule.address) {
+            let is_up = found.iter().any(|(it, _)| it.address == address && it.weight > 0);
+            record.health.push((key, address, is_up));
+        }
+    }
+    IpvsRecord::file(runtime).write(&record)
+}
+
 /// Removes the virtual services and sync daemons that the daemon of this runtime directory created.
 ///
 /// # Errors

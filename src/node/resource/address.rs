@@ -27,16 +27,8 @@ pub(super) struct AddressPlan {
 
 impl AddressPlan {
     /// Adds the address, or renews its lifetime.
-    ///
-    /// IPv6 has one route for all addresses of a network. The kernel would give the machine's own
-    /// route our lifetime of a second, or replace it if it has another metric. That route may come
-    /// and go with router advertisements, so it is looked for each time.
     pub(super) fn put(&self, socket: &mut NetlinkSocket) -> NetlinkResult<()> {
-        let mut address = self.address.clone();
-        if address.address.is_ipv6() && has_lasting_route(socket, &address) {
-            address.flags.0 |= Flags::NOPREFIXROUTE.0;
-        }
-        socket.replace_address(&address)
+        put(socket, self.address.clone())
     }
 
     /// The interface that has the address, on `lan`: that itself, or the one with the virtual MAC,
@@ -55,6 +47,16 @@ impl AddressPlan {
             }
         }
     }
+}
+
+/// IPv6 has one route for all addresses of a network. The kernel would give the machine's own route
+/// our lifetime of a second, or replace it if it has another metric. That route may come and go with
+/// router advertisements, so it is looked for each time.
+fn put(socket: &mut NetlinkSocket, mut address: IfAddress) -> NetlinkResult<()> {
+    if address.address.is_ipv6() && has_lasting_route(socket, &address) {
+        address.flags.0 |= Flags::NOPREFIXROUTE.0;
+    }
+    socket.replace_address(&address)
 }
 
 /// Whether the interface has a route to the network of an IPv6 address that outlasts the address.
@@ -130,6 +132,24 @@ impl OwnAddress {
     pub(super) fn message(&self) -> Message {
         msg!(labelled, label = self.problem(), text = self.cure)
     }
+}
+
+/// Makes the addresses and virtual MACs that another daemon has added look like our own leftovers.
+///
+/// # Errors
+/// The kernel's.
+pub fn adopt_addresses(config: &latido_config::NodeConfig) -> Result<(), Message> {
+    let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
+    let all = socket.addresses().map_err(kernel_error)?;
+    for wanted in config.addresses() {
+        wanted.virtual_mac.iter().try_for_each(|mac| virtual_mac::adopt(&mut socket, *mac))?;
+        for mut place in among(&all, wanted) {
+            place.lifetime = Lifetime { preferred: IfAddress::RENEWED, valid: IfAddress::RENEWED };
+            place.flags = if place.address.is_ipv6() { Flags::NODAD } else { Flags::NONE };
+            put(&mut socket, place).map_err(kernel_error)?;
+        }
+    }
+    Ok(())
 }
 
 /// Every place where the address is now.

@@ -46,6 +46,7 @@ mod worker;
 mod tests;
 
 pub use address::OwnAddress;
+pub use address::adopt_addresses;
 pub use address_upkeep::AddressConflict;
 pub use announce::send as announce;
 pub use environment::environment;
@@ -58,7 +59,8 @@ pub use output_reader::read_on;
 pub use pacemaker::{CrmView, answer};
 pub use partial_change::{GroupChange, GroupChanger};
 pub use preflight::{
-    find_own_address, missing, own_address, processes_of, refuse_own, started_at_boot,
+    find_own_address, has_addresses_of, missing, own_address, processes_of, refuse_own,
+    started_at_boot,
 };
 pub use promotable::Roles;
 pub use readiness::{Inspection, Obstacle, obstacles, server_check_obstacle};

@@ -1,6 +1,6 @@
 //! Comparison of a configuration with this machine before anything of it is started: which scripts
 //! are missing, and which addresses are the machine's own.
-use super::address::{OwnAddress, machines, places};
+use super::address::{OwnAddress, among, machines, places};
 use super::readiness::{Inspection, obstacles};
 use super::script::ScriptKind;
 use latido_config::{NodeConfig, Resource, ResourceSpec, name_hash, subject};
@@ -41,6 +41,16 @@ pub fn find_own_address(config: &NodeConfig) -> Result<Option<OwnAddress>, Strin
         }
     }
     Ok(None)
+}
+
+/// Whether any address of a group is on this machine.
+///
+/// # Errors
+/// The kernel's.
+pub fn has_addresses_of(group: &latido_config::GroupConfig) -> Result<bool, String> {
+    let all = NetlinkSocket::open().and_then(|mut socket| Ok(socket.addresses()?));
+    let all = all.map_err(|error| error.to_string())?;
+    Ok(group.resources.iter().filter_map(Resource::address).any(|it| !among(&all, it).is_empty()))
 }
 
 /// What keeps groups from starting here, a sentence for each.

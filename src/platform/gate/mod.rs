@@ -28,6 +28,7 @@ use super::clock;
 use super::netlink::{self, NetlinkMonitor, NetlinkSocket};
 use super::process::{Wake, wait_readable};
 use attach::{AttachMethod, Attacher};
+use latido_core::id::GroupSet;
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Instant;
 use latido_messages::{Message, msg};
@@ -137,7 +138,12 @@ impl Gate {
     /// # Errors
     /// The kernel refuses the gate. No gate then remains, not even a predecessor's.
     pub fn open(tag: Tag, groups: &[Vec<IpAddr>]) -> Result<Gate, Unavailable> {
-        Gate::open_by(AttachMethod::of_this_kernel(), (tag, &GateNote::default()), groups)
+        Gate::open_by(
+            AttachMethod::of_this_kernel(),
+            (tag, &GateNote::default()),
+            groups,
+            Default::default(),
+        )
     }
 
     /// The same for this runtime directory, where a less privileged successor finds what to remove.
@@ -145,16 +151,29 @@ impl Gate {
     /// # Errors
     /// As [`Gate::open`].
     pub fn open_in(dir: &Path, groups: &[Vec<IpAddr>]) -> Result<Gate, Unavailable> {
+        Gate::open_for(dir, groups, Default::default())
+    }
+
+    /// The same, but the groups in `open` are in service, and stay open until then.
+    ///
+    /// # Errors
+    /// As [`Gate::open`].
+    pub fn open_for(
+        dir: &Path,
+        groups: &[Vec<IpAddr>],
+        open: (GroupSet, Instant),
+    ) -> Result<Gate, Unavailable> {
         let whose = (Tag::of_directory(dir), &GateNote::of_directory(dir));
-        Gate::open_by(AttachMethod::of_this_kernel(), whose, groups)
+        Gate::open_by(AttachMethod::of_this_kernel(), whose, groups, open)
     }
 
     fn open_by(
         way: AttachMethod,
         whose: (Tag, &GateNote),
         groups: &[Vec<IpAddr>],
+        open: (GroupSet, Instant),
     ) -> Result<Gate, Unavailable> {
-        Gate::put(way, whose, groups).inspect_err(|_| {
+        Gate::put(way, whose, groups, open).inspect_err(|_| {
             // A predecessor's closed gate would silence addresses whose deadlines cannot be
             // renewed.
             let _ = sweep_noted(whose.0, whose.1);
@@ -165,6 +184,7 @@ impl Gate {
         way: AttachMethod,
         (tag, note): (Tag, &GateNote),
         groups: &[Vec<IpAddr>],
+        open: (GroupSet, Instant),
     ) -> Result<Gate, Unavailable> {
         let failed = |what: Message| move |error| Unavailable::new(what, &error, "");
         if groups.len() > GROUPS_MAX {
@@ -189,6 +209,11 @@ impl Gate {
             NetlinkMonitor::links_only().map_err(failed(msg!(gate_cannot_watch_interfaces)))?;
         let clock_ahead = deadline::clock_ahead();
         let before = clock::now();
+        for group in open.0.iter() {
+            let (lower, upper) = deadline::words(open.1, before, clock_ahead);
+            deadlines.set(2 * group.index() + 1, upper);
+            deadlines.set(2 * group.index(), lower);
+        }
         let ingress = load(tag, BpfDirection::Ingress, &spared.map, &maps.deadlines)?;
         let loaded = ingress.loaded_at().map_err(failed(msg!(gate_cannot_inspect)))?;
         check_clock(before, loaded.saturating_add_signed(clock_ahead), clock::now())?;

@@ -111,7 +111,7 @@ impl IfAddress {
 impl IfAddress {
     /// In seconds. Latido gives a group's address a lifetime of one second and renews it: one with
     /// a longer lifetime than this was set by somebody else.
-    const RENEWED: u32 = 5;
+    pub const RENEWED: u32 = 5;
 
     /// Whether it is the machine's own: by its network configuration, DHCP, SLAAC or by hand. (Also
     /// a lease of DHCP ends by lifetime; in its last seconds nothing is lost with it.)

@@ -9,6 +9,7 @@ mod network;
 mod serial;
 mod storage;
 
+use super::old_daemons::{OldDaemon, OldProgram, conflict};
 use super::{Profile, detect, read};
 use latido_config::{Medium, NodeConfig};
 use latido_platform::sort::SharedSort;
@@ -58,12 +59,23 @@ struct Diagnosis<'a> {
     root: &'a Path,
     profile: Option<&'a Profile>,
     config: Option<&'a NodeConfig>,
+    adopting: bool,
     found: Vec<Finding>,
 }
 
 /// Checks the system under `root`. `config` is the node's configuration, if known.
 pub fn look(root: &Path, profile: Option<&Profile>, config: Option<&NodeConfig>) -> Vec<Finding> {
-    let mut patient = Diagnosis { root, profile, config, found: Vec::new() };
+    diagnose(root, profile, config, false)
+}
+
+/// The same. While `adopting`, it ignores the daemon that is about to be replaced.
+pub(crate) fn diagnose(
+    root: &Path,
+    profile: Option<&Profile>,
+    config: Option<&NodeConfig>,
+    adopting: bool,
+) -> Vec<Finding> {
+    let mut patient = Diagnosis { root, profile, config, adopting, found: Vec::new() };
     if patient.names("proc").is_empty() && patient.names("sys").is_empty() {
         // A mounted card: only its files can be checked.
         if patient.profile.is_none() {
@@ -79,6 +91,7 @@ pub fn look(root: &Path, profile: Option<&Profile>, config: Option<&NodeConfig>)
     network::look(&mut patient);
     firewall::look(&mut patient);
     gate::look(&mut patient);
+    patient.old_daemons();
     storage::look(&mut patient);
     patient.found
 }
@@ -123,6 +136,13 @@ impl Diagnosis<'_> {
     /// Whether this is the running system, whose kernel can be queried.
     fn running(&self) -> bool {
         self.root == Path::new("/")
+    }
+
+    fn old_daemons(&mut self) {
+        let config = self.config.filter(|_| self.running() && !self.adopting);
+        if let Some((what, fix)) = config.and_then(|config| conflict(&OldDaemon::all(), config)) {
+            self.say("cluster", FindingLevel::Fault, what, fix);
+        }
     }
 
     fn board(&mut self) {
@@ -177,6 +197,7 @@ impl Diagnosis<'_> {
                 holders.push((pid, name));
             }
         }
+        holders.retain(|(_, name)| !self.adopting || name != OldProgram::Heartbeat.name());
         holders
     }
 }

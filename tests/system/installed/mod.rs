@@ -2,6 +2,7 @@
 //!
 //! Requires root, systemd, dpkg, and the package that `./test` builds. Each machine runs the host's
 //! system in its own namespaces ([`machine`]); the host is not modified.
+mod adopt;
 mod apply;
 mod disk;
 mod hardening;

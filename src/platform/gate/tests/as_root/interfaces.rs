@@ -99,7 +99,7 @@ impl Lab {
 
     fn gate(&self, way: AttachMethod) -> Gate {
         self.node
-            .run(move || Gate::open_by(way, (Tag::of(b"living"), &GateNote::default()), &groups()))
+            .run(move || Gate::open_by(way, (Tag::of(b"living"), &GateNote::default()), &groups(), Default::default()))
             .expect("a gate")
     }
 
@@ -381,7 +381,7 @@ fn the_next_one_takes_over_without_a_gap() {
                             Gate::open_by(
                                 way,
                                 (Tag::of(b"living"), &GateNote::default()),
-                                &groups(),
+                                &groups(), Default::default(),
                             )
                         })
                     });
@@ -405,7 +405,7 @@ fn the_next_one_takes_over_without_a_gap() {
         let moved = vec![vec![V4.parse().expect("one"), "203.0.113.9".parse().expect("new")]];
         let gate = lab
             .node
-            .run(move || Gate::open_by(way, (Tag::of(b"living"), &GateNote::default()), &moved))
+            .run(move || Gate::open_by(way, (Tag::of(b"living"), &GateNote::default()), &moved, Default::default()))
             .expect("a gate");
         assert!(!lab.asks(V4), "{way:?}: an address of its group was not vouched for");
         lab.hears(V6); // no longer a group's

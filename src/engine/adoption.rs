@@ -1,0 +1,115 @@
+//! The daemon's part in `latido adopt`: it takes over running groups from keepalived or Heartbeat,
+//! and claims nothing else until its peer runs Latido too.
+use crate::control::Defects;
+use latido_api::Client;
+use latido_config::{Durability, NodeConfig, replace_file};
+use latido_core::id::{GroupId, GroupSet};
+use latido_core::time::{Duration, Instant};
+use latido_core::{Cluster, Config, Settings};
+use latido_messages::msg;
+use latido_node::logging::NotifyCall;
+use latido_platform::{clock, thread};
+use std::path::Path;
+use std::{fs, io};
+
+/// While this file is in the state directory, the peer may be running the old daemon.
+pub const AWAITING_PEER: &str = "awaiting-peer";
+/// In the runtime directory: when the offer expires, the owned groups, and the pinned ones.
+const OFFER: &str = "adoption";
+const OFFER_LASTS: Duration = Duration::from_millis(120_000);
+/// Ten years, for `initial_dead`.
+const UNLIMITED: Duration = Duration::from_millis(3650 * 86_400_000);
+const POLL: std::time::Duration = std::time::Duration::from_millis(250);
+const STACK: usize = 256 << 10;
+
+/// The groups that the old daemon has left running, on offer to the next engine.
+#[derive(Clone, Copy, Debug, Default, serde::Serialize, serde::Deserialize)]
+pub struct Adoption {
+    /// The groups that run on this node.
+    pub owned: GroupSet,
+    /// Those that must not fail back by themselves.
+    pub pinned: GroupSet,
+}
+
+impl Adoption {
+    /// Makes the offer. The old daemon must be unable to act.
+    ///
+    /// # Errors
+    /// The runtime directory is not writable.
+    pub fn offer(self, runtime: &Path) -> io::Result<()> {
+        let expires = (clock::now() + OFFER_LASTS).micros();
+        let text = format!("{expires} {} {}", self.owned.0, self.pinned.0);
+        fs::create_dir_all(runtime)?;
+        replace_file(&runtime.join(OFFER), text.as_bytes(), 0o600, Durability::Process)
+    }
+
+    /// The open offer, if any.
+    pub fn offered(runtime: &Path) -> Option<Adoption> {
+        let text = fs::read_to_string(runtime.join(OFFER)).ok()?;
+        let mut words = text.split(' ');
+        let expires = Instant::from_micros(words.next()?.parse().ok()?);
+        let mut groups = || words.next()?.parse().ok().map(GroupSet);
+        Some(Adoption { owned: groups()?, pinned: groups()? }).filter(|_| clock::now() < expires)
+    }
+
+    /// Closes the offer, to accept or to withdraw it. Only the first caller gets `true`.
+    pub fn close(runtime: &Path) -> bool {
+        fs::remove_file(runtime.join(OFFER)).is_ok()
+    }
+
+    /// Writes the files that a previous engine would have left.
+    pub(super) fn record(self, config: &NodeConfig, runtime: &Path) -> io::Result<()> {
+        for (id, group) in GroupId::all().zip(&config.groups) {
+            NotifyCall::note_inherited(runtime, &group.name, self.owned.contains(id))?;
+        }
+        latido_node::balance::record_kernel(&config.balance, runtime)
+    }
+
+    /// Until when the lease gate must let the groups' traffic pass without the engine's loop.
+    pub(super) fn open_until(self) -> (GroupSet, Instant) {
+        (self.owned, clock::now() + OFFER_LASTS)
+    }
+
+    /// The point of no return: from here on, the addresses expire unless this engine renews them.
+    pub(super) fn accept(
+        self,
+        config: &NodeConfig,
+        runtime: &Path,
+        cluster: &mut Cluster,
+    ) -> Result<(), String> {
+        if !Adoption::close(runtime) {
+            return Err("`latido adopt` has given up waiting for this start".to_owned());
+        }
+        cluster.inherit_groups(self.owned, self.pinned);
+        Ok(latido_node::resource::adopt_addresses(config)?)
+    }
+}
+
+pub(super) fn awaits_peer(state_dir: &Path) -> bool {
+    state_dir.join(AWAITING_PEER).exists()
+}
+
+/// Returns settings that wait for the peer without a limit, and reports that until it is heard.
+pub(super) fn await_peer(
+    settings: &Config,
+    (state_dir, runtime): (&Path, &Path),
+    defects: &Defects,
+) -> Result<Config, String> {
+    let (file, runtime, defects) =
+        (state_dir.join(AWAITING_PEER), runtime.to_owned(), defects.clone());
+    defects.block(AWAITING_PEER, msg!(adoption_awaits_peer, file = file.display().to_string()));
+    let watch = move || {
+        let is_ready =
+            || Client::connect(&runtime).and_then(|mut it| it.status()).is_ok_and(|it| it.ready);
+        while !is_ready() || fs::remove_file(&file).is_err() && file.exists() {
+            std::thread::sleep(POLL);
+        }
+        // If the file returned after a power cut, this node would not serve alone.
+        let _ = fs::File::open(latido_config::directory(&file)).and_then(|dir| dir.sync_all());
+        defects.remove(AWAITING_PEER);
+    };
+    thread::start("adoption", STACK, watch)
+        .map_err(|error| format!("cannot start a thread: {error}"))?;
+    let waiting = Config::new(Settings { initial_dead: UNLIMITED, ..(**settings).clone() });
+    Ok(waiting.map_err(|_| "invalid timing")?.with_outline(settings.outline().clone()))
+}

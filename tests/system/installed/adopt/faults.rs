@@ -1,0 +1,137 @@
+//! A lost ssh connection or a pulled cable at each step of `adopt` and of `--undo`.
+use super::site::{ADOPT, MODELS, OldSite, UNDO, instance};
+use crate::installed::lan::ADDRESS;
+use crate::installed::machine::Ran;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// Pauses before the command in /run/step, for as long as /run/paused exists.
+const SYSTEMCTL: &str = "#!/bin/sh
+if [ \"$*\" = \"$(cat /run/step 2>/dev/null)\" ]; then
+    mv /run/step /run/paused
+    while [ -e /run/paused ]; do sleep 0.02; done
+fi
+exec /bin/systemctl \"$@\"
+";
+/// Longer than any of the daemons waits for its peer.
+const CABLE_OUT: Duration = Duration::from_secs(5);
+
+/// Whether a step is on the owner, and its arguments to systemctl.
+type Step = (bool, &'static str);
+
+/// The steps of `adopt`, each with one of `--undo`.
+const STEPS: [(Step, Step); 5] = [
+    ((false, "enable latido"), (false, "disable --now latido")),
+    ((false, "disable OLD"), (true, "enable OLD")),
+    ((true, "disable OLD"), (true, "stop latido")),
+    ((true, "start latido"), (true, "start OLD")),
+    ((true, "stop OLD"), (false, "start OLD")),
+];
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Mishap {
+    LostSsh,
+    /// The command and its ssh are killed.
+    Killed,
+    /// The cable of the node with this index.
+    Cable(usize),
+}
+
+fn disturbed(site: &OldSite, owner: usize, command: &str, step: Step, mishap: Mishap) -> Ran {
+    println!("{command}: {mishap:?} at {step:?}");
+    let (laptop, node) = (&site.nodes[0], &site.nodes[if step.0 { owner } else { 1 - owner }]);
+    node.write("/usr/local/bin/systemctl", SYSTEMCTL);
+    node.does("chmod +x /usr/local/bin/systemctl");
+    node.write("/run/step", &step.1.replace("OLD", site.old));
+    std::thread::scope(|scope| {
+        let run = scope.spawn(|| laptop.ana(&format!("echo $$ >/tmp/pid; exec {command}")));
+        node.until("the step", || run.is_finished() || node.run("ls /run/paused").code == Some(0));
+        assert!(!run.is_finished(), "{}", run.join().expect("no panic").text);
+        let ssh = "kill -9 $(pgrep -x -P $(cat /tmp/pid) ssh)";
+        match mishap {
+            Mishap::LostSsh => _ = laptop.does(ssh),
+            Mishap::Killed => _ = laptop.does(&format!("{ssh} $(cat /tmp/pid)")),
+            Mishap::Cable(index) => {
+                site.unplugged.store(true, Ordering::SeqCst);
+                site.lan.set_cables(MODELS[index], false);
+            }
+        }
+        node.does("rm /run/paused");
+        if let Mishap::Cable(index) = mishap {
+            std::thread::sleep(CABLE_OUT);
+            // Only two daemons of one kind can sort out a partition.
+            let kinds = site.nodes.each_ref().map(|it| it.run("latido status").code == Some(0));
+            if kinds[0] != kinds[1] {
+                assert!(!site.nodes[1 - owner].has(ADDRESS), "two owners");
+                site.unplugged.store(false, Ordering::SeqCst);
+            }
+            site.lan.set_cables(MODELS[index], true);
+        }
+        run.join().expect("no panic")
+    })
+}
+
+fn at_each_step(site: &OldSite, owner: usize, mishap: Mishap, steps: &[(Step, Step)]) {
+    site.until_in_charge(site.old, owner);
+    for (forwards, back) in steps {
+        let adopt = || {
+            let Ran { code, text } = disturbed(site, owner, ADOPT, *forwards, mishap);
+            println!("{}", text.split_once("Continue?").unwrap_or_default().1);
+            site.until_in_charge(if code == Some(0) { "latido" } else { site.old }, owner);
+            code == Some(0)
+        };
+        if !(if mishap == Mishap::Cable(owner) { adopt() } else { site.unnoticed(owner, adopt) }) {
+            site.adopt(owner);
+        }
+        let since = Instant::now();
+        let Ran { code, text } = disturbed(site, owner, UNDO, *back, mishap);
+        assert_eq!(code, Some(0), "{text}");
+        site.until_in_charge(site.old, owner);
+        println!("undo: {:?}", site.client.missed(since, Instant::now()).silence);
+    }
+}
+
+fn keepalived(owner: usize) -> OldSite {
+    OldSite::keepalived(|node| instance(node, 20, if node == owner { 150 } else { 100 }, ""))
+}
+
+#[test]
+fn keepalived_with_a_lost_connection_to_the_standby() {
+    at_each_step(&keepalived(0), 0, Mishap::LostSsh, &STEPS);
+}
+
+#[test]
+fn keepalived_with_the_owners_cable_pulled() {
+    at_each_step(&keepalived(1), 1, Mishap::Cable(1), &STEPS);
+}
+
+#[test]
+fn heartbeat_with_a_lost_connection_to_the_owner() {
+    at_each_step(&OldSite::heartbeat(1, false), 1, Mishap::LostSsh, &STEPS);
+}
+
+/// With a serial link: two Heartbeats that are partitioned both take the address.
+#[test]
+fn heartbeat_with_the_standbys_cable_pulled() {
+    at_each_step(&OldSite::heartbeat(0, true), 0, Mishap::Cable(1), &STEPS);
+}
+
+#[test]
+fn a_standby_that_is_left_half_way_takes_nothing_even_after_a_restart() {
+    let site = keepalived(0);
+    let [laptop, pi] = &site.nodes;
+    site.until_in_charge("keepalived", 0);
+    disturbed(&site, 0, ADOPT, (false, "start latido"), Mishap::Killed);
+    pi.until("the reason", || pi.run("latido status").text.contains("There is no standby"));
+    pi.does("systemctl stop latido; rm -r /run/latido; systemctl start latido");
+    site.lan.set_cables(MODELS[0], false);
+    latido_lab::wait::never(CABLE_OUT, "a second candidate", || pi.has(ADDRESS).then_some(())).unwrap();
+    site.lan.set_cables(MODELS[0], true);
+    let since = Instant::now();
+    laptop.until("an answer", || site.client.last_answer().is_some_and(|(_, at)| at > since));
+    site.unnoticed(0, || {
+        laptop.fails(ADOPT, "--undo first");
+        laptop.succeeds(&format!("{UNDO} ana@pi"));
+        site.until_in_charge("keepalived", 0);
+    });
+}

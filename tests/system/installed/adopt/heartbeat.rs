@@ -1,0 +1,23 @@
+//! The adoption of a Heartbeat pair with a serial cable.
+use super::site::OldSite;
+
+#[test]
+fn a_group_that_was_moved_by_hand_stays_and_its_service_keeps_running() {
+    let site = OldSite::heartbeat(0, true);
+    let [laptop, pi] = &site.nodes;
+    site.until_in_charge("heartbeat", 0);
+    // Heartbeat ignores the request for some time after its start.
+    laptop.until("a move", || {
+        laptop.does("/usr/share/heartbeat/hb_standby; sleep 2");
+        site.service(1).ends_with("running\n")
+    });
+    site.until_in_charge("heartbeat", 1);
+    let said = site.adopt(1);
+    assert!(said.contains("until `latido failback`"), "{said}");
+    pi.does("test ! -e /etc/latido/latido.toml; latido status --json | grep '\"pinned\": *true'");
+    pi.until_all_is_well();
+    laptop.does("latido failback");
+    site.until_in_charge("latido", 0);
+    assert!(site.service(0).ends_with("running\n") && site.service(1).ends_with("stopped\n"));
+    site.undo(0);
+}

@@ -1,0 +1,76 @@
+//! What `adopt`, `doctor` and the daemon refuse, and the way back after a failed step.
+use super::site::{ADOPT, CONF, OldSite, UNDO, install_package, instance};
+use crate::installed::lan::{ADDRESS, FILE, LAPTOP, Lan, Model};
+
+#[test]
+fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
+    const CHECK: &str = "vrrp_script x {\n script \"/usr/bin/test ! -e /run/broken\"\n fall 999\n}\n";
+    let site = OldSite::keepalived(|node| {
+        CHECK.to_owned() + &instance(node, 20, [150, 100][node], "track_script {\n x\n }")
+    });
+    let [laptop, pi] = &site.nodes;
+    let break_unit = |node: usize, unit: &str| {
+        let path = format!("/run/systemd/system/{unit}.service.d/broken.conf");
+        site.nodes[node].write(&path, "[Service]\nExecStartPre=/bin/false\n");
+        site.nodes[node].does("systemctl daemon-reload");
+        format!("rm {path}; systemctl daemon-reload")
+    };
+    site.until_in_charge("keepalived", 0);
+    site.unnoticed(0, || {
+        laptop.fails(&format!("{UNDO} ana@pi"), "nothing to undo");
+        pi.block("udp dport 694");
+        laptop.fails(&format!("{ADOPT} --force"), "would not hear each other");
+        pi.does("nft flush ruleset");
+        laptop.does("touch /run/broken");
+        laptop.fails(ADOPT, "laptop: problem: track:x fails");
+        laptop.does("rm /run/broken");
+        for node in [1, 0] {
+            let repair = break_unit(node, "latido");
+            laptop.fails(ADOPT, "reverted: keepalived is in charge");
+            site.until_in_charge("keepalived", 0);
+            site.nodes[node].does(&repair);
+        }
+    });
+    site.adopt(0);
+    break_unit(0, "keepalived");
+    laptop.fails(UNDO, "reverted: Latido is in charge");
+    site.until_in_charge("latido", 0);
+}
+
+#[test]
+fn latido_does_not_start_beside_a_daemon_that_has_its_address() {
+    let lan = Lan::new();
+    let node = lan.install(Model { cables: None, ..LAPTOP });
+    ["keepalived", "heartbeat", "ucarp"].iter().for_each(|name| install_package(&node, name));
+    node.write(CONF, &instance(0, 21, 100, ""));
+    node.write("/etc/other.conf", &instance(0, 20, 100, ""));
+    node.does(&format!(
+        "latido migrate --keepalived laptop=/etc/other.conf --keepalived pi=/etc/other.conf \
+         --keys /etc/latido/keys >{FILE}"
+    ));
+    let refused = |after: &str, why: &str| {
+        node.does(after);
+        node.until(why, || node.run("latido doctor | tr -s ' \\n' ' '").text.contains(why));
+        node.fails("sudo latido doctor", "fault");
+        node.fails("sudo latido run", why);
+    };
+    refused("echo 'DAEMON_ARGS=\"-f /etc/other.conf\"' >/etc/default/keepalived", "keepalived starts at boot");
+    refused("systemctl disable keepalived; systemctl start keepalived", "keepalived is running");
+    node.does("rm /etc/default/keepalived; systemctl restart keepalived");
+
+    let ucarp = format!("ucarp -i enp0s25 -s 192.168.0.2 -v 1 -p x --addr={ADDRESS}");
+    refused(&format!("systemd-run -u carp {ucarp}"), "ucarp is running");
+    node.write("/etc/network/interfaces.d/lan", &format!("iface x inet static\n ucarp-vip {ADDRESS}\n"));
+    refused("systemctl stop carp", "ucarp starts at boot");
+
+    node.write("/etc/ha.d/ha.cf", "node laptop pi\nbcast enp0s25\ninitdead 600\n");
+    node.write("/etc/ha.d/haresources", &format!("pi IPaddr2::{ADDRESS}/24\n"));
+    node.does("umask 077; printf 'auth 1\\n1 crc\\n' >/etc/ha.d/authkeys; rm /etc/network/interfaces.d/lan");
+    refused("systemctl enable heartbeat", "heartbeat starts at boot");
+    refused("systemctl disable heartbeat; systemctl start heartbeat", "heartbeat is running");
+
+    // keepalived is still running, with another address.
+    node.does("systemctl kill -s KILL heartbeat; systemctl stop heartbeat; systemctl start latido");
+    node.does(&format!("sed -i s/{ADDRESS}/192.168.0.21/ {FILE}"));
+    node.fails("sudo latido reload", "keepalived is running");
+}

@@ -1,0 +1,179 @@
+//! A pair that runs an old daemon, with a client that sends a request every 2 ms.
+use crate::installed::lan::{ADDRESS, LAPTOP, Lan, Model, PI};
+use crate::installed::machine::Machine;
+use latido_lab::namespace::Namespace;
+use latido_lab::{ClientPlan, LabClient, Probe};
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+pub(super) const ADOPT: &str = "latido adopt ana@pi";
+pub(super) const UNDO: &str = "latido adopt --undo";
+pub(super) const CONF: &str = "/etc/keepalived/keepalived.conf";
+pub(super) const MODELS: [Model; 2] = [LAPTOP, PI];
+/// A service in the background, as a notify script or a Heartbeat resource. It logs what it does.
+const SERVICE: &str = "#!/bin/sh
+runs() { kill -0 $(cat /run/app.pid) 2>/dev/null; }
+case $1 in
+status) runs && echo running || { echo stopped; exit 3; };;
+start) echo start >>/run/app.log
+    runs || { setsid sleep 9999 >/dev/null 2>&1 & echo $! >/run/app.pid; };;
+stop) ! runs || { echo stop >>/run/app.log; kill $(cat /run/app.pid); rm /run/app.pid; };;
+esac 2>/dev/null
+";
+
+/// Installs a Debian package that `./test` has downloaded.
+pub(super) fn install_package(machine: &Machine, name: &str) {
+    let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/tools/old-daemons");
+    machine.does("mkdir -p /opt/old");
+    for entry in fs::read_dir(from).expect("the packages: run ./test --set-up").flatten() {
+        let to = format!("/proc/{}/root/opt/old/{}", machine.pid, entry.file_name().display());
+        fs::copy(entry.path(), to).expect("copied");
+    }
+    machine.does(&format!("dpkg -i --force-depends $(find /opt/old -name 'lib*') /opt/old/{name}_*"));
+}
+
+/// An instance for 192.168.0.`host`, on the node with this index.
+pub(super) fn instance(node: usize, host: u8, priority: u8, more: &str) -> String {
+    format!(
+        "vrrp_instance V{host} {{\n interface {}\n virtual_router_id {host}\n priority {priority}
+         virtual_ipaddress {{\n 192.168.0.{host}/24\n }}\n {more}\n}}\n",
+        MODELS[node].lan
+    )
+}
+
+pub(super) struct OldSite {
+    /// `keepalived` or `heartbeat`.
+    pub(super) old: &'static str,
+    pub(super) client: LabClient,
+    /// While it is set, one node is cut off from the clients and may keep the address.
+    pub(super) unplugged: Arc<AtomicBool>,
+    /// It ends when both nodes have the address.
+    watcher: JoinHandle<()>,
+    /// `laptop`, on which the command runs, and `pi`, which has no Latido yet.
+    pub(super) nodes: [Machine; 2],
+    pub(super) outside: Namespace,
+    pub(super) lan: Lan,
+}
+
+impl OldSite {
+    pub(super) fn new(old: &'static str, cables: bool, configure: impl Fn(usize, &Machine)) -> OldSite {
+        let lan = Lan::new();
+        let nodes = MODELS.map(|it| lan.install(Model { cables: it.cables.filter(|_| cables), ..it }));
+        for (index, node) in nodes.iter().enumerate() {
+            install_package(node, old);
+            node.write("/etc/init.d/app", SERVICE);
+            node.does(&format!(
+                "chmod +x /etc/init.d/app; dpkg -x /opt/latido.deb /opt/lab
+                 mv /opt/lab/usr/bin/latido /opt/lab/answer
+                 systemd-run /opt/lab/answer lab-serve $(hostname) 8080 {ADDRESS} 192.168.0.21"
+            ));
+            configure(index, node);
+        }
+        nodes.iter().for_each(|node| _ = node.does(&format!("systemctl enable --now {old}")));
+        let (outside, unplugged) = (lan.client(), Arc::new(AtomicBool::new(true)));
+        let (client, pids) = (client_of(&outside, ADDRESS), nodes.each_ref().map(|node| node.pid));
+        let flag = Arc::downgrade(&unplugged);
+        let watcher = std::thread::spawn(move || {
+            let has = |pid: &u32| {
+                let routes = fs::read_to_string(format!("/proc/{pid}/net/fib_trie"));
+                routes.is_ok_and(|it| it.contains(&format!("-- {ADDRESS}\n")))
+            };
+            // The first node is read again, because the address may move between two readings.
+            while let Some(unplugged) = flag.upgrade() {
+                let counts = || !unplugged.load(Ordering::SeqCst);
+                if counts() && [pids[0], pids[1], pids[0]].iter().all(has) && counts() {
+                    return;
+                }
+                std::thread::sleep(Duration::from_millis(2));
+            }
+        });
+        OldSite { old, client, unplugged, watcher, nodes, outside, lan }
+    }
+
+    pub(super) fn keepalived(conf: impl Fn(usize) -> String) -> OldSite {
+        OldSite::new("keepalived", false, |index, node| node.write(CONF, &conf(index)))
+    }
+
+    /// With `cables`, it has a serial link too.
+    pub(super) fn heartbeat(preferred: usize, cables: bool) -> OldSite {
+        OldSite::new("heartbeat", cables, |index, node| {
+            let mut text = format!(
+                "keepalive 500ms\ndeadtime 3\ninitdead 20\nauto_failback on\nlogfacility daemon\n\
+                 node laptop pi\nbcast {}\n",
+                MODELS[index].lan
+            );
+            let serial = MODELS[index].cables.filter(|_| cables);
+            text.extend(serial.map(|(_, port, _)| format!("baud 115200\nserial {port}\n")));
+            node.write("/etc/ha.d/ha.cf", &text);
+            node.write("/etc/ha.d/haresources", &format!("{} {ADDRESS}/24 app\n", MODELS[preferred].name));
+            node.does("umask 077; printf 'auth 1\\n1 sha1 a-secret-of-this-pair\\n' >/etc/ha.d/authkeys");
+        })
+    }
+
+    /// Waits until both nodes run only this daemon, now and after a boot, and `owner` serves.
+    pub(super) fn until_in_charge(&self, daemon: &str, owner: usize) {
+        let other = if daemon == "latido" { self.old } else { "latido" };
+        for (index, node) in self.nodes.iter().enumerate() {
+            let line = format!(
+                "systemctl is-active {daemon} && systemctl is-enabled {daemon} \
+                 && ! systemctl is-enabled {other} && ! pgrep -x {other} \
+                 && ! pgrep -r T {daemon} && ! ls /run/systemd/system/*/zz-latido.conf"
+            );
+            node.until(&format!("only {daemon}"), || node.run(&line).code == Some(0));
+            let idle = "cl_status rscstatus | grep -xE 'all|none|local|foreign'";
+            node.until("idle", || daemon != "heartbeat" || node.run(idle).code == Some(0));
+            node.until("the right owner", || node.has(ADDRESS) == (index == owner));
+        }
+        let since = Instant::now();
+        self.nodes[owner].until("an answer", || {
+            self.client.last_answer().is_some_and(|(by, at)| by == MODELS[owner].name && at > since)
+        });
+        assert!(!self.watcher.is_finished(), "two owners");
+        self.unplugged.store(false, Ordering::SeqCst);
+    }
+
+    /// What the service on a node has been told, and its process.
+    pub(super) fn service(&self, node: usize) -> String {
+        self.nodes[node].run("cat /run/app.log /run/app.pid; /etc/init.d/app status").text
+    }
+
+    /// Runs `work`, which must cost the client no request and leave the owner's service alone.
+    pub(super) fn unnoticed<T>(&self, owner: usize, work: impl FnOnce() -> T) -> T {
+        let (service, since) = (self.service(owner), Instant::now());
+        let result = work();
+        assert_served(&self.client, since, owner);
+        assert_eq!(self.service(owner), service);
+        result
+    }
+
+    pub(super) fn adopt(&self, owner: usize) -> String {
+        self.unnoticed(owner, || {
+            let said = self.nodes[0].succeeds(ADOPT);
+            self.until_in_charge("latido", owner);
+            said
+        })
+    }
+
+    pub(super) fn undo(&self, owner: usize) {
+        let since = Instant::now();
+        self.nodes[0].succeeds(UNDO);
+        self.until_in_charge(self.old, owner);
+        println!("undo: {:?}", self.client.missed(since, Instant::now()).silence);
+    }
+}
+
+pub(super) fn client_of(outside: &Namespace, address: &str) -> LabClient {
+    let target = format!("{address}:8080").parse().expect("an address");
+    let (interval, patience) = (Duration::from_millis(2), Duration::from_secs(1));
+    LabClient::start(outside, ClientPlan { probe: Probe::Udp, target, interval, patience }).expect("a client")
+}
+
+pub(super) fn assert_served(client: &LabClient, since: Instant, owner: usize) {
+    let missed = client.missed(since, Instant::now());
+    println!("longest silence: {:?} in {} requests", missed.silence, missed.asked);
+    assert!(missed.unanswered == 0 && missed.order == [MODELS[owner].name], "{missed:?}");
+}

@@ -1,0 +1,110 @@
+//! The placement of a group by its tracked checks, and what the status says about them.
+use super::{HEAD, SCRIPT, configure, set_broken, succeeds, until_status_shows};
+use crate::world::{SOON, Scene, VIRTUAL};
+use rustix::process::Signal;
+
+fn until_health(scene: &Scene, state: &str) {
+    for node in ["pi", "laptop"] {
+        scene.wait(state, || (scene.status(node)["groups"][0]["health"]["state"] == state).then_some(()));
+    }
+}
+
+#[test]
+fn a_group_prefers_a_node_that_passes_even_after_a_switchover() {
+    let scene = Scene::pair();
+    configure(&scene, &format!("track = {{ {SCRIPT} }}"));
+    scene.start_and_settle();
+    until_status_shows(&scene, "laptop", "track:test passes", true);
+    succeeds(&scene, "pi", &["switchover"]);
+    set_broken(&scene, "laptop", true);
+    scene.settled("web", "pi");
+    until_status_shows(&scene, "laptop", "broken: exit code 1", true);
+    assert_eq!(scene.latido("pi", &["switchover"]).0, 1);
+    assert_eq!(scene.latido("laptop", &["condition", "track:test", "good"]).0, 1);
+    set_broken(&scene, "pi", true);
+    until_health(&scene, "failing");
+    assert_eq!(scene.holders(VIRTUAL), ["pi"]);
+    set_broken(&scene, "pi", false);
+    until_health(&scene, "serving");
+    scene.cut_power("pi");
+    scene.taken_by("laptop");
+}
+
+#[test]
+fn a_group_never_runs_where_a_required_check_has_not_passed() {
+    let scene = Scene::pair();
+    configure(&scene, &format!("track = {{ {SCRIPT}, required = true }}"));
+    ["pi", "laptop"].iter().for_each(|node| set_broken(&scene, node, true));
+    scene.start_all();
+    until_status_shows(&scene, "pi", "web cannot run there until it passes", true);
+    until_health(&scene, "down");
+    set_broken(&scene, "laptop", false);
+    scene.settled("web", "laptop");
+
+    // Neither a dead companion, a new engine nor a wrong new check interrupts it.
+    let laptop = scene.node("laptop");
+    let companion = laptop.processes().into_iter().find(|it| it.command.contains(&"watch".into()));
+    laptop.signal(companion.expect("the companion").pid, Signal::KILL).expect("killed");
+    configure(&scene, "track = { process = \"no-such-process\", required = true }");
+    let (code, text) = scene.latido("laptop", &["reload"]);
+    assert!(code == 1 && text.contains("no-such-process: not running"), "{text}");
+    configure(&scene, &format!("track = {{ {SCRIPT}, required = true, label = \"db\" }}"));
+    succeeds(&scene, "laptop", &["reload"]);
+    until_status_shows(&scene, "laptop", "track:db passes", true);
+
+    set_broken(&scene, "laptop", true);
+    until_health(&scene, "down");
+    let holdings = scene.lab.ownership().of(VIRTUAL);
+    assert!(matches!(&holdings[..], [one] if one.node == "laptop"), "{holdings:?}");
+}
+
+#[test]
+fn a_process_an_interface_and_a_file_are_tracked() {
+    let scene = Scene::pair();
+    configure(
+        &scene,
+        r#"track = [
+          { process = "sleep", matches = "86413$", nodes = ["pi"], every = "100ms" },
+          { interface = { pi = "wan0", laptop = "eth0" }, every = "100ms" },
+          { file = "{dir}/weight", every = "100ms" },
+          { interface = "spare", invert = true, every = "100ms" },
+        ]"#,
+    );
+    let pi = scene.node("pi");
+    let ip = |line: &str| _ = pi.run(["sh", "-c", line], SOON).expect("a shell");
+    let fails_with = |why: &str| {
+        until_status_shows(&scene, "pi", why, true);
+        scene.settled("web", "laptop");
+    };
+    scene.start_all();
+    fails_with("process sleep: not running");
+    pi.spawn("sleep", ["sleep", "86413"]).expect("started");
+    ip("ip link add wan0 up type veth peer name modem");
+    fails_with("interface wan0: no carrier");
+    ip("ip link set modem up");
+    scene.settled("web", "pi");
+    scene.write("pi", "weight", "1\n");
+    fails_with("contains \"1\"");
+    scene.write("pi", "weight", "0\n");
+    scene.settled("web", "pi");
+    ip("ip link add spare link eth0 up type macvlan");
+    fails_with("up (inverted)");
+}
+
+#[test]
+fn a_lasting_exit_code_1_of_a_nagios_check_is_shown() {
+    const SHOWN: &str = "keeps exiting with code 1";
+    let scene = Scene::pair();
+    scene.toml(&format!(
+        "{HEAD}resources = [{{ address = \"{VIRTUAL}/24\", check = {{ {SCRIPT} }} }}]
+         [[watch]]\nname = \"local\"\n[[watch.service]]\nname = \"dns\"\ncondition = \"dns\"
+         check = {{ exec = [\"/bin/false\"], every = \"1s\", timeout = \"1s\" }}\n"
+    ));
+    scene.start_and_settle();
+    until_status_shows(&scene, "laptop", &format!("/bin/false {SHOWN}"), true);
+    for broken in [true, false] {
+        set_broken(&scene, "pi", broken);
+        until_status_shows(&scene, "pi", &format!("broken {SHOWN}"), broken);
+        until_health(&scene, "serving");
+    }
+}

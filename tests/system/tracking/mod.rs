@@ -1,0 +1,35 @@
+//! Tracked checks and notify programs, with real daemons.
+mod checks;
+mod notify;
+
+use crate::world::{Scene, cluster};
+
+const HEAD: &str = concat!(
+    cluster!("home", "interval = \"50ms\"\ndead = \"1s\"\nfailback_delay = \"200ms\"\n"),
+    "[[group]]\nname = \"web\"\n"
+);
+/// A check that fails with exit code 1 while the node has the file `broken`.
+const SCRIPT: &str = r#"exec = ["/usr/bin/test", "!", "-e", "{dir}/broken"], user = "root", every = "100ms""#;
+
+/// Writes a configuration whose group has an address and these lines.
+fn configure(scene: &Scene, lines: &str) {
+    let address = crate::world::VIRTUAL;
+    scene.toml(&format!("{HEAD}resources = [{{ address = \"{address}/24\" }}]\n{lines}\n"));
+}
+
+fn set_broken(scene: &Scene, node: &str, broken: bool) {
+    let file = scene.node(node).dir().join("broken");
+    if broken { std::fs::write(file, "") } else { std::fs::remove_file(file) }.expect("a file");
+}
+
+fn succeeds(scene: &Scene, node: &str, command: &[&str]) {
+    let (code, text) = scene.latido(node, command);
+    assert_eq!(code, 0, "{command:?}: {text}");
+}
+
+fn until_status_shows(scene: &Scene, node: &str, text: &str, shown: bool) {
+    scene.wait(format!("`{text}` in the status of {node} to be {shown}"), || {
+        let status = scene.latido(node, &["status"]).1;
+        (Vec::from_iter(status.split_whitespace()).join(" ").contains(text) == shown).then_some(())
+    });
+}

@@ -1,0 +1,82 @@
+//! The calls of notify programs: their states, arguments and order.
+use super::{SCRIPT, configure, set_broken, succeeds, until_status_shows};
+use crate::world::Scene;
+use rustix::process::Signal;
+
+/// Records its arguments, once the file `hold` is gone.
+const RECORDER: &str = "#!/bin/sh
+while [ -e {dir}/hold ]; do sleep 0.02; done
+echo \"$*\" >>{dir}/calls
+";
+
+fn pair(lines: &str) -> Scene {
+    let scene = Scene::pair();
+    ["pi", "laptop"].iter().for_each(|node| scene.write(node, "resource.d/record", RECORDER));
+    configure(&scene, lines);
+    scene
+}
+
+/// Waits for so many calls, compares them, and forgets them.
+fn expect_calls(scene: &Scene, node: &str, expected: &[&str]) {
+    let file = scene.node(node).dir().join("calls");
+    let calls = scene.wait(format!("{expected:?} on {node}"), || {
+        std::fs::read_to_string(&file).ok().filter(|it| it.lines().count() >= expected.len())
+    });
+    assert_eq!(Vec::from_iter(calls.lines()), expected, "{node}");
+    std::fs::remove_file(file).expect("removed");
+}
+
+#[test]
+fn each_change_is_reported_once_and_in_order() {
+    let lines = format!(
+        r#"track = {{ {SCRIPT}, required = true }}
+        notify = [
+          {{ on = "master", exec = ["{{dir}}/resource.d/record", "a $b"] }},
+          {{ exec = ["{{dir}}/resource.d/record"], priority = {{ pi = 150, laptop = 90 }} }},
+        ]"#
+    );
+    let scene = pair(&lines);
+    scene.start_and_settle();
+    expect_calls(&scene, "pi", &["INSTANCE web BACKUP 150", "a $b", "INSTANCE web MASTER 150"]);
+    expect_calls(&scene, "laptop", &["INSTANCE web BACKUP 90"]);
+
+    configure(&scene, &format!("{lines}\nobjective = \"99%\""));
+    succeeds(&scene, "pi", &["reload"]);
+    let laptop = scene.node("laptop");
+    let runner = laptop.processes().into_iter().find(|it| it.command.contains(&"hooks".into()));
+    laptop.signal(runner.expect("the runner").pid, Signal::KILL).expect("killed");
+
+    // A program that hangs delays no move, and loses no state.
+    scene.write("pi", "hold", "");
+    for (broken, owner) in [(true, "laptop"), (false, "pi")] {
+        set_broken(&scene, "pi", broken);
+        scene.settled("web", owner);
+    }
+    expect_calls(&scene, "laptop", &["a $b", "INSTANCE web MASTER 90", "INSTANCE web BACKUP 90"]);
+    std::fs::remove_file(scene.node("pi").dir().join("hold")).expect("removed");
+    expect_calls(&scene, "pi", &["INSTANCE web FAULT 150", "INSTANCE web BACKUP 150", "a $b", "INSTANCE web MASTER 150"]);
+    scene.signal("pi", Signal::TERM);
+    scene.wait_for_end("pi");
+    expect_calls(&scene, "pi", &["INSTANCE web STOP 150"]);
+}
+
+#[test]
+fn failures_are_shown_and_a_group_may_have_only_notify_programs() {
+    let scene = pair(
+        r#"notify = [
+          { on = "master", exec = ["/bin/sleep", "600"], timeout = "100ms" },
+          { on = "master", exec = ["/bin/sh", "-c", "id -un; exit 3"], user = "nobody" },
+          { on = "master", exec = ["/bin/sleep", "601"], timeout = "1h" },
+        ]
+        [[group]]
+        name = "cloud"
+        notify = { exec = ["{dir}/resource.d/record"], type = "GROUP", name = "C" }"#,
+    );
+    scene.start_and_settle();
+    scene.logged("pi", 0, &["/bin/sleep 600 for MASTER: timed out after 100ms"]);
+    until_status_shows(&scene, "pi", "for MASTER: exit code 3: nobody", true);
+    expect_calls(&scene, "pi", &["GROUP C BACKUP 100", "GROUP C MASTER 100"]);
+    succeeds(&scene, "pi", &["switchover", "--group", "cloud"]);
+    expect_calls(&scene, "pi", &["GROUP C BACKUP 100"]);
+    assert_eq!(scene.holders(crate::world::VIRTUAL), ["pi"]);
+}
