@@ -1,5 +1,5 @@
-//! `latido migrate`: conversion of Heartbeat's files to a `latido.toml`, and of incron, lsyncd, mon
-//! and ldirectord configurations to sections of one.
+//! `latido migrate`: conversion of Heartbeat's or keepalived's files to a `latido.toml`, and of
+//! incron, lsyncd, mon and ldirectord configurations to sections of one.
 pub use crate::released::program::cli_migrate::*;
 
 use super::keygen;
@@ -10,7 +10,7 @@ use latido_config::{
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// Convert a Heartbeat, incron, lsyncd, mon or ldirectord configuration to latido.toml format.
+/// Convert a Heartbeat, keepalived, incron, lsyncd, mon or ldirectord configuration to latido.toml.
 #[derive(clap::Args, Debug)]
 pub struct MigrateArgs {
     /// The Heartbeat directory (ha.cf, haresources, authkeys); default /etc/ha.d
@@ -29,6 +29,12 @@ pub struct MigrateArgs {
     /// Overwrite the key file if it exists
     #[arg(long, requires = "keys")]
     pub force: bool,
+    /// Convert keepalived.conf instead; give it once for each node. Write NODE@ID=FILE if
+    /// keepalived runs with --config-id ID
+    #[arg(long, value_name = "NODE=FILE")]
+    #[arg(conflicts_with_all = ["ha_dir", "prefer_scripts", "place", "group"])]
+    #[arg(conflicts_with_all = ["incron", "lsyncd", "mon", "ldirectord"])]
+    pub keepalived: Vec<String>,
     /// Convert an incrontab that copies files to `[[sync]]` tables instead
     #[arg(long, value_name = "FILE", conflicts_with_all = ["ha_dir", "keys"])]
     pub incron: Vec<PathBuf>,
@@ -50,6 +56,9 @@ pub struct MigrateArgs {
 
 /// Runs the command: the file goes to stdout, everything else to stderr.
 pub fn run(args: MigrateArgs) -> ExitCode {
+    if !args.keepalived.is_empty() {
+        return super::keepalived::migrate(&args.keepalived, args.keys.as_deref(), args.force);
+    }
     if let Some(path) = &args.mon {
         return super::mon::migrate(path);
     }

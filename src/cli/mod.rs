@@ -20,6 +20,7 @@ mod heartbeat;
 mod history;
 mod image;
 mod init;
+mod keepalived;
 mod key;
 pub mod keygen;
 mod ldirectord;
@@ -165,7 +166,7 @@ enum CliCommand {
     Fence(fence::FenceArgs),
     /// Confirm that a node is off, to allow a takeover.
     ConfirmDead(fence::ConfirmArgs),
-    /// Convert Heartbeat, mon, lsyncd or incron files.
+    /// Convert keepalived, Heartbeat, mon or lsyncd files.
     Migrate(migrate::MigrateArgs),
     /// Watch a takeover between two simulated machines.
     Demo(demo::DemoArgs),

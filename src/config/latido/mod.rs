@@ -36,6 +36,7 @@ use super::{
 pub use balance::virtual_services_of;
 pub use link::{ETHERTYPE, PORT};
 pub use monitor::plan_of;
+pub(super) use resource_kinds::parse_route;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 pub(super) use sync::own_place;
@@ -55,8 +56,19 @@ pub(super) fn load(
 ) -> Option<NodeConfig> {
     let cure = "create it (see docs/configuration.md), or pass its path with --config";
     let (file, text) = files::text(report, path, Syntax::Toml, cure)?;
+    load_text(path, (file, &text), node, ring, report)
+}
+
+/// As [`load`], for normalised text that is the first file of `report`.
+pub(super) fn load_text(
+    path: &Path,
+    (file, text): (usize, &str),
+    node: Option<&str>,
+    ring: KeyRing<'_>,
+    report: &mut Diagnostics,
+) -> Option<NodeConfig> {
     let load_for = |node: Option<&str>, ring, report: &mut Diagnostics| {
-        let mut document = syntax::parse(&text, file, report)?.into_inner();
+        let mut document = syntax::parse(text, file, report)?.into_inner();
         let varies = per_node::select(&mut document, node, file, report);
         let raw = read(TomlTable::document(&document, file), path, ring, report);
         super::check::check(raw, report).map(|config| (config, varies))
@@ -67,7 +79,7 @@ pub(super) fn load(
         for node in &config.nodes {
             // Another node's warnings may be about its machine, so they are dropped if it is valid.
             let mut other = Diagnostics::default();
-            other.file(path, &text);
+            other.file(path, text);
             let Some((config, _)) = load_for(Some(node), KeyRing::Elsewhere, &mut other) else {
                 *report = other;
                 return None;

@@ -1,0 +1,176 @@
+//! The mapping of priorities and weights to `prefer`, `failback` and `track`, by their outcome.
+//!
+//! Both programs are compared on one question: does a standby take the group from a live owner? It
+//! is asked for each pair of nodes and each combination of results. Trackers without a weight
+//! exclude a node in both programs, so they need no comparison. In a set of trackers, bit N stands
+//! for an instance's Nth weighted one.
+use super::instance::{ADDRESS_OWNER, VrrpInstance};
+use super::notes::fill;
+use super::tables::NodeTable;
+use super::trackers::VrrpTracker;
+use latido_platform::sort::SharedSort;
+
+/// What an election comes to in Latido's terms.
+#[derive(Default, PartialEq)]
+pub(super) struct ElectionOutcome {
+    pub(super) prefer: Vec<String>,
+    pub(super) fails_back: bool,
+    /// The weighted trackers that can move the group.
+    movers: Vec<String>,
+}
+
+struct VrrpCandidate<'r, 'a> {
+    instance: &'r VrrpInstance<'a>,
+    weighted: Vec<&'r VrrpTracker<'a>>,
+    /// The effective priority for each set of failing trackers.
+    priorities: Vec<u32>,
+    /// The set of trackers that can change the owner.
+    movers: usize,
+}
+
+/// The priority of an instance while a set of its weighted trackers fails.
+pub(super) fn priority(instance: &VrrpInstance, failing: usize) -> u32 {
+    if instance.priority == ADDRESS_OWNER {
+        return ADDRESS_OWNER;
+    }
+    let weights = instance.trackers.iter().map(|it| it.weight).filter(|weight| *weight != 0);
+    let applied = weights.enumerate().filter(|(bit, it)| (failing >> bit & 1 == 1) == (*it < 0));
+    instance.priority.saturating_add_signed(applied.map(|(_, it)| it).sum()).clamp(1, 254)
+}
+
+impl VrrpCandidate<'_, '_> {
+    fn preempts(&self, own: u32, owner: u32) -> bool {
+        self.instance.preempts && own > owner
+    }
+
+    /// The set of its trackers whose result can decide between it and `other`.
+    fn decisive_against(&self, other: &Self) -> usize {
+        let mut found = 0;
+        for &theirs in &other.priorities {
+            let outcome = |own| (self.preempts(own, theirs), other.preempts(theirs, own));
+            for (failing, &own) in self.priorities.iter().enumerate() {
+                for bit in 0..self.weighted.len() {
+                    let changed = self.priorities[failing | 1 << bit];
+                    found |= usize::from(outcome(own) != outcome(changed)) << bit;
+                }
+            }
+        }
+        found
+    }
+
+    fn describe(&self, failing: usize) -> String {
+        let mut names = Vec::new();
+        for (bit, VrrpTracker { table, .. }) in self.weighted.iter().enumerate() {
+            if failing >> bit & 1 == 1 {
+                let name = table.subject.split_once(' ').unwrap_or_default().1;
+                let form = if table.get("invert").is_empty() { "{}" } else { "inverted {}" };
+                names.push(fill(form, &[name]));
+            }
+        }
+        let names = if failing == 0 { "nothing".to_owned() } else { names.join(" and ") };
+        let priority = self.priorities[failing].to_string();
+        fill("{} failing on {} (priority {})", &[&names, &self.instance.host.name, &priority])
+    }
+}
+
+/// Maps the election of a virtual router, and appends its entries for `track`. If the peer's file
+/// is unknown, every weight is assumed to be large enough.
+pub(super) fn map<'a>(
+    router: &[VrrpInstance<'a>],
+    is_peer_unknown: bool,
+    track: &mut Vec<NodeTable<'a>>,
+) -> ElectionOutcome {
+    let mut all = Vec::new();
+    for instance in router {
+        let weighted = Vec::from_iter(instance.trackers.iter().filter(|it| it.weight != 0));
+        let priorities = (0..1 << weighted.len()).map(|set| priority(instance, set)).collect();
+        let movers = if is_peer_unknown && instance.preempts { usize::MAX } else { 0 };
+        all.push(VrrpCandidate { instance, weighted, priorities, movers });
+    }
+    all.shared_sort_by_key(|it| (ADDRESS_OWNER - it.priorities[0], !it.instance.starts_as_master));
+    for (one, other) in pairs(all.len()) {
+        all[one].movers |= all[one].decisive_against(&all[other]);
+    }
+    let second = all.get(1).map_or(0, |it| it.priorities[0]);
+    let fails_back = all[0].preempts(all[0].priorities[0], second);
+    if fails_back && !is_peer_unknown && !can_be_overtaken(&all) {
+        all.iter_mut().for_each(|it| it.movers = 0);
+    }
+    report_difference(&all, fails_back);
+    let mut outcome = ElectionOutcome { fails_back, ..ElectionOutcome::default() };
+    for candidate in &all {
+        outcome.prefer.push(candidate.instance.host.name.clone());
+        let required = candidate.instance.trackers.iter().filter(|it| it.weight == 0);
+        required.for_each(|tracker| track.push(tracker.table.clone()));
+        for (bit, tracker) in candidate.weighted.iter().enumerate() {
+            if candidate.movers >> bit & 1 == 1 {
+                outcome.movers.push(tracker.table.subject.clone());
+                track.push(tracker.table.clone());
+            } else {
+                report_useless(&all, candidate, tracker);
+            }
+        }
+    }
+    outcome
+}
+
+/// All ordered pairs of different indices.
+fn pairs(count: usize) -> impl Iterator<Item = (usize, usize)> {
+    (0..count * count).map(move |it| (it / count, it % count)).filter(|(a, b)| a != b)
+}
+
+/// Whether failures can ever move the group to a less preferred node. A tie does not.
+fn can_be_overtaken(all: &[VrrpCandidate]) -> bool {
+    pairs(all.len()).any(|(owner, standby)| {
+        let worst = priority(all[owner].instance, usize::MAX);
+        owner < standby && all[standby].preempts(all[standby].priorities[0], worst)
+    })
+}
+
+fn report_useless(all: &[VrrpCandidate], candidate: &VrrpCandidate, tracker: &VrrpTracker) {
+    let priorities = Vec::from_iter(all.iter().map(|it| it.priorities[0].to_string()));
+    let why = match all.iter().all(|it| it.instance.preempts) {
+        true => fill("at priorities {}", &[&priorities.join(" and ")]),
+        false => "with `nopreempt`".to_owned(),
+    };
+    let text = "{} on {} never moved anything and is not converted: weight {} has no effect {}|to \
+                use it, remove the weight or make it larger, and convert again";
+    let (table, weight) = (&tracker.table, tracker.weight.to_string());
+    candidate.instance.host.notes.warn(
+        table.at,
+        text,
+        &[&table.subject, table.node, &weight, &why],
+    );
+}
+
+/// Names the combination with the fewest failures in which the programs choose different owners.
+fn report_difference(all: &[VrrpCandidate], fails_back: bool) {
+    let (mut count, mut fewest, mut simplest) = (0_u32, u32::MAX, None);
+    for (one, other) in pairs(all.len()) {
+        let (owner, standby) = (&all[one], &all[other]);
+        for (here, &own) in owner.priorities.iter().enumerate() {
+            for (there, &theirs) in standby.priorities.iter().enumerate() {
+                let (bad_here, bad_there) = (here & owner.movers != 0, there & standby.movers != 0);
+                let moves =
+                    if bad_here == bad_there { fails_back && other < one } else { bad_here };
+                if moves != standby.preempts(theirs, own) {
+                    count += 1;
+                    let failures = here.count_ones() + there.count_ones();
+                    if failures < fewest {
+                        (fewest, simplest) = (failures, Some((owner, here, standby, there, moves)));
+                    }
+                }
+            }
+        }
+    }
+    let Some((owner, here, standby, there, moves)) = simplest else { return };
+    let (instance, count) = (owner.instance, count.to_string());
+    let names = [&instance.host.name, &standby.instance.host.name];
+    let (ours, theirs) = (names[usize::from(moves)], names[usize::from(!moves)]);
+    let (here, there) = (owner.describe(here), standby.describe(there));
+    let text = "if {} owns {}, with {} and {}, keepalived chooses {} but Latido chooses {} \
+                (combinations that differ: {})|Latido does not add up weights: it prefers a node \
+                where all checks pass. Review `track` and `failback`";
+    let arguments = [names[0], instance.name(), &here, &there, theirs, ours, &count];
+    instance.host.notes.loss(instance.block.at, text, &arguments);
+}

@@ -1,0 +1,205 @@
+//! VRRP instances, and their pairing across nodes.
+use super::addresses;
+use super::host::KeepalivedHost;
+use super::notes::add_once;
+use super::syntax::ConfStatement;
+use super::tables::NodeTable;
+use super::trackers::{self, VrrpTracker};
+use std::net::IpAddr;
+
+/// The priority that weights do not change (RFC 5798, section 5.2.4).
+pub(super) const ADDRESS_OWNER: u32 = 255;
+/// Of one node.
+const INSTANCES_MAX: usize = 128;
+
+pub(super) struct VrrpInstance<'a> {
+    pub(super) host: &'a KeepalivedHost<'a>,
+    pub(super) block: &'a ConfStatement,
+    /// Its `vrrp_sync_group`.
+    pub(super) sync: Option<&'a ConfStatement>,
+    /// Its `virtual_router_id`.
+    pub(super) id: u8,
+    pub(super) interface: &'a str,
+    pub(super) priority: u32,
+    pub(super) starts_as_master: bool,
+    pub(super) preempts: bool,
+    pub(super) preempt_delay_ms: u32,
+    pub(super) advert_ms: u32,
+    pub(super) peers: Vec<String>,
+    pub(super) addresses: Vec<IpAddr>,
+    /// One for each address.
+    pub(super) resources: Vec<NodeTable<'a>>,
+    pub(super) routes: Vec<NodeTable<'a>>,
+    pub(super) trackers: Vec<VrrpTracker<'a>>,
+}
+
+/// The instances that elect an owner among themselves, in the order of their nodes. Never empty.
+pub(super) type VirtualRouter<'a> = Vec<VrrpInstance<'a>>;
+
+impl<'a> VrrpInstance<'a> {
+    fn read(host: &'a KeepalivedHost, block: &'a ConfStatement) -> Self {
+        let priority = host.number(block, "priority", (1, ADDRESS_OWNER));
+        let mut starts_as_master = priority == Some(ADDRESS_OWNER);
+        for line in block.all("state") {
+            starts_as_master = line.word(1) == "MASTER";
+            if !starts_as_master && line.word(1) != "BACKUP" {
+                host.invalid(line);
+            }
+        }
+        let is_owner = starts_as_master && !block.has("priority");
+        let mut instance = VrrpInstance {
+            host,
+            block,
+            sync: sync_group(host, block.word(1)),
+            id: host.number(block, "virtual_router_id", (1, 255)).unwrap_or(0) as u8,
+            interface: block.value("interface").unwrap_or_default(),
+            priority: priority.unwrap_or(if is_owner { ADDRESS_OWNER } else { 100 }),
+            starts_as_master,
+            preempts: block.last("preempt nopreempt").is_none_or(|line| line.is("preempt")),
+            preempt_delay_ms: host.millis(block, "preempt_delay").unwrap_or(0),
+            advert_ms: host.millis(block, "advert_int").unwrap_or(1000).max(10),
+            peers: Vec::new(),
+            addresses: Vec::new(),
+            resources: Vec::new(),
+            routes: Vec::new(),
+            trackers: Vec::new(),
+        };
+        for line in host.items(block, "unicast_peer") {
+            match line.word(0).parse::<IpAddr>() {
+                Ok(peer) => _ = add_once(&mut instance.peers, &peer.to_string()),
+                Err(_) => host.invalid(line),
+            }
+        }
+        instance.resolve_conflicts();
+        addresses::read(&mut instance);
+        instance.trackers = trackers::read(&instance);
+        if instance.id == 0 || instance.interface.is_empty() || instance.name().is_empty() {
+            let text = "an instance needs a name, an `interface` and a `virtual_router_id` from 1 \
+                        to 255|add what is missing";
+            host.notes.error(block.at, text, &[]);
+        }
+        instance
+    }
+
+    /// Cancels the settings that keepalived cancels.
+    fn resolve_conflicts(&mut self) {
+        let (block, notes) = (self.block, self.host.notes);
+        let is_owner = self.priority == ADDRESS_OWNER;
+        let is_strict = block.switch("strict_mode").unwrap_or(self.host.globals.has("vrrp_strict"));
+        let accepts = block.last("accept no_accept").map_or(!is_strict, |line| line.is("accept"));
+        if !accepts && !is_owner {
+            let text = "with `vrrp_strict` or `no_accept`, keepalived drops packets for the \
+                        addresses of {}; Latido accepts them|add a firewall rule if you rely on it";
+            notes.loss(block.at, text, &[self.name()]);
+        }
+        self.starts_as_master &= is_owner || !is_strict;
+        if !self.preempts && (self.starts_as_master || is_owner) {
+            self.preempts = true;
+            let text = "`nopreempt` never worked with `state MASTER` or priority 255|to keep the \
+                        group where it is, set `failback = \"manual\"`";
+            notes.warn(block.at, text, &[]);
+        }
+        if self.preempt_delay_ms > 0 && (self.starts_as_master || is_strict || !self.preempts) {
+            self.preempt_delay_ms = 0;
+            let text = "`preempt_delay` never worked with `state MASTER`, `nopreempt` or strict \
+                        mode|to delay the failback, set `failback_delay`";
+            notes.warn(block.at, text, &[]);
+        }
+    }
+
+    pub(super) fn name(&self) -> &'a str {
+        self.block.word(1)
+    }
+
+    pub(super) fn is_ipv6(&self) -> bool {
+        self.addresses.first().is_some_and(IpAddr::is_ipv6)
+    }
+
+    fn password(&self) -> Option<&[u8]> {
+        let block = self.block.last("authentication")?;
+        let (kind, line) = (block.value("auth_type"), block.last("auth_pass")?);
+        kind.map(|_| &line.password[..])
+    }
+
+    /// How certain it is that both are the same virtual router, from 0 (they are not) to 4. An id
+    /// can be used again on another interface.
+    fn likeness(&self, other: &Self) -> u8 {
+        if self.addresses.iter().any(|address| other.addresses.contains(address)) {
+            3 + u8::from(self.id == other.id)
+        } else if self.id == other.id && self.is_ipv6() == other.is_ipv6() {
+            1 + u8::from(self.name() == other.name())
+        } else {
+            0
+        }
+    }
+}
+
+/// The first sync group that lists an instance.
+fn sync_group<'a>(host: &'a KeepalivedHost, name: &str) -> Option<&'a ConfStatement> {
+    let mut groups = host.root.body.iter().filter(|block| block.is("vrrp_sync_group"));
+    let lists_it = |line: &&ConfStatement| line.words.iter().any(|word| word == name);
+    let found = groups.find(|group| host.items(group, "group").iter().any(lists_it));
+    found.inspect(|group| group.was_read.set(true))
+}
+
+fn instances<'a>(host: &'a KeepalivedHost) -> Vec<VrrpInstance<'a>> {
+    let (blocks, mut all) = (host.root.all("vrrp_instance"), Vec::<VrrpInstance>::new());
+    if !(1..=INSTANCES_MAX).contains(&blocks.len()) {
+        let text = "found {} `vrrp_instance` blocks, but 1 to 128 are needed|check the path, and \
+                    that the node's name matches the file's `@` lines";
+        host.notes.error(host.root.at, text, &[&blocks.len().to_string()]);
+        return all;
+    }
+    for block in blocks {
+        if all.iter().any(|known| known.name() == block.word(1)) {
+            block.mark_read();
+            let text = "keepalived ignores this second instance named {}|rename or remove it";
+            host.notes.warn(block.at, text, &[block.word(1)]);
+        } else {
+            all.push(VrrpInstance::read(host, block));
+        }
+    }
+    all
+}
+
+/// Reads the instances of all nodes and pairs them.
+pub(super) fn routers<'a>(hosts: &'a [KeepalivedHost]) -> Vec<VirtualRouter<'a>> {
+    let mut routers: Vec<VirtualRouter> = Vec::new();
+    for host in hosts {
+        let mut rest = instances(host);
+        for likeness in (1..5).rev() {
+            for router in &mut routers {
+                if router.iter().all(|known| known.host.name != host.name)
+                    && let Some(it) = rest.iter().position(|it| it.likeness(&router[0]) == likeness)
+                {
+                    router.push(rest.remove(it));
+                }
+            }
+        }
+        rest.into_iter().for_each(|instance| routers.push(vec![instance]));
+    }
+    for router in &routers {
+        router.iter().for_each(|instance| compare(&router[0], instance));
+        if router.len() < hosts.len() {
+            let text = "instance {} is not in every node's file, so only some nodes may own it|to \
+                        change that, add the others to `prefer`";
+            hosts[0].notes.warn(router[0].block.at, text, &[router[0].name()]);
+        }
+    }
+    routers
+}
+
+fn compare(first: &VrrpInstance, other: &VrrpInstance) {
+    for (differs, keyword) in [
+        (first.id != other.id, "virtual_router_id"),
+        (first.password() != other.password(), "authentication"),
+        (first.advert_ms != other.advert_ms, "advert_int"),
+        (first.peers.is_empty() != other.peers.is_empty(), "unicast_peer"),
+    ] {
+        if differs {
+            let text = "the nodes disagree on `{}` of {}, so both may be MASTER now|check with `ip \
+                        address`; under Latido the group has one owner";
+            other.host.notes.warn(other.block.at, text, &[keyword, other.name()]);
+        }
+    }
+}

@@ -1,0 +1,218 @@
+//! The conversion of `track_script`, `track_process`, `track_file` and `track_interface`.
+use super::host::KeepalivedHost;
+use super::instance::{ADDRESS_OWNER, VrrpInstance};
+use super::notes::fill;
+use super::scripts;
+use super::syntax::ConfStatement;
+use super::tables::{NodeTable, string_array};
+
+#[derive(Clone, Copy, PartialEq)]
+enum TrackerKind {
+    Script,
+    Process,
+    File,
+    Interface,
+}
+
+/// The keyword of each list, and those of the blocks that its entries refer to.
+const KINDS: [(TrackerKind, &str, &str); 4] = [
+    (TrackerKind::Script, "track_script", "vrrp_script"),
+    (TrackerKind::Process, "track_process", "vrrp_track_process"),
+    (TrackerKind::File, "track_file", "track_file vrrp_track_file"),
+    (TrackerKind::Interface, "track_interface", ""),
+];
+/// Of one instance.
+const TRACKERS_MAX: usize = 32;
+/// The election is computed for every combination of their results.
+const WEIGHTED_MAX: usize = 6;
+
+pub(super) struct VrrpTracker<'a> {
+    /// Its entry in `track`.
+    pub(super) table: NodeTable<'a>,
+    /// Positive: added while that entry passes. Negative: added while it fails. Zero: required.
+    pub(super) weight: i32,
+}
+
+/// Everything that an instance tracks, also through its sync group.
+pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
+    let (host, mut all) = (instance.host, Vec::<VrrpTracker>::new());
+    for block in [Some(instance.block), instance.sync].into_iter().flatten() {
+        for kind in &KINDS {
+            for item in host.items(block, kind.1) {
+                let Some(new) = tracker(instance, block, item, kind) else { continue };
+                match all.iter_mut().find(|known| known.table.subject == new.table.subject) {
+                    Some(known) if known.weight != 0 && block.is("vrrp_sync_group") => *known = new,
+                    Some(_) => {}
+                    None => all.push(new),
+                }
+                let weighted = all.iter().filter(|it| it.weight != 0).count();
+                if all.len() > TRACKERS_MAX || weighted > WEIGHTED_MAX {
+                    let text = "an instance can track at most 32 things, 6 of them with a \
+                                weight|combine some scripts";
+                    host.notes.error(item.at, text, &[]);
+                    return Vec::new();
+                }
+            }
+        }
+    }
+    // Latido watches only the interfaces that have an address of the group.
+    let mut table = NodeTable::new(host, "", instance.block.at);
+    table.text("interface", instance.interface);
+    let is_it = |other: &NodeTable| other.get("interface") == table.get("interface");
+    if !instance.resources.iter().any(is_it)
+        && !instance.block.has("dont_track_primary")
+        && !all.iter().any(|known| is_it(&known.table))
+    {
+        table.subject = fill("track_interface {}", &[instance.interface]);
+        table.flag("required", true);
+        all.push(VrrpTracker { table, weight: 0 });
+    }
+    all
+}
+
+fn tracker<'a>(
+    instance: &VrrpInstance<'a>,
+    block: &ConfStatement,
+    item: &ConfStatement,
+    &(kind, list, definitions): &(TrackerKind, &str, &str),
+) -> Option<VrrpTracker<'a>> {
+    let (host, name) = (instance.host, item.word(0));
+    let mut table = NodeTable::new(host, &fill("{} {}", &[list, name]), item.at);
+    let mut setting = (i32::from(kind == TrackerKind::File), false);
+    if kind == TrackerKind::Interface {
+        table.text("interface", name);
+    } else {
+        let found = host.root.named(definitions, name);
+        let Some(definition) = found.filter(|it| it.position < item.position) else {
+            found.inspect(|it| it.mark_read());
+            let text = "{} never worked and is not converted: it is not defined before this \
+                        line|to use it, define it above this block and convert again";
+            host.notes.warn(item.at, text, &[&table.subject]);
+            return None;
+        };
+        let plain = |c: char| if c.is_ascii_alphanumeric() || ".-".contains(c) { c } else { '_' };
+        table.text("label", &String::from_iter(name.chars().take(40).map(plain)));
+        if check(host, kind, definition, &mut table).is_none() {
+            definition.mark_read();
+            host.invalid(definition);
+            return None;
+        }
+        for line in definition.all("weight") {
+            read_weight(host, kind, line, 1, &mut setting);
+        }
+    }
+    match item.word(1) {
+        "" => {}
+        "weight" if item.words.len() > 2 => read_weight(host, kind, item, 2, &mut setting),
+        _ => {
+            host.invalid(item);
+            return None;
+        }
+    }
+    let (weight, mut invert) = setting;
+    let mut weight = effective_weight(instance, block, kind, weight, &table)?;
+    if invert {
+        weight = -weight;
+    }
+    if kind == TrackerKind::File && weight != 0 {
+        let text = "{} is converted as if the file held only 0 or 1; keepalived multiplies the \
+                    number by the weight|use `weight 0`, or check the result";
+        host.notes.loss(item.at, text, &[&table.subject]);
+        invert = weight > 0;
+        weight = if weight == -254 { 0 } else { weight };
+    }
+    table.flag("invert", invert);
+    table.flag("required", weight == 0);
+    Some(VrrpTracker { table, weight })
+}
+
+/// Reads `N [reverse|noreverse]` from the word at `index` on.
+fn read_weight(
+    host: &KeepalivedHost,
+    kind: TrackerKind,
+    line: &ConfStatement,
+    index: usize,
+    (weight, reverse): &mut (i32, bool),
+) {
+    let most = if matches!(kind, TrackerKind::File | TrackerKind::Process) { 254 } else { 253 };
+    match line.word(index).parse() {
+        Ok(number) if (-most..=most).contains(&number) => *weight = number,
+        _ => host.invalid(line),
+    }
+    match line.word(index + 1) {
+        "reverse" => *reverse = true,
+        "noreverse" => *reverse = false,
+        _ => {}
+    }
+}
+
+/// The weight after keepalived's rules for sync groups and priority 255. `None`: not tracked.
+fn effective_weight(
+    instance: &VrrpInstance,
+    block: &ConfStatement,
+    kind: TrackerKind,
+    weight: i32,
+    table: &NodeTable,
+) -> Option<i32> {
+    let of_group = block.is("vrrp_sync_group");
+    let unweighted_member = !of_group
+        && kind != TrackerKind::Process
+        && instance.sync.is_some_and(|it| !it.has("sync_group_tracking_weight global_tracking"));
+    if weight == 0 || !(unweighted_member || instance.priority == ADDRESS_OWNER) {
+        return Some(weight);
+    }
+    if of_group
+        || (kind == TrackerKind::Interface && unweighted_member)
+        || (kind == TrackerKind::File && weight == 1)
+    {
+        return Some(0);
+    }
+    let why = if unweighted_member { "in a member of a sync group" } else { "at priority 255" };
+    let text = "{} never moved anything and is not converted: keepalived ignores weighted tracking \
+                {}|to use it, remove its weight and convert again";
+    instance.host.notes.warn(table.at, text, &[&table.subject, why]);
+    None
+}
+
+/// Writes the check of a definition. `None`: it names nothing to check.
+fn check(
+    host: &KeepalivedHost,
+    kind: TrackerKind,
+    block: &ConfStatement,
+    table: &mut NodeTable,
+) -> Option<()> {
+    let (mut fall, mut rise) = (1, 1);
+    if kind == TrackerKind::Script {
+        table.raw("exec", &string_array(&scripts::command(host, block.last("script")?)?.0));
+        scripts::set_user(host, block, table);
+        let every = host.millis(block, "interval").unwrap_or(1000).max(100);
+        table.millis("every", every, 1000);
+        table.millis("timeout", host.millis(block, "timeout").unwrap_or(every).max(100), 2000);
+        [fall, rise] =
+            ["fall", "rise"].map(|it| host.number(block, it, (1, u32::MAX)).unwrap_or(1));
+    } else if kind == TrackerKind::Process {
+        process(block, table)?;
+        fall += host.millis(block, "delay terminate_delay").unwrap_or(0).div_ceil(1000);
+        rise += host.millis(block, "delay fork_delay").unwrap_or(0).div_ceil(1000);
+    } else {
+        table.text("file", block.value("file")?);
+    }
+    table.number("fall", fall, 2);
+    table.number("rise", rise, 1);
+    Some(())
+}
+
+fn process(block: &ConfStatement, table: &mut NodeTable) -> Option<()> {
+    let words = &block.all("process").first()?.words[1..];
+    table.text("process", words.first()?.rsplit('/').next()?);
+    let (is_full, mode) = (block.has("full_command"), block.last("param_match"));
+    let pattern = match mode.map(|line| line.word(1)) {
+        Some("partial") if words.len() > 1 => "^{}",
+        Some("initial" | "partial") => "^{}( |$)",
+        None if words.len() == 1 && is_full => "^{}( |$)",
+        None if words.len() == 1 => "",
+        _ => "^{}$",
+    };
+    table.text("matches", &fill(pattern, &[&regex_lite::escape(&words.join(" "))]));
+    Some(())
+}
