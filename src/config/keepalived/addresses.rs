@@ -9,6 +9,10 @@ use super::tables::NodeTable;
 use std::net::{IpAddr, Ipv4Addr};
 
 pub(super) const LISTS: &str = "virtual_ipaddress virtual_ipaddress_excluded";
+pub(super) const EXTRA_WORD: &str =
+    "keepalived ignores the `{}` on this line|remove it; each address needs its own line";
+const OPTIONS_LOST: &str = "brd broadcast scope peer preferred_lft track_group home -nodad \
+                            mngtmpaddr noprefixroute autojoin no_track";
 const OPTIONS_WITH_VALUE: &str = "dev label brd broadcast scope peer preferred_lft track_group";
 
 fn prefixed(word: &str) -> Option<(IpAddr, u8)> {
@@ -78,12 +82,8 @@ fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
             ("brd" | "broadcast", value, _) if value != "-" => broadcast = value.to_owned(),
             ("scope", "global", _) | ("nodad", ..) => {}
             ("use_vmac", ..) => has_vmac = true,
-            _ if prefixed(word).is_some() => {
-                let text = "keepalived ignores {}, the second address on this line|to use it, \
-                            give it its own line and convert again";
-                host.notes.warn(line.at, text, &[word]);
-            }
-            _ => lose_option(host, &table, word),
+            _ if is_one_of(word, OPTIONS_LOST) => lose_option(host, &table, word),
+            _ => host.notes.warn(line.at, EXTRA_WORD, &[word]),
         }
         index += 1 + usize::from(is_one_of(word, OPTIONS_WITH_VALUE));
     }

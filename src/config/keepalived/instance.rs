@@ -39,10 +39,13 @@ pub(super) type VirtualRouter<'a> = Vec<VrrpInstance<'a>>;
 impl<'a> VrrpInstance<'a> {
     fn read(host: &'a KeepalivedHost, block: &'a ConfStatement) -> Self {
         let priority = host.number(block, "priority", (1, ADDRESS_OWNER));
-        let mut starts_as_master = priority == Some(ADDRESS_OWNER);
+        // An invalid value resets an earlier one.
+        let priority =
+            priority.filter(|it| block.value("priority").map(str::parse) == Some(Ok(*it)));
+        let mut starts_as_master = priority == Some(ADDRESS_OWNER) && !block.has("state");
         for line in block.all("state") {
-            starts_as_master = line.word(1) == "MASTER";
-            if !starts_as_master && line.word(1) != "BACKUP" {
+            starts_as_master |= line.word(1) == "MASTER";
+            if line.word(1) != if starts_as_master { "MASTER" } else { "BACKUP" } {
                 host.invalid(line);
             }
         }
@@ -65,6 +68,9 @@ impl<'a> VrrpInstance<'a> {
             trackers: Vec::new(),
         };
         for line in host.items(block, "unicast_peer") {
+            if line.word(1).parse::<IpAddr>().is_ok() {
+                host.notes.warn(line.at, addresses::EXTRA_WORD, &[line.word(1)]);
+            }
             match line.word(0).parse::<IpAddr>() {
                 Ok(peer) => _ = add_once(&mut instance.peers, &peer.to_string()),
                 Err(_) => host.invalid(line),

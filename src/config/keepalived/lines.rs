@@ -84,7 +84,8 @@ impl Preprocessor<'_> {
             }
             offset += line.len() + 1;
             pending += &code;
-            if line.trim_ascii().ends_with('\\') {
+            // Only a definition can continue on the next line.
+            if line.trim_ascii().ends_with('\\') && pending.starts_with(['$', '@']) {
                 pending.truncate(pending.trim_end_matches('\\').len());
                 pending.push('\n');
             } else {

@@ -7,6 +7,8 @@ use std::path::Path;
 
 /// The most notes of each kind.
 const NOTES_MAX: usize = 60;
+/// The same including repetitions, each of which costs a search for its line number.
+const ATTEMPTS_MAX: usize = 4000;
 
 #[derive(Clone, Copy, PartialEq)]
 enum NoteKind {
@@ -23,6 +25,7 @@ struct CollectedNotes {
     report: Diagnostics,
     /// Each message with its line number, so that what is in all nodes' files is said once.
     said: [Vec<String>; 3],
+    attempts: [usize; 3],
     losses: Vec<String>,
     unneeded: Vec<String>,
 }
@@ -75,9 +78,11 @@ impl ConversionNotes {
     fn add(&self, kind: NoteKind, at: &At, mut text: &str, arguments: &[&str]) {
         let notes = &mut *self.0.borrow_mut();
         let said = &mut notes.said[kind as usize];
-        if said.len() > NOTES_MAX {
+        let attempts = &mut notes.attempts[kind as usize];
+        *attempts = attempts.saturating_add(1);
+        if said.len() > NOTES_MAX || *attempts > ATTEMPTS_MAX {
             return;
-        } else if said.len() == NOTES_MAX {
+        } else if said.len() == NOTES_MAX || *attempts == ATTEMPTS_MAX {
             text = "more messages are not shown|correct the others, and convert again";
         }
         let (problem, fix) = text.split_once('|').unwrap_or((text, ""));

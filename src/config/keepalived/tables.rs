@@ -119,7 +119,8 @@ pub(super) fn merge<'a>(
         rest.retain(|table| {
             let belongs =
                 table.subject == first.subject && (local != ANY_KEY || table.has_keys_of(first));
-            if belongs {
+            let is_copy = |it: &&NodeTable| it.node == table.node && it.entries == table.entries;
+            if belongs && !same.iter().any(is_copy) {
                 add_once(&mut nodes, table.node);
                 same.push(*table);
             }

@@ -36,24 +36,27 @@ pub(super) struct VrrpTracker<'a> {
 /// Everything that an instance tracks, also through its sync group.
 pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
     let (host, mut all) = (instance.host, Vec::<VrrpTracker>::new());
+    let mut count = 0;
     for block in [Some(instance.block), instance.sync].into_iter().flatten() {
         for kind in &KINDS {
             for item in host.items(block, kind.1) {
+                count += 1;
+                if count > TRACKERS_MAX {
+                    break;
+                }
                 let Some(new) = tracker(instance, block, item, kind) else { continue };
                 match all.iter_mut().find(|known| known.table.subject == new.table.subject) {
                     Some(known) if known.weight != 0 && block.is("vrrp_sync_group") => *known = new,
                     Some(_) => {}
                     None => all.push(new),
                 }
-                let weighted = all.iter().filter(|it| it.weight != 0).count();
-                if all.len() > TRACKERS_MAX || weighted > WEIGHTED_MAX {
-                    let text = "an instance can track at most 32 things, 6 of them with a \
-                                weight|combine some scripts";
-                    host.notes.error(item.at, text, &[]);
-                    return Vec::new();
-                }
             }
         }
+    }
+    if count > TRACKERS_MAX || all.iter().filter(|it| it.weight != 0).count() > WEIGHTED_MAX {
+        let text = "an instance can track at most 32 things, 6 of them weighted|combine scripts";
+        host.notes.error(instance.block.at, text, &[]);
+        return Vec::new();
     }
     // Latido watches only the interfaces that have an address of the group.
     let mut table = NodeTable::new(host, "", instance.block.at);
@@ -134,7 +137,12 @@ fn read_weight(
     index: usize,
     (weight, reverse): &mut (i32, bool),
 ) {
-    let most = if matches!(kind, TrackerKind::File | TrackerKind::Process) { 254 } else { 253 };
+    let most = match kind {
+        TrackerKind::File | TrackerKind::Process => 254,
+        // In a `vrrp_script`, keepalived complains about a larger weight but uses it.
+        TrackerKind::Script if index == 1 => 1 << 20,
+        TrackerKind::Script | TrackerKind::Interface => 253,
+    };
     match line.word(index).parse() {
         Ok(number) if (-most..=most).contains(&number) => *weight = number,
         _ => host.invalid(line),
@@ -185,9 +193,10 @@ fn check(
     if kind == TrackerKind::Script {
         table.raw("exec", &string_array(&scripts::command(host, block.last("script")?)?.0));
         scripts::set_user(host, block, table);
-        let every = host.millis(block, "interval").unwrap_or(1000).max(100);
+        let seconds = |keyword| host.number(block, keyword, (1, 86_400)).map(|it| it * 1000);
+        let every = seconds("interval").unwrap_or(1000);
         table.millis("every", every, 1000);
-        table.millis("timeout", host.millis(block, "timeout").unwrap_or(every).max(100), 2000);
+        table.millis("timeout", seconds("timeout").unwrap_or(every), 2000);
         [fall, rise] =
             ["fall", "rise"].map(|it| host.number(block, it, (1, u32::MAX)).unwrap_or(1));
     } else if kind == TrackerKind::Process {
