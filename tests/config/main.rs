@@ -11,6 +11,7 @@ mod fencing;
 mod fixtures;
 mod hardware;
 mod heartbeat;
+mod keepalived;
 mod ldirectord;
 mod ldirectord_resources;
 mod per_node;

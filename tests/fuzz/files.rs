@@ -13,6 +13,7 @@ fn fuzz_kept_files() {
     kept("authkeys", bodies::authkeys);
     kept("incron", bodies::incron);
     kept("lsyncd", bodies::lsyncd);
+    kept("keepalived_conf", bodies::keepalived_conf);
     kept("ldirectord_cf", bodies::ldirectord_cf);
     kept("mon_cf", bodies::mon_cf);
 }
@@ -67,6 +68,11 @@ proptest! {
     #[test]
     fn fuzz_incron(data in text("incron")) {
         bodies::incron(&data);
+    }
+
+    #[test]
+    fn fuzz_keepalived_conf(data in text("keepalived_conf")) {
+        bodies::keepalived_conf(&data);
     }
 
     #[test]

@@ -16,6 +16,7 @@ mod guards;
 mod hardware;
 mod health;
 mod installed;
+mod keepalived;
 mod keys;
 mod lab;
 mod link_stats;

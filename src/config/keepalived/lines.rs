@@ -190,16 +190,21 @@ impl Preprocessor<'_> {
     }
 
     fn split_at_braces(&mut self, line: &str) -> WithinLimits {
-        let (mut start, mut quoted) = (0, false);
+        let (mut start, mut secret_end, mut quoted) = (0, 0, false);
         for (place, byte) in line.bytes().enumerate() {
             quoted ^= byte == b'"';
             if !quoted && matches!(byte, b'{' | b'}') {
-                self.push(&line[start..place])?;
+                self.push(&line[start.max(secret_end).min(place)..place])?;
                 self.push(&line[place..=place])?;
+                // The rest of a password with a brace must not be shown as an unknown keyword.
+                if line[start..place].contains("auth_pass") && !line[..place].ends_with([' ', '\t'])
+                {
+                    secret_end = place + first_word(&line[place..]).0.len();
+                }
                 start = place + 1;
             }
         }
-        self.push(&line[start..])
+        self.push(&line[start.max(secret_end)..])
     }
 
     fn push(&mut self, text: &str) -> WithinLimits {

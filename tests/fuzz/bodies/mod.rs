@@ -9,6 +9,7 @@ mod files;
 mod flight;
 mod frame;
 mod health;
+mod keepalived;
 mod line;
 mod witness;
 
@@ -18,5 +19,6 @@ pub(crate) use files::{
 };
 pub(crate) use flight::flight;
 pub(crate) use frame::frame;
+pub(crate) use keepalived::keepalived_conf;
 pub(crate) use line::line;
 pub(crate) use witness::witness;

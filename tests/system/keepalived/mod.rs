@@ -1,0 +1,2 @@
+//! Configurations converted from keepalived, on real daemons.
+mod expect;
