@@ -42,12 +42,29 @@ pub(super) fn command(
                     not|make sure that it exists on the node, or remove it";
         notes.loss(line.at, text, &[program]);
     }
+    let content = found.and_then(|_| host.files.read(Path::new(program)).ok()).unwrap_or_default();
+    if controls_keepalived(written) || controls_keepalived(&String::from_utf8_lossy(&content)) {
+        let text = "{} seems to stop or start keepalived, which moves nothing under Latido|let a \
+                    tracked script exit with 1 instead, and remove its weight";
+        notes.loss(line.at, text, &[program]);
+    }
     if let Some(word) = command.iter().find(|word| is_one_of(word, "| || && ; & >* 2>* &>*")) {
         let text = "`{}` is passed as an argument, because scripts run without a shell|move the \
                     command into a script file";
         notes.warn(line.at, text, &[word]);
     }
     Some((command, rest))
+}
+
+/// Many scripts cause a failover by stopping keepalived, whatever their exit code and weight.
+fn controls_keepalived(script: &str) -> bool {
+    script.split('\n').any(|line| {
+        let code = line.split('#').next().unwrap_or_default();
+        let words = code.split(|c: char| !c.is_ascii_alphanumeric() && !"/._-".contains(c));
+        let has = |list| words.clone().any(|word| is_one_of(word, list));
+        has("*keepalived keepalived.service *keepalived.pid")
+            && has("stop start restart *kill *killall")
+    })
 }
 
 /// The user and group of a script: its `own`, or the default. The group may be empty.

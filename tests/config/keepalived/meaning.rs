@@ -62,6 +62,19 @@ fn trackers_are_mapped_by_their_outcome() {
 }
 
 #[test]
+fn a_script_that_stops_keepalived_is_a_loss() {
+    let main = instance("vrrp_script s { script /s }", "track_script { s }");
+    for (script, losses) in [
+        ("pidof nginx || systemctl stop keepalived", 1),
+        ("kill $(cat /run/keepalived.pid)", 1),
+        ("killall -0 nginx >/etc/keepalived/log # for keepalived", 0),
+    ] {
+        let result = convert_files(&["a", "b"], &[("/k", &main), ("/s", script)]);
+        assert_eq!(result.losses.len(), losses, "{}", shown(&result));
+    }
+}
+
+#[test]
 fn virtual_servers_become_balance_tables() {
     assert_cases(
         r#"
