@@ -214,7 +214,7 @@ impl Cluster {
         for id in self.config.group_ids() {
             let group = &mut self.groups[id.index()];
             (group.pinned, group.declined, group.grant) = (pinned.contains(id), false, None);
-group.word = Default::default();
+            group.word = Default::default();
             if owned.contains(id) {
                 group.term =
                     Term { count: group.term.count.saturating_add(1), node: self.config.me };

@@ -37,7 +37,7 @@ fn play(mutation: Mutation) -> Play {
         Mutation::ForgetsLeases => forgotten_leases,
         Mutation::StartsBesideWhatIsHeard => heard_to_be_there,
         _ if Mutation::OF_FILES.contains(&mutation) => data_swarm::run,
-_ if Mutation::OF_TRACKING.contains(&mutation) => crate::tracking::play,
+        _ if Mutation::OF_TRACKING.contains(&mutation) => crate::tracking::play,
         _ => harsh::run,
     }
 }

@@ -14,14 +14,15 @@ pub(crate) fn play(seed: u64) -> Result<swarm::Summary, Violation> {
     let (mut results, mut off) = (vec![Passing; nodes], None);
     for _ in 0..25 {
         let (node, since) = (random.index(nodes), world.now);
-        let commands = [Command::Standby, Command::Takeover(groups(&[0])), Command::Failback(groups(&[0]))];
+        let commands =
+            [Command::Standby, Command::Takeover(groups(&[0])), Command::Failback(groups(&[0]))];
         match random.below(8) {
             0 => world.apply(Fault::Command(node, commands[random.index(3)])),
             1 => world.apply(match off.take() {
                 Some(node) => Fault::PowerOn(node),
                 None => Fault::PowerOff(*off.insert(node)),
             }),
-            2 => world.apply(Fault::KillEngine(node)),
+            2 => world.apply(Fault::Kill(node)),
             count => {
                 for node in (node..nodes).take(if count == 3 { nodes } else { 1 }) {
                     results[node] = [Passing, Failing, Pending, Forbidden][random.index(4)];
@@ -80,7 +81,9 @@ fn the_quickest_check_does_not_decide_where_a_group_starts() {
 #[test]
 fn neither_a_new_check_nor_a_failure_during_maintenance_stops_a_group() {
     let mut world = pair(Setup::default());
-    for fault in [Fault::Tracked(0, 0, Pending), Fault::Maintain(0, true), Fault::Tracked(0, 0, Forbidden)] {
+    for fault in
+        [Fault::Tracked(0, 0, Pending), Fault::Maintain(0, true), Fault::Tracked(0, 0, Forbidden)]
+    {
         world.apply(fault);
         run(&mut world, 5 * SECOND);
         assert_eq!((world.serving(0), world.moves), (vec![0], 1), "{}", world.story());

@@ -135,7 +135,12 @@ fn keep_records(
     Ok(())
 }
 
-fn update(target: &ApplyTarget<'_>, new: &FileContents, seconds: u32, force: bool) -> Result<(), String> {
+fn update(
+    target: &ApplyTarget<'_>,
+    new: &FileContents,
+    seconds: u32,
+    force: bool,
+) -> Result<(), String> {
     let ApplyTarget { machine, path, on_disk, status, .. } = target;
     // The file may contain passwords: the stricter permissions win.
     let file = FileContents { mode: new.mode & on_disk.mode, ..new.clone() };
@@ -153,8 +158,8 @@ fn update(target: &ApplyTarget<'_>, new: &FileContents, seconds: u32, force: boo
     machine.on_rollback(&["latido", "reload", &daemon, "--force"])?;
     machine.write(path, &file)?;
     let mut reload = vec!["latido", "reload", &daemon, "--wait", &wait];
-reload.extend(force.then_some("--force"));
-machine.start(&reload, seconds.saturating_add(30))?;
+    reload.extend(force.then_some("--force"));
+    machine.start(&reload, seconds.saturating_add(30))?;
     progress(format_args!("{}: {}", machine.name, machine.wait()?));
     Ok(())
 }

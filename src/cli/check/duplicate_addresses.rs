@@ -27,7 +27,7 @@ pub(super) fn taken(
         let ResourceSpec::Address(address) = &resource.kind else { return None };
         match probe {
             AddressProbe::Except(owned) if owned.contains(&address.address.to_string()) => None,
-AddressProbe::Adopting => None,
+            AddressProbe::Adopting => None,
             _ => place(address, here),
         }
     });

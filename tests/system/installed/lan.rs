@@ -135,21 +135,27 @@ impl Lan {
         machine
     }
 
-/// Plugs or pulls all network cables of a machine.
-pub(super) fn set_cables(&self, model: Model, plugged: bool) {
-self.inside(&format!("ip link set group {} {}", model.number, if plugged { "up" } else { "down" }));
-}
+    /// Plugs or pulls all network cables of a machine.
+    pub(super) fn set_cables(&self, model: Model, plugged: bool) {
+        self.inside(&format!(
+            "ip link set group {} {}",
+            model.number,
+            if plugged { "up" } else { "down" }
+        ));
+    }
 
-/// A client at 192.168.0.100.
-pub(super) fn client(&self) -> Namespace {
-let client = Namespace::new("client").expect("a namespace");
-let line = format!(
-"ip link add eth0 up type veth peer name client netns {}
-             ip address add 192.168.0.100/24 dev eth0", self.holder.id());
-client.run(move || output(Command::new("sh").args(["-ec", &line])));
-self.inside("ip link set client master lan up");
-client
-}
+    /// A client at 192.168.0.100.
+    pub(super) fn client(&self) -> Namespace {
+        let client = Namespace::new("client").expect("a namespace");
+        let line = format!(
+            "ip link add eth0 up type veth peer name client netns {}
+             ip address add 192.168.0.100/24 dev eth0",
+            self.holder.id()
+        );
+        client.run(move || output(Command::new("sh").args(["-ec", &line])));
+        self.inside("ip link set client master lan up");
+        client
+    }
 
     /// Returns the machine's disk.
     pub(super) fn cut_power(&self, model: Model, machine: Machine) -> Arc<TempDir> {

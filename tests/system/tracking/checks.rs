@@ -5,7 +5,9 @@ use rustix::process::Signal;
 
 fn until_health(scene: &Scene, state: &str) {
     for node in ["pi", "laptop"] {
-        scene.wait(state, || (scene.status(node)["groups"][0]["health"]["state"] == state).then_some(()));
+        scene.wait(state, || {
+            (scene.status(node)["groups"][0]["health"]["state"] == state).then_some(())
+        });
     }
 }
 

@@ -9,7 +9,8 @@ const HEAD: &str = concat!(
     "[[group]]\nname = \"web\"\n"
 );
 /// A check that fails with exit code 1 while the node has the file `broken`.
-const SCRIPT: &str = r#"exec = ["/usr/bin/test", "!", "-e", "{dir}/broken"], user = "root", every = "100ms""#;
+const SCRIPT: &str =
+    r#"exec = ["/usr/bin/test", "!", "-e", "{dir}/broken"], user = "root", every = "100ms""#;
 
 /// Writes a configuration whose group has an address and these lines.
 fn configure(scene: &Scene, lines: &str) {

@@ -54,7 +54,11 @@ fn each_change_is_reported_once_and_in_order() {
     }
     expect_calls(&scene, "laptop", &["a $b", "INSTANCE web MASTER 90", "INSTANCE web BACKUP 90"]);
     std::fs::remove_file(scene.node("pi").dir().join("hold")).expect("removed");
-    expect_calls(&scene, "pi", &["INSTANCE web FAULT 150", "INSTANCE web BACKUP 150", "a $b", "INSTANCE web MASTER 150"]);
+    expect_calls(
+        &scene,
+        "pi",
+        &["INSTANCE web FAULT 150", "INSTANCE web BACKUP 150", "a $b", "INSTANCE web MASTER 150"],
+    );
     scene.signal("pi", Signal::TERM);
     scene.wait_for_end("pi");
     expect_calls(&scene, "pi", &["INSTANCE web STOP 150"]);

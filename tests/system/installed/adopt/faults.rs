@@ -125,7 +125,8 @@ fn a_standby_that_is_left_half_way_takes_nothing_even_after_a_restart() {
     pi.until("the reason", || pi.run("latido status").text.contains("There is no standby"));
     pi.does("systemctl stop latido; rm -r /run/latido; systemctl start latido");
     site.lan.set_cables(MODELS[0], false);
-    latido_lab::wait::never(CABLE_OUT, "a second candidate", || pi.has(ADDRESS).then_some(())).unwrap();
+    latido_lab::wait::never(CABLE_OUT, "a second candidate", || pi.has(ADDRESS).then_some(()))
+        .unwrap();
     site.lan.set_cables(MODELS[0], true);
     let since = Instant::now();
     laptop.until("an answer", || site.client.last_answer().is_some_and(|(_, at)| at > since));

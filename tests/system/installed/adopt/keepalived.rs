@@ -1,5 +1,7 @@
 //! The adoption of typical keepalived pairs.
-use super::site::{ADOPT, CONF, MODELS, OldSite, assert_served, client_of, install_package, instance};
+use super::site::{
+    ADOPT, CONF, MODELS, OldSite, assert_served, client_of, install_package, instance,
+};
 use crate::installed::lan::{ADDRESS, LAPTOP};
 use std::time::Instant;
 
@@ -12,7 +14,10 @@ const DATABASE: &str = "nopreempt\n track_script {\n db\n }
 fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
     let site = OldSite::new("keepalived", false, |index, node| {
         node.write(CONF, &format!("{CHECK}include conf.d/*.conf\n"));
-        node.write("/etc/keepalived/conf.d/db.conf", &instance(index, 20, [100, 90][index], DATABASE));
+        node.write(
+            "/etc/keepalived/conf.d/db.conf",
+            &instance(index, 20, [100, 90][index], DATABASE),
+        );
         node.does(["touch /run/broken", "true"][index]);
     });
     let [laptop, pi] = &site.nodes;
@@ -30,7 +35,9 @@ fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
     site.adopt(1);
     pi.does("touch /run/broken");
     site.until_in_charge("latido", 0);
-    pi.until("notified", || site.service(0).ends_with("running\n") && site.service(1).ends_with("stopped\n"));
+    pi.until("notified", || {
+        site.service(0).ends_with("running\n") && site.service(1).ends_with("stopped\n")
+    });
     // Nothing of the adoption keeps a node from serving alone.
     site.unplugged.store(true, std::sync::atomic::Ordering::SeqCst);
     site.lan.set_cables(LAPTOP, false);
@@ -89,7 +96,9 @@ fn a_router_keeps_its_virtual_mac_its_routes_and_conntrackd() {
     let until_only_on = |owner: usize| {
         for (index, node) in site.nodes.iter().enumerate() {
             for part in ["00:00:5e:00:01:14", "inet 192.168.0.22", "198.51.100.0", "blackhole"] {
-                node.until(part, || node.does("ip address; ip route").contains(part) == (index == owner));
+                node.until(part, || {
+                    node.does("ip address; ip route").contains(part) == (index == owner)
+                });
             }
         }
     };
@@ -99,8 +108,11 @@ fn a_router_keeps_its_virtual_mac_its_routes_and_conntrackd() {
 
     // Only conntrackd's script puts a connection of the old owner into the new one's kernel.
     let [laptop, pi] = &site.nodes;
-    let _connection = site.outside.run(|| std::net::TcpStream::connect("192.168.0.2:8080").expect("connected"));
-    let lists = |cache: &str| pi.run(&format!("conntrackd {cache} | grep '^tcp.*dport=8080'")).code == Some(0);
+    let _connection =
+        site.outside.run(|| std::net::TcpStream::connect("192.168.0.2:8080").expect("connected"));
+    let lists = |cache: &str| {
+        pi.run(&format!("conntrackd {cache} | grep '^tcp.*dport=8080'")).code == Some(0)
+    };
     pi.until("the connection's state", || lists("-e"));
     assert!(!lists("-i"));
     laptop.does("latido switchover");

@@ -4,7 +4,8 @@ use crate::installed::lan::{ADDRESS, FILE, LAPTOP, Lan, Model};
 
 #[test]
 fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
-    const CHECK: &str = "vrrp_script x {\n script \"/usr/bin/test ! -e /run/broken\"\n fall 999\n}\n";
+    const CHECK: &str =
+        "vrrp_script x {\n script \"/usr/bin/test ! -e /run/broken\"\n fall 999\n}\n";
     let site = OldSite::keepalived(|node| {
         CHECK.to_owned() + &instance(node, 20, [150, 100][node], "track_script {\n x\n }")
     });
@@ -54,13 +55,19 @@ fn latido_does_not_start_beside_a_daemon_that_has_its_address() {
         node.fails("sudo latido doctor", "fault");
         node.fails("sudo latido run", why);
     };
-    refused("echo 'DAEMON_ARGS=\"-f /etc/other.conf\"' >/etc/default/keepalived", "keepalived starts at boot");
+    refused(
+        "echo 'DAEMON_ARGS=\"-f /etc/other.conf\"' >/etc/default/keepalived",
+        "keepalived starts at boot",
+    );
     refused("systemctl disable keepalived; systemctl start keepalived", "keepalived is running");
     node.does("rm /etc/default/keepalived; systemctl restart keepalived");
 
     let ucarp = format!("ucarp -i enp0s25 -s 192.168.0.2 -v 1 -p x --addr={ADDRESS}");
     refused(&format!("systemd-run -u carp {ucarp}"), "ucarp is running");
-    node.write("/etc/network/interfaces.d/lan", &format!("iface x inet static\n ucarp-vip {ADDRESS}\n"));
+    node.write(
+        "/etc/network/interfaces.d/lan",
+        &format!("iface x inet static\n ucarp-vip {ADDRESS}\n"),
+    );
     refused("systemctl stop carp", "ucarp starts at boot");
 
     node.write("/etc/ha.d/ha.cf", "node laptop pi\nbcast enp0s25\ninitdead 600\n");

@@ -33,7 +33,8 @@ pub(super) fn install_package(machine: &Machine, name: &str) {
         let to = format!("/proc/{}/root/opt/old/{}", machine.pid, entry.file_name().display());
         fs::copy(entry.path(), to).expect("copied");
     }
-    machine.does(&format!("dpkg -i --force-depends $(find /opt/old -name 'lib*') /opt/old/{name}_*"));
+    machine
+        .does(&format!("dpkg -i --force-depends $(find /opt/old -name 'lib*') /opt/old/{name}_*"));
 }
 
 /// An instance for 192.168.0.`host`, on the node with this index.
@@ -60,9 +61,14 @@ pub(super) struct OldSite {
 }
 
 impl OldSite {
-    pub(super) fn new(old: &'static str, cables: bool, configure: impl Fn(usize, &Machine)) -> OldSite {
+    pub(super) fn new(
+        old: &'static str,
+        cables: bool,
+        configure: impl Fn(usize, &Machine),
+    ) -> OldSite {
         let lan = Lan::new();
-        let nodes = MODELS.map(|it| lan.install(Model { cables: it.cables.filter(|_| cables), ..it }));
+        let nodes =
+            MODELS.map(|it| lan.install(Model { cables: it.cables.filter(|_| cables), ..it }));
         for (index, node) in nodes.iter().enumerate() {
             install_package(node, old);
             node.write("/etc/init.d/app", SERVICE);
@@ -109,8 +115,13 @@ impl OldSite {
             let serial = MODELS[index].cables.filter(|_| cables);
             text.extend(serial.map(|(_, port, _)| format!("baud 115200\nserial {port}\n")));
             node.write("/etc/ha.d/ha.cf", &text);
-            node.write("/etc/ha.d/haresources", &format!("{} {ADDRESS}/24 app\n", MODELS[preferred].name));
-            node.does("umask 077; printf 'auth 1\\n1 sha1 a-secret-of-this-pair\\n' >/etc/ha.d/authkeys");
+            node.write(
+                "/etc/ha.d/haresources",
+                &format!("{} {ADDRESS}/24 app\n", MODELS[preferred].name),
+            );
+            node.does(
+                "umask 077; printf 'auth 1\\n1 sha1 a-secret-of-this-pair\\n' >/etc/ha.d/authkeys",
+            );
         })
     }
 
@@ -169,7 +180,8 @@ impl OldSite {
 pub(super) fn client_of(outside: &Namespace, address: &str) -> LabClient {
     let target = format!("{address}:8080").parse().expect("an address");
     let (interval, patience) = (Duration::from_millis(2), Duration::from_secs(1));
-    LabClient::start(outside, ClientPlan { probe: Probe::Udp, target, interval, patience }).expect("a client")
+    LabClient::start(outside, ClientPlan { probe: Probe::Udp, target, interval, patience })
+        .expect("a client")
 }
 
 pub(super) fn assert_served(client: &LabClient, since: Instant, owner: usize) {

@@ -99,7 +99,14 @@ impl Lab {
 
     fn gate(&self, way: AttachMethod) -> Gate {
         self.node
-            .run(move || Gate::open_by(way, (Tag::of(b"living"), &GateNote::default()), &groups(), Default::default()))
+            .run(move || {
+                Gate::open_by(
+                    way,
+                    (Tag::of(b"living"), &GateNote::default()),
+                    &groups(),
+                    Default::default(),
+                )
+            })
             .expect("a gate")
     }
 
@@ -381,7 +388,8 @@ fn the_next_one_takes_over_without_a_gap() {
                             Gate::open_by(
                                 way,
                                 (Tag::of(b"living"), &GateNote::default()),
-                                &groups(), Default::default(),
+                                &groups(),
+                                Default::default(),
                             )
                         })
                     });
@@ -405,7 +413,14 @@ fn the_next_one_takes_over_without_a_gap() {
         let moved = vec![vec![V4.parse().expect("one"), "203.0.113.9".parse().expect("new")]];
         let gate = lab
             .node
-            .run(move || Gate::open_by(way, (Tag::of(b"living"), &GateNote::default()), &moved, Default::default()))
+            .run(move || {
+                Gate::open_by(
+                    way,
+                    (Tag::of(b"living"), &GateNote::default()),
+                    &moved,
+                    Default::default(),
+                )
+            })
             .expect("a gate");
         assert!(!lab.asks(V4), "{way:?}: an address of its group was not vouched for");
         lab.hears(V6); // no longer a group's
