@@ -121,12 +121,14 @@ fn lose_option(host: &KeepalivedHost, table: &NodeTable, option: &str) {
 /// `None`: Latido has no such route.
 fn route<'a>(instance: &VrrpInstance<'a>, line: &ConfStatement) -> Option<NodeTable<'a>> {
     let (mut kind, mut to, mut options) = ("", "", String::new());
+    let mut is_ipv6 = line.word(0) == "inet6";
     let words = line.words.iter().map(String::as_str);
     let mut words = words.filter(|word| !is_one_of(word, "to inet inet6 unicast no_track"));
     while let Some(word) = words.next() {
         match word {
             "blackhole" | "unreachable" | "prohibit" => kind = word,
-            "default6" => to = "::/0",
+            "0.0.0.0/0" => to = "default",
+            "default6" | "::/0" => (to, is_ipv6) = ("default", true),
             _ if to.is_empty() && (word == "default" || prefixed(word).is_some()) => to = word,
             _ => match (word, words.next()?) {
                 // The scope follows from `via`.
@@ -138,10 +140,16 @@ fn route<'a>(instance: &VrrpInstance<'a>, line: &ConfStatement) -> Option<NodeTa
         }
     }
     let mut route = parse_route(fill("{} {}{}", &[kind, to, &options]).trim_ascii()).ok()?;
+    // Latido takes the IP version of a default route from its gateway.
+    if is_ipv6 && route.to.is_none() && route.via.is_none() {
+        return None;
+    }
+    let form =
+        if route.via.is_some_and(|via| via.is_ipv6()) { "IPv6 route {}" } else { "route {}" };
     let text = route.text();
     // The nodes' variants of a route could not all be added.
     (route.via, route.dev, route.src) = (None, None, None);
-    let mut table = NodeTable::new(instance.host, &fill("route {}", &[&route.text()]), line.at);
+    let mut table = NodeTable::new(instance.host, &fill(form, &[&route.text()]), line.at);
     table.text("route", &text);
     Some(table)
 }

@@ -24,7 +24,7 @@ const KINDS: [(TrackerKind, &str, &str); 4] = [
 /// Of one instance.
 const TRACKERS_MAX: usize = 32;
 /// The election is computed for every combination of their results.
-const WEIGHTED_MAX: usize = 6;
+const WEIGHTED_MAX: usize = 8;
 
 pub(super) struct VrrpTracker<'a> {
     /// Its entry in `track`.
@@ -54,7 +54,7 @@ pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
         }
     }
     if count > TRACKERS_MAX || all.iter().filter(|it| it.weight != 0).count() > WEIGHTED_MAX {
-        let text = "an instance can track at most 32 things, 6 of them weighted|combine scripts";
+        let text = "an instance can track at most 32 things, 8 of them weighted|combine scripts";
         host.notes.error(instance.block.at, text, &[]);
         return Vec::new();
     }

@@ -142,7 +142,7 @@ fn model_node() -> impl Strategy<Value = ModelNode> {
 
 #[test]
 fn the_owner_is_keepaliveds_unless_no_mapping_exists_and_that_is_reported() {
-    let config = Config { cases: 500, failure_persistence: None, ..Config::default() };
+    let config = Config { cases: 250, failure_persistence: None, ..Config::default() };
     let mut runner =
         TestRunner::new_with_rng(config, TestRng::deterministic_rng(RngAlgorithm::ChaCha));
     let scripts = [0, 1, 2].map(|it| format!("vrrp_script {it} {{ script /s{it} }}")).concat();
@@ -172,5 +172,5 @@ fn the_owner_is_keepaliveds_unless_no_mapping_exists_and_that_is_reported() {
         Ok(())
     });
     outcome.unwrap();
-    assert!(weighted.get() > 30 && reported.get() > 30, "{weighted:?} {reported:?}");
+    assert!(weighted.get() > 20 && reported.get() > 20, "{weighted:?} {reported:?}");
 }

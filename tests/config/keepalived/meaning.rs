@@ -17,6 +17,8 @@ fn instances_become_groups() {
     - | virtual_routes { src 10.0.0.20 to 10.8.0.0/24 gw 10.0.0.1;blackhole 10.9.0.0/24 }
         | "10.8.0.0/24 via 10.0.0.1 src 10.0.0.20" | "blackhole 10.9.0.0/24"
     - | virtual_routes { default via 10.0.0.1 or 10.0.0.2 } | # Warning: the route
+    - | virtual_routes { 0.0.0.0/0 gw 10.0.0.1;::/0 via fd00::1 } | "default via 10.0.0.1"
+        | "default via fd00::1"
     static_ipaddress { 10.0.0.9 } | - | # Warning: `static_ipaddress`
     global_defs { vrrp_strict;router_id x } | - | # Warning: with `vrrp_strict` | needed: router_id
     global_defs { notification_email { x@example.org };smtp_server ::1 } | smtp_alert

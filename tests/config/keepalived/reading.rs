@@ -52,8 +52,8 @@ fn includes_are_sorted_and_relative_to_the_including_file() {
 fn passwords_are_compared_but_never_shown() {
     assert_cases(
         "
-    - | authentication { auth_type PASS;@a auth_pass hunter22a;@b auth_pass hunter22b } | !warning
-    - | authentication { auth_type PASS;@a auth_pass hunter;@b auth_pass x } | disagree | !hunter
+    - | authentication { auth_type PASS;@a auth_pass hunter22a;@b auth_pass hunter22b;} | !warning
+    - | authentication { auth_type PASS;@a auth_pass hunter;@b auth_pass x;} | disagree | !hunter
     - | authentication { auth_pas hunter } | warning | !hunter
     - | authentication { auth_pass;hunter } | warning | !hunter
     - | authentication { auth_pass a}hunter } | warning | !hunter
@@ -81,7 +81,7 @@ fn limits_are_errors_that_name_the_limit() {
         ("x".repeat(2049), "2048 bytes"),
         (each(129, "vrrp_instance N {}"), "1 to 128"),
         (track(33, "ethN;"), "at most 32"),
-        (track(7, "ethN weight 1;"), "6 of them"),
+        (track(9, "ethN weight 1;"), "8 of them"),
         (track(257, "ethN;"), "256 entries"),
         (instance("virtual_server ::1-ffff 80 {}", ""), "256 virtual services"),
     ] {
