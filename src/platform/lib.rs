@@ -28,6 +28,8 @@ pub mod mount_table;
 pub mod namespace;
 pub mod neighbour;
 pub mod netlink;
+#[cfg(all(packaging_link, panic = "abort"))]
+mod no_unwinder;
 pub mod other_daemons;
 pub mod output;
 pub mod packet;
