@@ -14,6 +14,7 @@ use hyper::header::{
 };
 use hyper::{Method, Request, Response, StatusCode};
 use latido_messages::{Language, Message, msg};
+use latido_platform::sort::CollectTree;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -462,7 +463,7 @@ async fn read(body: Incoming, most: usize) -> Option<Bytes> {
 }
 
 fn form(text: &[u8]) -> FormFields {
-    form_urlencoded::parse(text).map(|(name, value)| (name.into(), value.into())).collect()
+    form_urlencoded::parse(text).map(|(name, value)| (name.into(), value.into())).collect_tree()
 }
 
 pub(super) fn cookie<'a>(head: &'a HeaderMap, name: &str) -> Option<&'a str> {

@@ -1,7 +1,7 @@
 //! The summary table that the demo prints at the end.
 use super::{DemoArgs, DemoRun};
 use latido_lab::pair::StepResult;
-use latido_platform::sort::SharedSort;
+use latido_platform::sort::{CollectTree, SharedSort};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -174,7 +174,7 @@ pub(super) fn json(args: &DemoArgs, runs: &[DemoRun]) -> String {
                 let used = json!({ "cpu_ms_per_min": minute, "pss_kib": used.pss_kib });
                 (node.clone(), used)
             })
-            .collect();
+            .collect_tree();
         json!({
             "start_ms": ms(run.start),
             "steps": run.steps.iter().map(step).collect::<Vec<Value>>(),

@@ -293,7 +293,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             self.whereabouts.note_neighbourhood(known);
         }
         if there {
-            found.sort_unstable();
+            found.shared_sort();
             found.dedup();
             self.whereabouts.note_found(found);
             // Wake the pinger: what the survey just found needs no separate probes.

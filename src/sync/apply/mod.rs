@@ -170,7 +170,7 @@ impl Applier<'_> {
         exact: bool,
     ) -> Result<(), RsyncError> {
         let strange: BTreeSet<PathBuf> =
-            names.iter().filter_map(|name| self.stranger(root, name)).collect();
+            names.iter().filter_map(|name| self.stranger(root, name)).collect_tree();
         let listed: Vec<PathBuf> = strange.iter().cloned().collect();
         let differing = self.differing(root, &listed, exact)?;
         let mut replaced = differing.intersection(&strange);
