@@ -3,6 +3,7 @@
 use super::answer::{CheckError, CheckLimit, not_asked};
 use super::dns;
 use latido_messages::msg;
+use latido_platform::channel::channel;
 use latido_platform::host_names;
 use latido_platform::signal::uninterrupted;
 use latido_platform::thread;
@@ -11,7 +12,6 @@ use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, UdpSocket};
 use std::os::fd::AsFd;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::mpsc::sync_channel;
 use std::time::Duration;
 
 /// Bytes of the thread's stack that looks a name up; `getaddrinfo` needs a good part of them.
@@ -66,7 +66,7 @@ pub(super) fn find(
         LOOK_UPS.fetch_sub(1, Ordering::AcqRel);
         return not_asked(msg!(answer_lookups_hang, host));
     }
-    let (sender, found) = sync_channel(1);
+    let (sender, found) = channel();
     let name = host.to_owned();
     let look_up = move || {
         let found = host_names::resolve(&name, port);

@@ -3,6 +3,7 @@
 //! It exchanges JSON with the laboratory over the packet socket on its standard input. It exits
 //! when the laboratory does, for any reason, and the kernel then kills all of the node's processes.
 use super::error::{ErrorContext, LabError, LabResult};
+use latido_platform::channel::{ChannelSender, channel};
 use latido_platform::namespace;
 use rustix::mount::{MountFlags, MountPropagationFlags};
 use rustix::net::{RecvFlags, SendFlags};
@@ -13,7 +14,6 @@ use std::io::{Write, stderr, stdin};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
-use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// Bytes of the longest message in either direction.
@@ -100,7 +100,7 @@ fn run(mut args: impl Iterator<Item = String>) -> LabResult<()> {
 }
 
 /// Handles requests until the laboratory exits.
-fn serve(starting: &Mutex<()>, started: &Sender<()>) -> LabResult<()> {
+fn serve(starting: &Mutex<()>, started: &ChannelSender<()>) -> LabResult<()> {
     let mut buffer = vec![0; MESSAGE_MAX];
     loop {
         let (length, _) = match rustix::net::recv(stdin(), &mut buffer[..], RecvFlags::empty()) {

@@ -4,6 +4,7 @@ pub mod backoff;
 pub mod bpf;
 pub mod calendar;
 pub mod changes;
+pub mod channel;
 pub mod clock;
 pub mod closer;
 pub mod connection_limit;

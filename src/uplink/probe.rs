@@ -3,13 +3,14 @@ use super::local_route::{NextHop, contains};
 use latido_checks::{CheckError, CheckLimit, CheckResult, Egress};
 use latido_config::Uplink;
 use latido_messages::{Message, msg};
+use latido_platform::channel::channel;
 use latido_platform::packet::PacketSocket;
 use latido_platform::process::wait_readable;
 use latido_platform::sort::SharedSort;
 use latido_platform::{neighbour, thread};
 use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::AsFd;
-use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::sync::mpsc::RecvTimeoutError;
 use std::time::{Duration, Instant};
 
 /// Bytes of the stack of a thread that asks one machine.

@@ -2,12 +2,12 @@
 use crate::cli::show;
 use latido_checks::companion::{CheckError, CheckResult, ask};
 use latido_config::{Check, ConfigSource, Loaded, format_duration};
+use latido_platform::channel::channel;
 use latido_platform::sort::SharedSort;
 use latido_platform::thread;
 use latido_platform::user::User;
 use std::fmt::Write as _;
 use std::process::ExitCode;
-use std::sync::mpsc::channel;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -70,7 +70,7 @@ pub(in crate::cli) fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
     (1..threads).for_each(|_| _ = thread::start("check", STACK, work.clone()));
     work();
     drop(work);
-    let mut asked: Vec<(usize, TimedCheck)> = answers.into_iter().collect();
+    let mut asked: Vec<(usize, TimedCheck)> = answers.iter().collect();
     asked.shared_sort_by_key(|(place, _)| *place);
     asked.into_iter().map(|(_, asked)| asked).collect()
 }
