@@ -6,10 +6,10 @@ use super::namespace::Namespace;
 use super::network::{LabNetwork, Plug, set_up_loopback};
 use super::ownership::{AddressWatcher, Ownership};
 use super::process::{self, NodeProcess};
+use latido_platform::small_map::SmallMap;
 
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType};
 use rustix::process::{Pid, Signal};
-use std::collections::BTreeMap;
 use std::fs;
 use std::os::fd::OwnedFd;
 use std::os::unix::process::CommandExt;
@@ -58,7 +58,7 @@ struct Boot {
 struct ProcessTable {
     ready: Option<std::result::Result<Vec<String>, String>>,
     answers: Vec<(u64, std::result::Result<i32, String>)>,
-    ended: BTreeMap<i32, Exit>,
+    ended: SmallMap<i32, Exit>,
     closed: bool,
 }
 

@@ -48,6 +48,7 @@ pub mod sched;
 pub mod seal;
 pub mod signal;
 pub mod slew;
+pub mod small_map;
 pub mod sort;
 pub mod sysctl;
 pub mod tap;

@@ -5,9 +5,10 @@ use latido_core::io::{Event, Input, Output, Status};
 use latido_core::time::{Duration, Instant};
 use latido_core::{Cluster, Settings};
 use latido_node::logging;
+use latido_platform::small_map::SmallMap;
 use latido_platform::sort::SharedSort;
 use latido_recorder::{Dump, ReplayStep, Replayed, StepKind, Unreadable};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// The latest heartbeats that tell how often they came.
 const LATEST: usize = 32;
@@ -57,7 +58,7 @@ pub(super) struct LanQuery {
 }
 
 /// Who was heard on which link.
-pub(super) type HeardPaths = BTreeMap<(u8, u8), HeartbeatStats>;
+pub(super) type HeardPaths = SmallMap<(u8, u8), HeartbeatStats>;
 
 /// What was known when that happened which is explained.
 pub(super) struct StateAtEvent {

@@ -4,9 +4,9 @@ use latido_config::is_condition;
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, MessageSource, MessageTable, msg};
 use latido_platform::clock;
+use latido_platform::small_map::SmallMap;
 use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 /// More of them are refused.
@@ -46,7 +46,7 @@ pub struct Conditions(Arc<(Mutex<ConditionTable>, Condvar)>);
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct ConditionTable {
-    conditions: BTreeMap<String, ConditionEntry>,
+    conditions: SmallMap<String, ConditionEntry>,
     /// Maintenance: until when; the last moment there is, if nobody has said.
     maintained: Option<u64>,
     #[serde(skip)]

@@ -2,12 +2,12 @@
 use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
 use latido_messages::Message;
-use std::collections::BTreeMap;
+use latido_platform::small_map::SmallMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// What cannot be written or used now, in words, each with its cure. Not the engine's thread's.
 #[derive(Clone, Debug, Default)]
-pub struct Defects(Arc<Mutex<BTreeMap<&'static str, Defect>>>);
+pub struct Defects(Arc<Mutex<SmallMap<&'static str, Defect>>>);
 
 #[derive(Debug, PartialEq, Eq)]
 struct Defect {
@@ -55,7 +55,7 @@ impl Defects {
         news
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<&'static str, Defect>> {
+    fn lock(&self) -> MutexGuard<'_, SmallMap<&'static str, Defect>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

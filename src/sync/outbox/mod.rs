@@ -29,6 +29,7 @@ use latido_platform::changes::{
     Coverage, FsChange, FsChangeKind, FsChanges, FsWatcher, WatchedDirs,
 };
 use latido_platform::process::Wake;
+use latido_platform::small_map::SmallMap;
 use latido_platform::sort::CollectTree;
 use latido_platform::thread::{self, lock};
 use marks::GenerationMarks;
@@ -90,7 +91,7 @@ struct OutboxState {
     asked: u64,
     noticed: u64,
     sessions: u64,
-    peers: BTreeMap<String, OutboxPeer>,
+    peers: SmallMap<String, OutboxPeer>,
     marks: GenerationMarks,
     /// The scan for changes made before the watch began is still running.
     surveying: bool,

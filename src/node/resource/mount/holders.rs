@@ -1,10 +1,11 @@
 //! The processes that keep a file system busy with a working directory, open file or executable.
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::{MountTable, Mounted};
+use latido_platform::small_map::SmallMap;
 use latido_platform::sort::CollectTree;
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::process::{Pid, Signal, kill_process};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// A process that keeps a mount busy.
@@ -94,7 +95,7 @@ fn how(pid: i32, mounts: &BTreeSet<u64>, disks: &BTreeSet<(u32, u32)>) -> Option
 struct Processes {
     all: Vec<i32>,
     /// Processes in other mount namespaces, by namespace.
-    elsewhere: BTreeMap<PathBuf, Vec<i32>>,
+    elsewhere: SmallMap<PathBuf, Vec<i32>>,
     /// This executable and the ancestors of this process.
     program: Option<PathBuf>,
     ancestors: Vec<i32>,
@@ -110,7 +111,7 @@ impl Processes {
         let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
         let pid = |entry: std::fs::DirEntry| entry.file_name().to_str()?.parse().ok();
         let all: Vec<i32> = entries.filter_map(pid).filter(|_| is_ours).collect();
-        let mut elsewhere = BTreeMap::<PathBuf, Vec<i32>>::new();
+        let mut elsewhere = SmallMap::<PathBuf, Vec<i32>>::new();
         for pid in &all {
             match std::fs::read_link(format!("/proc/{pid}/ns/mnt")) {
                 Ok(space) if own.as_ref() != Some(&space) => {
