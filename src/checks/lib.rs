@@ -30,7 +30,7 @@ pub use dns::{Records, records};
 pub use echo::round_trip;
 pub use rise_fall::RiseFall;
 pub use transport::{Dialogue, converse, exchange};
-pub use warnings::report_warnings;
+pub use warnings::{is_warning, note_warning, report_warnings};
 
 use latido_config::{Check, CheckOptions, Protocol, Question};
 use latido_platform::user::User;
@@ -76,7 +76,7 @@ pub fn ask(check: &Check, user: Option<&User>) -> CheckResult {
             let named = name.as_ref().map(|name| User::lookup(name, None)).transpose();
             let named = named.map_err(CheckError::NotAsked)?;
             let result = program::ask(command, options.strict, named.as_ref().or(user), limit);
-            warnings::note(check, &result);
+            note_warning(check, result.as_ref().is_ok_and(is_warning));
             result
         }
     }

@@ -1,9 +1,8 @@
-//! `exec` checks that keep exiting with code 1. That is a warning to Nagios, so they pass; but it is
-//! how most other programs fail, so the status must show it.
-use crate::CheckResult;
+//! `exec` checks that keep exiting with code 1. That is a warning to Nagios, so they pass; but it
+//! is how most other programs fail, so the status must show it.
 use latido_api::{Client, ControlRequest, Order};
 use latido_config::Check;
-use latido_messages::{ids, msg};
+use latido_messages::{Message, ids, msg};
 use latido_platform::thread::lock;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -22,11 +21,17 @@ struct CheckWarning {
 
 static WARNINGS: Mutex<Vec<CheckWarning>> = Mutex::new(Vec::new());
 
-pub(super) fn note(check: &Check, result: &CheckResult) {
+/// Whether this is the answer of a program that has passed with exit code 1.
+pub fn is_warning(answer: &Message) -> bool {
+    answer.is(ids::answer_warning)
+}
+
+/// Records whether a run of `check` has ended that way. [`ask`](crate::ask) does so by itself.
+pub fn note_warning(check: &Check, warns: bool) {
     let (command, now, mut all) = (check.question.text(), Instant::now(), lock(&WARNINGS));
     let lasts = all.iter().any(|it| it.command == command);
     all.retain(|it| it.command != command && it.expires > now);
-    if result.as_ref().is_ok_and(|it| it.is(ids::answer_warning)) && all.len() < LISTED_MAX {
+    if warns && all.len() < LISTED_MAX {
         let expires = now + check.every + check.timeout + OVERDUE;
         all.push(CheckWarning { command, lasts, expires });
     }

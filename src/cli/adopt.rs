@@ -2,8 +2,8 @@
 //!
 //! Latido and the old daemon cannot hear each other, so only one of them may be a candidate for an
 //! address at any time. The standby is replaced first, and claims nothing until it hears Latido on
-//! the owner. Each node's replacement is a single request to its agent, which finishes or reverts it
-//! without the connection. docs/adopt.md has the sequence.
+//! the owner. Each node's replacement is a single request to its agent, which finishes or reverts
+//! it without the connection. docs/adopt.md has the sequence.
 mod inspection;
 mod plan;
 mod preflight;

@@ -61,8 +61,8 @@ pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
     conclude(Order::Reload, done.and_then(checked))
 }
 
-/// Refuses a file that shares an address with another daemon, or has a new tracked check that fails:
-/// one typing mistake in a required check would stop its group on all nodes.
+/// Refuses a file that shares an address with another daemon, or has a new tracked check that
+/// fails: one typing mistake in a required check would stop its group on all nodes.
 fn try_new_file(runtime_dir: &Path) -> Result<(), CommandError> {
     let status = Client::connect(runtime_dir)?.status()?;
     let source = latido_config::source_of(&status.config.source);

@@ -213,10 +213,7 @@ impl Cluster {
                     self.explain_failure(group);
                 }
             }
-            Input::Tracked { group, tracking } => {
-                self.tracking[group.index()] = tracking;
-                (self.outbox.urgent, changed) = (true, true);
-            }
+            Input::Tracked { group, tracking } => changed |= self.take_tracking(group, tracking),
             Input::Maintained { on } => changed |= self.maintain(on),
             Input::Health { group, health } => {
                 self.take_health(group, health);

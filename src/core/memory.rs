@@ -207,7 +207,8 @@ impl Cluster {
     }
 
     /// Another kind of daemon has left these groups running here: they are adopted like a
-    /// predecessor's. Without a lease, so not under `majority`. To be called before the first input.
+    /// predecessor's. Without a lease, so not under `majority`. To be called before the first
+    /// input.
     pub fn inherit_groups(&mut self, owned: GroupSet, pinned: GroupSet) {
         // What an earlier Latido on this machine was told no longer applies.
         self.standby = false;

@@ -59,6 +59,13 @@ impl GroupRole {
 }
 
 impl Cluster {
+    /// Takes a new result, and returns whether it has changed. The others hear that at once.
+    pub(super) fn take_tracking(&mut self, id: GroupId, tracking: Tracking) -> bool {
+        let changed = core::mem::replace(&mut self.tracking[id.index()], tracking) != tracking;
+        self.outbox.urgent |= changed;
+        changed
+    }
+
     /// This node's role for a group; `None` while that is changing or not yet known.
     pub fn role(&self, id: GroupId) -> Option<GroupRole> {
         let (group, tracking) = (&self.groups[id.index()], self.tracking[id.index()]);

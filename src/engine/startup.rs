@@ -110,10 +110,9 @@ impl Startup<'_> {
         let mut facts = Facts { told, ..self.facts((&gate, &watchdog), &resources, started) };
         (facts.fences, facts.references) = (fences.board().clone(), guards.board());
         (facts.inquests, facts.gaps) = (inquest.board(), stats.board());
-        let (files, copy) = (facts.files.clone(), facts.copy.clone());
         let disks = self.companions(&facts, inputs.clone())?;
-        let balancer = self.balancer(&resources, inputs)?;
-        facts.balancer.clone_from(&balancer);
+        facts.balancer = self.balancer(&resources, inputs)?;
+        let Facts { files, copy, balancer, .. } = facts.clone();
         let (ring, clerk) = keys::connect().map_err(say("cannot create a queue"))?;
         let control = control((options, config, me), runtime, teller, facts, clerk, running);
         let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;

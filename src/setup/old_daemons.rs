@@ -232,8 +232,8 @@ pub(crate) fn conflict(daemons: &[OldDaemon], config: &NodeConfig) -> Option<(St
             None => format!("starts at boot with {path}"),
         };
         let problem = format!(
-            "{name} {state} and also manages {address}: it cannot hear Latido, so the address would \
-             get two owners"
+            "{name} {state} and also manages {address}: it cannot hear Latido, so the address \
+             would get two owners"
         );
         let fix = match program {
             OldProgram::Ucarp => "stop ucarp and remove its settings on all nodes".to_owned(),

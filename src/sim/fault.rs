@@ -3,6 +3,7 @@ use super::data::DataFault;
 use super::machine::{PendingInput, RunState, ScriptBehaviour, SimEngine};
 use super::network::SimWire;
 use super::power::SimFenceDevice;
+use super::setup::Setup;
 use super::trace::TraceLine;
 use super::worker::Recovery;
 use super::world::{SimEvent, World};
@@ -84,7 +85,7 @@ pub enum Fault {
     /// A group's service ends by itself again and again on a machine, or does not any more.
     Breaks(usize, usize, bool),
     /// A group's service runs and gives no good answer on a machine, or does again. Only a worker
-    /// that [tells its health](super::Setup::health) notices.
+    /// that [tells its health](Setup::health) notices.
     Mute(usize, usize, bool),
     /// Whether every condition that a group needs is good on a machine.
     Suits(usize, usize, bool),
@@ -130,7 +131,7 @@ impl World {
             Fault::Configure(node, version) => {
                 let machine = &mut self.machines[node];
                 machine.version = version;
-                let in_force = machine.in_force == (version >= super::Setup::SHORTER);
+                let in_force = machine.in_force == (version >= Setup::SHORTER);
                 machine.config = self.setup.version(node, version, in_force);
                 self.kill(node);
                 self.revive(node);
@@ -154,7 +155,7 @@ impl World {
             Fault::Lines(node, link, up) => self.lines(node, link, up),
             Fault::Able(node, group, able) => {
                 self.machines[node].services[group].able = able;
-                self.enqueue(node, PendingInput::Able { group: super::Setup::group(group), able });
+                self.enqueue(node, PendingInput::Able { group: Setup::group(group), able });
             }
             Fault::Starts(node, group, fate) => self.machines[node].services[group].start = fate,
             Fault::Stops(node, group, fate) => self.machines[node].services[group].stop = fate,
@@ -169,8 +170,7 @@ impl World {
             }
             Fault::Suits(node, group, suits) => {
                 self.machines[node].services[group].suits = suits;
-                let group = super::Setup::group(group);
-                self.enqueue(node, PendingInput::Suits { group, suits });
+                self.enqueue(node, PendingInput::Suits { group: Setup::group(group), suits });
             }
             Fault::Tracked(node, group, tracking) => self.track(node, group, tracking),
             Fault::Maintain(node, on) => self.maintain(node, on),

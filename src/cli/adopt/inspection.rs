@@ -59,7 +59,8 @@ fn inspect() -> Result<OldNode, String> {
     let mut running = OldDaemon::running();
     running.retain(|it| it.program != OldProgram::Ucarp);
     let daemon = running.pop().ok_or(
-        "neither keepalived nor Heartbeat is running: start it, or set up a new pair with `latido pair`",
+        "neither keepalived nor Heartbeat is running: start it, or set up a new pair with \
+         `latido pair`",
     )?;
     let name = daemon.program.name();
     if !running.is_empty() || output_of(&["systemctl", "is-active", name]).is_err() {

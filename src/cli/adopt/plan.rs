@@ -6,7 +6,8 @@ use crate::cli::remote::{AgentSession, ConfigDraft, FileContents, PROGRAM, progr
 use crate::setup::card::{SYSUSERS, UNIT};
 use crate::setup::old_daemons::OldProgram;
 use latido_config::{
-    HA_DIR, HostFiles, KEYS_FILE, LATIDO_TOML, NodeConfig, Rule, convert_keepalived, print_all,
+    GroupConfig, HA_DIR, HostFiles, KEYS_FILE, LATIDO_TOML, NodeConfig, Rule, convert_keepalived,
+    print_all, subject,
 };
 use latido_core::id::GroupId;
 use latido_engine::Adoption;
@@ -76,7 +77,8 @@ impl AdoptPlan {
                 |found: FileContents| file.as_ref().is_none_or(|it| it.bytes != found.bytes);
             if args.config.is_none() && node.read(LATIDO_TOML)?.is_some_and(differs) {
                 return Err(node.error(&format!(
-                    "{LATIDO_TOML} already exists: remove it, or use it with `--config {LATIDO_TOML}` on that node"
+                    "{LATIDO_TOML} already exists: remove it, or use it with \
+                     `--config {LATIDO_TOML}` on that node"
                 )));
             }
             plan.nodes.push(AdoptedNode::new(node, old, file.as_ref())?);
@@ -87,10 +89,11 @@ impl AdoptPlan {
                 "only a pair can be adopted: add a witness or more nodes afterwards".to_owned()
             );
         }
-        if let Some(difference) = latido_config::differences(one, other).first() {
-            return Err(format!(
-                "the nodes' files differ, which must be fixed first: {difference}"
-            ));
+        let outline = |group: &GroupConfig| {
+            (group.prefer.clone(), Vec::from_iter(group.resources.iter().map(subject)))
+        };
+        if !one.groups.iter().map(outline).eq(other.groups.iter().map(outline)) {
+            return Err("the nodes have different haresources: make them the same first".to_owned());
         }
         if file.is_some() {
             plan.add_key(nodes)?;

@@ -60,8 +60,8 @@ fn assign_owners(plan: &mut AdoptPlan, found: &[NodeReadiness]) -> Result<(), St
                 }
             };
             return Err(format!(
-                "nothing was changed: group {} {why}. {old} must be running it on exactly one of \
-                 these nodes; or see \"By hand\" in docs/adopt.md",
+                "nothing was changed: group {} {why}. {old} must be running it on exactly one \
+                 of these nodes; or see \"By hand\" in docs/adopt.md",
                 group.name
             ));
         }
@@ -99,8 +99,8 @@ fn probe_links(nodes: &BothNodes, plan: &AdoptPlan) -> Result<usize, String> {
             let (node, link, errors) =
                 (&nodes[at].name, &link.name, outcomes[at].errors.join("; "));
             progress(format_args!(
-                "{node}: problem: no test frame arrives on the link {link}. {errors}\n    fix: VRRP \
-                 is IP protocol 112, but Latido needs its UDP port (694) open in all firewalls"
+                "{node}: problem: no test frame arrives on the link {link}. {errors}\n    fix: \
+                 VRRP is IP protocol 112, but Latido needs its UDP port (694) open in all firewalls"
             ));
             broken += 1;
         }

@@ -16,7 +16,8 @@ pub(super) const MOVED: &str = "a group has moved meanwhile: try again when the 
 /// The old daemon's name, `enable` or `disable` to restore its unit, and the peer's name.
 pub(super) const RECORD: &str = "/var/lib/latido/adopted";
 /// Lets the old daemon be killed without a restart, and without the services that it has started.
-pub(super) const DROP_IN: &str = "[Service]\nRestart=no\nKillMode=process\nSuccessExitStatus=SIGKILL\nExecStop=\nExecStopPost=\n";
+pub(super) const DROP_IN: &str = "[Service]\nRestart=no\nKillMode=process\n\
+    SuccessExitStatus=SIGKILL\nExecStop=\nExecStopPost=\n";
 /// The old daemons read their files only after systemd has reported their start.
 const STAYS_UP: Duration = Duration::from_secs(1);
 

@@ -20,7 +20,8 @@ fn record(node: &AgentSession) -> Result<Option<(OldProgram, String)>, String> {
 
 pub(super) fn known_peer(local: &AgentSession) -> Result<Destination, String> {
     let (_, peer) = record(local)?.ok_or(
-        "`latido adopt` has replaced nothing on this node: name the other one, as in `latido adopt --undo USER@PEER`",
+        "`latido adopt` has replaced nothing on this node: name the other one, as in \
+         `latido adopt --undo USER@PEER`",
     )?;
     KnownHosts::read(local)?.get(&peer).map_or_else(|| Destination::parse(&peer), Ok)
 }
@@ -29,8 +30,9 @@ pub(super) fn known_peer(local: &AgentSession) -> Result<Destination, String> {
 pub(super) fn unfinished(nodes: &BothNodes, why: &str) -> String {
     let peer = nodes[1].destination.as_ref().map(Destination::to_string).unwrap_or_default();
     format!(
-        "{why}\n  unfinished: there may be no standby. Do not start either daemon by hand. See `latido \
-         status` on both nodes; unless they work as a pair, fix the cause and run `latido adopt --undo {peer}`"
+        "{why}\n  unfinished: there may be no standby. Do not start either daemon by hand. See \
+         `latido status` on both nodes; unless they work as a pair, fix the cause and run \
+         `latido adopt --undo {peer}`"
     )
 }
 

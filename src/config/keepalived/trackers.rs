@@ -58,11 +58,16 @@ pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
         host.notes.error(instance.block.at, text, &[]);
         return Vec::new();
     }
-    // Latido watches only the interfaces that have an address of the group.
+    // Latido watches only the interfaces that have an address of the group, and an owner without a
+    // carrier keeps its group until it hears a successor. Notify scripts expect FAULT at once.
+    let notifies = |block: &ConfStatement| {
+        ["notify", "notify_master", "notify_fault"].iter().any(|it| block.has(it))
+    };
+    let needs_fault = notifies(instance.block) || instance.sync.is_some_and(notifies);
     let mut table = NodeTable::new(host, "", instance.block.at);
     table.text("interface", instance.interface);
     let is_it = |other: &NodeTable| other.get("interface") == table.get("interface");
-    if !instance.resources.iter().any(is_it)
+    if (needs_fault || !instance.resources.iter().any(is_it))
         && !instance.block.has("dont_track_primary")
         && !all.iter().any(|known| is_it(&known.table))
     {

@@ -126,7 +126,8 @@ pub(super) fn by_check(check: &Check, hosts: &[String], user: Option<&User>) -> 
     let measures = CheckMeasures::default();
     let ask = |host: &str| measures.ask(&check.for_host(host, None), user);
     let answers = if is_for_each(check) { each_host(hosts, &ask) } else { each(subjects, &ask) };
-    measures.add_to(sum_up(subjects, &answers))
+    let warns = answers.iter().flatten().any(latido_checks::is_warning);
+    measures.add_to(RunResult { warns, ..sum_up(subjects, &answers) })
 }
 
 /// An IPv6 address stands in brackets.

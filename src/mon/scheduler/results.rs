@@ -31,6 +31,9 @@ pub(in super::super) struct RunResult {
     /// When the first certificate of its hosts expires, in seconds since 1970.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(in super::super) certificate_expires: Option<i64>,
+    /// An `exec` check has passed with exit code 1.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(in super::super) warns: bool,
 }
 
 impl RunResult {

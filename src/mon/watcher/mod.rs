@@ -213,6 +213,13 @@ impl Watcher {
         let own = |it| monitors::by_itself(it, &brief.builtin, &question.hosts, &program);
         let outcome = service.and_then(own).unwrap_or_else(program);
         let outcome = outcome.or_took(began.elapsed());
+        // Programs run in the executor, which has no connection to the engine.
+        if let Some((mut check, seconds)) =
+            service.and_then(|it| it.check.clone().zip(it.interval(false)))
+        {
+            check.every = Duration::from_secs(seconds);
+            latido_checks::note_warning(&check, outcome.warns);
+        }
         self.with(|board, now| board.answered(question, &outcome, now));
     }
 

@@ -50,8 +50,8 @@ impl AddressPlan {
 }
 
 /// IPv6 has one route for all addresses of a network. The kernel would give the machine's own route
-/// our lifetime of a second, or replace it if it has another metric. That route may come and go with
-/// router advertisements, so it is looked for each time.
+/// our lifetime of a second, or replace it if it has another metric. That route may come and go
+/// with router advertisements, so it is looked for each time.
 fn put(socket: &mut NetlinkSocket, mut address: IfAddress) -> NetlinkResult<()> {
     if address.address.is_ipv6() && has_lasting_route(socket, &address) {
         address.flags.0 |= Flags::NOPREFIXROUTE.0;

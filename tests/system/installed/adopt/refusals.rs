@@ -1,4 +1,4 @@
-//! What `adopt`, `doctor` and the daemon refuse, and the way back after a failed step.
+//! The refusals of `adopt`, `doctor` and the daemon, and the way back after a failed step.
 use super::site::{ADOPT, CONF, OldSite, UNDO, install_package, instance};
 use crate::installed::lan::{ADDRESS, FILE, LAPTOP, Lan, Model};
 

@@ -117,7 +117,7 @@ impl OldSite {
             node.write("/etc/ha.d/ha.cf", &text);
             node.write(
                 "/etc/ha.d/haresources",
-                &format!("{} {ADDRESS}/24 app\n", MODELS[preferred].name),
+                &format!("{} IPaddr2::{ADDRESS}/24 app\n", MODELS[preferred].name),
             );
             node.does(
                 "umask 077; printf 'auth 1\\n1 sha1 a-secret-of-this-pair\\n' >/etc/ha.d/authkeys",
