@@ -6,7 +6,7 @@ use std::net::IpAddr;
 const ADDRESS: &str = "{ address = \"192.168.0.20/24\", interface = \"eth0\" }";
 
 /// TOML with extra keys for the group and for its address.
-fn with(group: &str, address: &str) -> Loaded {
+pub(crate) fn with(group: &str, address: &str) -> Loaded {
     let text = TOML.replacen("failback = \"auto\"", &format!("failback = \"auto\"\n{group}"), 1);
     assert!(text.contains(ADDRESS), "{text}");
     let written = format!("{} , {address} }}", ADDRESS.trim_end_matches(" }"));
@@ -48,7 +48,14 @@ fn wrong_ones_are_named_with_the_cure() {
         ("reannounce = 60", "", "`reannounce = 60` is not a valid duration", "60s"),
         ("", "reannounce = true", "`reannounce` is true or false", "duration"),
         ("neighbours = [\"router\"]", "", "`router` is not a valid IPv4 address", "192.168.0.1"),
-        ("", "virtual_mac = \"02:00:00:00:00:01\"", "`virtual_mac` is a string", "true or false"),
+        ("", "virtual_mac = \"01:00:5e:00:00:01\"", "a unicast MAC address", "00:00:5e:00:01:33"),
+        (
+            "",
+            "virtual_mac = '02:00:00:00:00:01' }, \
+             { address = 'fd00::1', virtual_mac = '02:00:00:00:00:01'",
+            "conflicts with",
+            "IP version",
+        ),
         (
             "",
             "virtual_mac = true, label = \"eth0:0\"",

@@ -23,6 +23,7 @@ mod released;
 mod scripts;
 mod sync;
 mod toml;
+mod tracking;
 mod uplink;
 mod watchdog;
 mod witness;

@@ -152,11 +152,23 @@ restarts = 5
 [[group]]
 name = "files"
 needs = ["uplink", "power"]
+track = [
+  { exec = ["/bin/ok"], strict = false, required = true, label = "ok", every = "10s" },
+  { process = "smbd", matches = "-D", invert = true, nodes = ["a"] },
+  { interface = "eth1" },
+  { file = "/run/avoid" },
+]
+notify = [
+  { on = "fault", exec = ["/bin/role"], user = "a", group = "b", timeout = "5s", nodes = ["a"] },
+  { exec = ["/bin/role"], type = "GROUP", name = "G", priority = 7 },
+]
 resources = [
   { drbd = "r0", monitor_timeout = "30s" },
   { mount = "/srv/data", device = "/dev/drbd0", type = "ext4", options = "noatime", fsck = true },
   { address = "10.0.0.20/24" },
   { source = "10.0.0.20" },
+  { address = "10.0.0.29/24", virtual_mac = "00:00:5e:00:01:33" },
+  { route = "blackhole 10.9.0.0/24" },
   { route = "10.8.0.0/24 via 10.0.0.9 dev eth0 metric 50" },
   { service = "smbd", monitor = false, kill_timeout = "3s" },
   { ocf = "heartbeat:nginx", configfile = "/etc/nginx.conf", restart_window = "2h" },

@@ -7,7 +7,7 @@ use crate::setup::card::{SYSUSERS, UNIT};
 use crate::setup::old_daemons::OldProgram;
 use latido_config::{
     GroupConfig, HA_DIR, HostFiles, KEYS_FILE, LATIDO_TOML, NodeConfig, Rule, convert_keepalived,
-    print_all, subject,
+    identity, print_all,
 };
 use latido_core::id::GroupId;
 use latido_engine::Adoption;
@@ -90,7 +90,7 @@ impl AdoptPlan {
             );
         }
         let outline = |group: &GroupConfig| {
-            (group.prefer.clone(), Vec::from_iter(group.resources.iter().map(subject)))
+            (group.prefer.clone(), Vec::from_iter(group.resources.iter().map(identity)))
         };
         if !one.groups.iter().map(outline).eq(other.groups.iter().map(outline)) {
             return Err("the nodes have different haresources: make them the same first".to_owned());
