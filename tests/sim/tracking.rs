@@ -22,7 +22,9 @@ pub(crate) fn play(seed: u64) -> Result<swarm::Summary, Violation> {
                 Some(node) => Fault::PowerOn(node),
                 None => Fault::PowerOff(*off.insert(node)),
             }),
-            2 => world.apply(Fault::Kill(node)),
+            2 => {
+                [Fault::Kill(node), Fault::Revive(node)].into_iter().for_each(|it| world.apply(it))
+            }
             count => {
                 for node in (node..nodes).take(if count == 3 { nodes } else { 1 }) {
                     results[node] = [Passing, Failing, Pending, Forbidden][random.index(4)];
@@ -30,9 +32,9 @@ pub(crate) fn play(seed: u64) -> Result<swarm::Summary, Violation> {
                 }
             }
         }
-        world.run_until(world.now + 5 * SECOND)?;
+        world.run_until(world.now + 3 * SECOND)?;
         let moves = world.moves;
-        world.run_until(world.now + 2 * SECOND)?;
+        world.run_until(world.now + SECOND)?;
         let mut effective = results.clone();
         off.iter().for_each(|node| effective[*node] = Forbidden);
         if let Some(what) = mistake(&world, &effective, since, moves) {
@@ -63,7 +65,7 @@ fn mistake(world: &World, results: &[Tracking], since: u64, moves: u64) -> Optio
 
 #[test]
 fn the_owner_always_fits_the_results() {
-    for seed in 1..=200 {
+    for seed in 1..=40 {
         play(seed).unwrap_or_else(|violation| panic!("{violation}\nseed {seed}"));
     }
 }

@@ -13,6 +13,7 @@ macro_rules! scenes {
     }};
 }
 
+mod adoption;
 mod both;
 mod client;
 mod drain;

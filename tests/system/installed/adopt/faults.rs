@@ -95,26 +95,29 @@ fn keepalived(owner: usize) -> OldSite {
     OldSite::keepalived(|node| instance(node, 20, if node == owner { 150 } else { 100 }, ""))
 }
 
-#[test]
-fn keepalived_with_a_lost_connection_to_the_standby() {
-    at_each_step(&keepalived(0), 0, Mishap::LostSsh, &STEPS);
+/// Two tests, because each step takes up to a minute.
+macro_rules! at_each_step {
+    ($name:ident, $site:expr, $owner:literal, $mishap:expr) => {
+        mod $name {
+            use super::*;
+
+            #[test]
+            fn while_the_standby_is_replaced() {
+                at_each_step(&$site($owner), $owner, $mishap, &STEPS[..2]);
+            }
+
+            #[test]
+            fn while_the_owner_is_replaced() {
+                at_each_step(&$site($owner), $owner, $mishap, &STEPS[2..]);
+            }
+        }
+    };
 }
 
-#[test]
-fn keepalived_with_the_owners_cable_pulled() {
-    at_each_step(&keepalived(1), 1, Mishap::Cable(1), &STEPS);
-}
-
-#[test]
-fn heartbeat_with_a_lost_connection_to_the_owner() {
-    at_each_step(&OldSite::heartbeat(1, false), 1, Mishap::LostSsh, &STEPS);
-}
-
-/// With a serial link: two Heartbeats that are partitioned both take the address.
-#[test]
-fn heartbeat_with_the_standbys_cable_pulled() {
-    at_each_step(&OldSite::heartbeat(0, true), 0, Mishap::Cable(1), &STEPS);
-}
+at_each_step!(keepalived_without_ssh_to_the_standby, keepalived, 0, Mishap::LostSsh);
+at_each_step!(keepalived_without_the_owners_cable, keepalived, 1, Mishap::Cable(1));
+at_each_step!(heartbeat_without_ssh_to_the_owner, OldSite::heartbeat, 1, Mishap::LostSsh);
+at_each_step!(heartbeat_without_the_standbys_cable, OldSite::heartbeat, 0, Mishap::Cable(1));
 
 #[test]
 fn a_standby_that_is_left_half_way_takes_nothing_even_after_a_restart() {

@@ -3,7 +3,7 @@ use super::site::OldSite;
 
 #[test]
 fn a_group_that_was_moved_by_hand_stays_and_its_service_keeps_running() {
-    let site = OldSite::heartbeat(0, true);
+    let site = OldSite::heartbeat(0);
     let [laptop, pi] = &site.nodes;
     site.until_in_charge("heartbeat", 0);
     // Heartbeat ignores the request for some time after its start.

@@ -12,7 +12,7 @@ const DATABASE: &str = "nopreempt\n track_script {\n db\n }
 
 #[test]
 fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
-    let site = OldSite::new("keepalived", false, |index, node| {
+    let site = OldSite::new("keepalived", |index, node| {
         node.write(CONF, &format!("{CHECK}include conf.d/*.conf\n"));
         node.write(
             "/etc/keepalived/conf.d/db.conf",
@@ -82,7 +82,7 @@ fn conntrackd_conf(node: usize) -> String {
 
 #[test]
 fn a_router_keeps_its_virtual_mac_its_routes_and_conntrackd() {
-    let site = OldSite::new("keepalived", false, |index, node| {
+    let site = OldSite::new("keepalived", |index, node| {
         install_package(node, "conntrackd");
         node.write("/etc/conntrackd/conntrackd.conf", &conntrackd_conf(index));
         node.does(

@@ -61,14 +61,9 @@ pub(super) struct OldSite {
 }
 
 impl OldSite {
-    pub(super) fn new(
-        old: &'static str,
-        cables: bool,
-        configure: impl Fn(usize, &Machine),
-    ) -> OldSite {
+    pub(super) fn new(old: &'static str, configure: impl Fn(usize, &Machine)) -> OldSite {
         let lan = Lan::new();
-        let nodes =
-            MODELS.map(|it| lan.install(Model { cables: it.cables.filter(|_| cables), ..it }));
+        let nodes = MODELS.map(|it| lan.install(it));
         for (index, node) in nodes.iter().enumerate() {
             install_package(node, old);
             node.write("/etc/init.d/app", SERVICE);
@@ -101,19 +96,18 @@ impl OldSite {
     }
 
     pub(super) fn keepalived(conf: impl Fn(usize) -> String) -> OldSite {
-        OldSite::new("keepalived", false, |index, node| node.write(CONF, &conf(index)))
+        OldSite::new("keepalived", |index, node| node.write(CONF, &conf(index)))
     }
 
-    /// With `cables`, it has a serial link too.
-    pub(super) fn heartbeat(preferred: usize, cables: bool) -> OldSite {
-        OldSite::new("heartbeat", cables, |index, node| {
-            let mut text = format!(
+    /// With a serial link too: two Heartbeats that are partitioned both take the address.
+    pub(super) fn heartbeat(preferred: usize) -> OldSite {
+        OldSite::new("heartbeat", |index, node| {
+            let Model { lan, cables, .. } = MODELS[index];
+            let (peer, port) = (MODELS[1 - index].number, cables.expect("a serial port").1);
+            let text = format!(
                 "keepalive 500ms\ndeadtime 3\ninitdead 20\nauto_failback on\nlogfacility daemon\n\
-                 node laptop pi\nbcast {}\n",
-                MODELS[index].lan
+                 node laptop pi\nucast {lan} 192.168.0.{peer}\nbaud 115200\nserial {port}\n"
             );
-            let serial = MODELS[index].cables.filter(|_| cables);
-            text.extend(serial.map(|(_, port, _)| format!("baud 115200\nserial {port}\n")));
             node.write("/etc/ha.d/ha.cf", &text);
             node.write(
                 "/etc/ha.d/haresources",
