@@ -204,6 +204,16 @@ impl Client {
         self.report(&ControlRequest::of(Order::Checks))
     }
 
+    /// Shows a problem in the status. Repeat it every second for as long as it lasts.
+    ///
+    /// # Errors
+    /// The connection is lost.
+    pub fn warn(&mut self, problem: &latido_messages::Message) -> Result<(), ClientError> {
+        let mut request = ControlRequest::of(Order::Warn);
+        request.why = Some(request.messages.add(problem));
+        self.send(&request).map(drop)
+    }
+
     /// The same, with the checks of real servers.
     ///
     /// # Errors

@@ -127,6 +127,8 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Message> {
     alarming.map(|GroupReport { name, health, owner, .. }| {
         let lasts = span_message(Duration::from_millis(health.since_s.saturating_mul(1000)));
         let (why, node) = (report.messages.get(&health.why), owner.as_deref());
+        // `latido resource list` does not show tracked checks.
+        let node = node.filter(|_| health.reason != reason_word(HealthReason::Tracking));
         msg!(health_problem, group = name, lasts, why, node)
     })
 }

@@ -192,10 +192,10 @@ pub enum Order {
     AllChecks,
     /// Record the result of a real server's check.
     ServerChecked,
-    /// Record the result of a tracked check.
+    /// Record the result of a tracked check: with `for_ms`, a failure that has lasted so long.
     Tracked,
-    /// Record that a check keeps exiting with code 1.
-    CheckWarning,
+    /// Show a problem in the status for the next few seconds.
+    Warn,
 }
 
 impl Order {
@@ -240,7 +240,7 @@ impl Order {
             Order::AllChecks => "all-checks",
             Order::ServerChecked => "server-checked",
             Order::Tracked => "tracked",
-            Order::CheckWarning => "check-warning",
+            Order::Warn => "warn",
         }
     }
 }
@@ -332,7 +332,7 @@ pub fn command(request: &ControlRequest, names: &Names) -> Result<Option<Command
         Order::Events | Order::Desk | Order::Note | Order::Monitor => None,
         Order::Sync | Order::Uplink | Order::Told | Order::UseUplink => None,
         Order::Balance | Order::Drain | Order::Enable => None,
-        Order::AllChecks | Order::ServerChecked | Order::Tracked | Order::CheckWarning => None,
+        Order::AllChecks | Order::ServerChecked | Order::Tracked | Order::Warn => None,
         Order::Unfit => Some(Command::Standby),
         Order::Fit => Some(Command::Failback(GroupSet::EMPTY)),
         Order::TryKey => {

@@ -7,6 +7,8 @@ use latido_platform::process_list::ListedProcess;
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
 use std::ffi::OsStr;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
 
 /// The kernel keeps this many bytes of a process's name.
 const NAME_MAX: usize = 15;
@@ -43,7 +45,13 @@ pub(super) fn interface(name: &str) -> CheckResult {
 pub(super) fn file(path: &str) -> CheckResult {
     let mut bytes = [0; 64];
     let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
-    let file = rustix::fs::open(path, flags, Mode::empty());
+    // A trial by root must have the same result as the unprivileged companion.
+    let is_private =
+        |it: std::fs::Metadata| it.mode() & if it.is_dir() { 0o001 } else { 0o004 } == 0;
+    let file = match Path::new(path).ancestors().any(|it| it.metadata().is_ok_and(is_private)) {
+        true => Err(Errno::ACCESS),
+        false => rustix::fs::open(path, flags, Mode::empty()),
+    };
     let length = match file.and_then(|file| rustix::io::read(file, &mut bytes)) {
         Ok(length) => length,
         Err(Errno::NOENT) => return Ok(msg!(answer_file_missing)),

@@ -1,6 +1,6 @@
 //! `exec` checks that keep exiting with code 1. That is a warning to Nagios, so they pass; but it
 //! is how most other programs fail, so the status must show it.
-use latido_api::{Client, ControlRequest, Order};
+use latido_api::Client;
 use latido_config::Check;
 use latido_messages::{Message, ids, msg};
 use latido_platform::thread::lock;
@@ -40,10 +40,7 @@ pub fn note_warning(check: &Check, warns: bool) {
 /// Reports this process's lasting warnings to the engine. Call it every second.
 pub fn report_warnings(engine: &Mutex<Client>) {
     for warning in lock(&WARNINGS).iter().filter(|it| it.lasts && it.expires > Instant::now()) {
-        let mut request = ControlRequest::of(Order::CheckWarning);
-        let why = msg!(problem_check_warning, command = warning.command);
-        request.why = Some(request.messages.add(&why));
         // The caller's next request notices a lost connection.
-        let _ = lock(engine).send(&request);
+        let _ = lock(engine).warn(&msg!(problem_check_warning, command = warning.command));
     }
 }

@@ -19,6 +19,7 @@ use super::remote::{
 };
 use super::status::health_line;
 use inspection::NodeReadiness;
+use latido_api::health::HealthState;
 use latido_core::io::Phase;
 use latido_platform::signal::{self, Signals};
 use plan::{AdoptPlan, AdoptedNode};
@@ -211,7 +212,11 @@ fn verify(nodes: &BothNodes) -> Result<String, String> {
         Ok(wanted.find(|group| group.state != Phase::Running).map(health_line))
     })?;
     // Only for the message: links and checks report within moments.
-    let _ = wait_until(3, &mut || Ok(nodes[0].report()?.problems.pop()));
+    let _ = wait_until(5, &mut || {
+        let mut status = nodes[0].report()?;
+        let unsettled = status.groups.iter().find(|it| it.health.state != HealthState::Serving);
+        Ok(unsettled.map(health_line).or(status.problems.pop()))
+    });
     let status = nodes[0].report()?;
     let mut lines = vec![format!("Latido is running on {} and {}", nodes[0].name, nodes[1].name)];
     lines.extend(status.groups.iter().map(health_line));

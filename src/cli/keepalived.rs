@@ -9,7 +9,7 @@ pub(super) fn migrate(files: &[String], keys: Option<&Path>, force: bool) -> Exi
     match convert(files, keys, force) {
         Ok(text) if super::show(&text) => return ExitCode::SUCCESS,
         Ok(_) => {}
-        Err(message) => _ = super::complain(format_args!("{message}")),
+        Err(message) => super::complain(message),
     }
     ExitCode::FAILURE
 }
@@ -27,6 +27,10 @@ fn convert(files: &[String], keys: Option<&Path>, force: bool) -> Result<String,
     let path = keys.unwrap_or(Path::new(KEYS_FILE));
     let result = convert_keepalived(&nodes, std::path::absolute(path).as_deref().unwrap_or(path));
     print_all(&result.diagnostics);
+    if let Some(text) = &result.invalid {
+        super::show(text);
+        return Err("the converted file has these errors: correct it by hand".to_owned());
+    }
     let text = result.toml.ok_or("nothing was converted: correct the errors first")?;
     if keys.is_some() {
         keygen::generate(path, force)?;

@@ -33,6 +33,7 @@ mod mon;
 mod monitor;
 #[cfg(feature = "desk")]
 mod notify;
+mod old_daemon_guard;
 #[cfg(feature = "desk")]
 mod page;
 mod pair;

@@ -73,7 +73,7 @@ fn try_new_file(runtime_dir: &Path) -> Result<(), CommandError> {
     let refuse =
         |why, fix: &str| Err(CommandError::Failed(format!("nothing was changed: {why}; {fix}")));
     if let Some((why, fix)) = old_daemons::conflict(&OldDaemon::all(), &new) {
-        return refuse(why, &fix);
+        return refuse(why.to_string(), &fix);
     }
     let loaded =
         latido_config::load_draft(&runtime_dir.join(latido_engine::LOADED_FILE), &status.node)

@@ -1,5 +1,4 @@
 //! `latido run`: the daemon in the foreground.
-use crate::setup::old_daemons::{self, OldDaemon};
 use clap::Args;
 use latido_config::ConfigSource;
 use latido_engine::supervisor::{self, LeaseGuard, RestartPolicy, SupervisorPlan};
@@ -149,19 +148,6 @@ fn show(args: &RunArgs, part: ProcessRole) -> Option<Presence> {
     Presence::show(Tag::of_directory(&args.runtime_dir), part).ok()
 }
 
-/// Why the daemon must not start beside keepalived, ucarp or Heartbeat, and the fix.
-// Not inlined: its stack would stay in use for as long as the engine runs.
-#[inline(never)]
-fn conflict(args: &RunArgs, source: &ConfigSource) -> Option<(String, String)> {
-    if supervisor::is_started_again()
-        || latido_engine::Adoption::offered(&args.runtime_dir).is_some()
-    {
-        return None;
-    }
-    let daemons = Some(OldDaemon::all()).filter(|all| !all.is_empty())?;
-    old_daemons::conflict(&daemons, &latido_config::load_without_keys(source).config?)
-}
-
 /// The engine.
 pub(super) fn engine(args: &RunArgs) -> ExitCode {
     latido_platform::sched::keep_for_myself();
@@ -178,8 +164,8 @@ pub(super) fn engine(args: &RunArgs) -> ExitCode {
             return ExitCode::from(supervisor::EXIT_CONFIG);
         }
     };
-    if let Some((why, fix)) = conflict(args, &source) {
-        super::complain(format_args!("{why}. Nothing was changed: {fix}"));
+    if let Err(why) = super::old_daemon_guard::start(&source, &args.runtime_dir) {
+        super::complain(why);
         return ExitCode::from(supervisor::EXIT_CONFIG);
     }
     let options = latido_engine::EngineOptions {

@@ -73,9 +73,9 @@ pub struct Cluster {
     /// Likewise.
     #[cfg_attr(feature = "_record", serde(skip))]
     pub(super) balance: super::balance::BalanceNotes,
-    /// The results of this node's tracked checks. Saved apart, too.
+    /// The results of this node's tracked checks, and since when. Saved apart, too.
     #[cfg_attr(feature = "_record", serde(skip))]
-    pub(super) tracking: [super::tracking::Tracking; GROUPS_MAX],
+    pub(super) tracking: [(super::tracking::Tracking, Instant); GROUPS_MAX],
 
     // What this node does.
     pub(super) groups: [Group; GROUPS_MAX],
@@ -213,7 +213,7 @@ impl Cluster {
                     self.explain_failure(group);
                 }
             }
-            Input::Tracked { group, tracking } => changed |= self.take_tracking(group, tracking),
+            Input::Tracked { group, result, since } => changed |= self.track(group, result, since),
             Input::Maintained { on } => changed |= self.maintain(on),
             Input::Health { group, health } => {
                 self.take_health(group, health);

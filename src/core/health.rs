@@ -488,6 +488,14 @@ impl Cluster {
             None if fault.is_none_or(|fault| fault == HealthReason::Starting) => {
                 (self.now, HealthReason::Boot)
             }
+            _ if owner == Some(self.config.me) && fault == Some(HealthReason::Tracking) => {
+                let served_since =
+                    self.now - self.health.groups[id.index()].changed.until(self.now);
+                (
+                    self.tracking[id.index()].1.max(served_since).min(self.now),
+                    HealthReason::Tracking,
+                )
+            }
             _ if owner == Some(self.config.me) && fault == local.fault => {
                 (local.since.min(self.now), fault.unwrap_or(HealthReason::Switchover))
             }

@@ -182,7 +182,9 @@ pub enum Input<'a> {
         /// Which group.
         group: GroupId,
         /// The result.
-        tracking: super::tracking::Tracking,
+        result: super::tracking::Tracking,
+        /// For a failure: the first failed run. An outage counts from then.
+        since: Instant,
     },
     /// From now on these keys: nothing else changes, no frame is left out and none repeats.
     // Never saved as an input; the others keep their numbers because this one is the last.

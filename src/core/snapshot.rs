@@ -65,7 +65,7 @@ impl Cluster {
         if self.balance.iter().any(Option::is_some) {
             len += save_section(Mark::Balance, &self.balance, out.get_mut(len..)?)?;
         }
-        if self.tracking.iter().any(|it| *it != super::tracking::Tracking::Passing) {
+        if self.tracking.iter().any(|it| it.0 != super::tracking::Tracking::Passing) {
             len += save_section(Mark::Tracking, &self.tracking, out.get_mut(len..)?)?;
         }
         let (used, rest) = (!self.replicas.used.is_empty(), out.get_mut(len..)?);

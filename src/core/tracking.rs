@@ -5,6 +5,7 @@ use super::fitness::SCORE_UNSUITED;
 use super::id::GroupId;
 use super::io::Phase;
 use super::mutation::{Mutation, on};
+use super::time::Instant;
 use serde::{Deserialize, Serialize};
 
 /// The result of a group's tracked checks on this node. Of several results, the greatest counts.
@@ -60,15 +61,16 @@ impl GroupRole {
 
 impl Cluster {
     /// Takes a new result, and returns whether it has changed. The others hear that at once.
-    pub(super) fn take_tracking(&mut self, id: GroupId, tracking: Tracking) -> bool {
-        let changed = core::mem::replace(&mut self.tracking[id.index()], tracking) != tracking;
+    pub(super) fn track(&mut self, id: GroupId, result: Tracking, since: Instant) -> bool {
+        let changed =
+            core::mem::replace(&mut self.tracking[id.index()], (result, since)).0 != result;
         self.outbox.urgent |= changed;
         changed
     }
 
     /// This node's role for a group; `None` while that is changing or not yet known.
     pub fn role(&self, id: GroupId) -> Option<GroupRole> {
-        let (group, tracking) = (&self.groups[id.index()], self.tracking[id.index()]);
+        let (group, tracking) = (&self.groups[id.index()], self.tracking[id.index()].0);
         let has_failed = group.failed.until.is_some() && group.claim.is_none();
         Some(match group.phase {
             Phase::Unknown | Phase::Starting | Phase::Stopping => return None,
@@ -83,7 +85,7 @@ impl Cluster {
 
     /// Whether a tracked check of `id` fails here.
     pub(super) fn fails_tracking(&self, id: GroupId) -> bool {
-        matches!(self.tracking[id.index()], Tracking::Failing | Tracking::Forbidden)
+        matches!(self.tracking[id.index()].0, Tracking::Failing | Tracking::Forbidden)
     }
 
     /// Whether the tracked checks make this node no candidate. A low score would not do: standby
@@ -93,7 +95,7 @@ impl Cluster {
             self.rank(id, node).is_some_and(|rank| rank.exceeds(SCORE_UNSUITED))
                 && self.could_take(id, node)
         };
-        match self.tracking[id.index()] {
+        match self.tracking[id.index()].0 {
             Tracking::Passing | Tracking::Pending => false,
             Tracking::Failing => self.config.others().any(is_better),
             Tracking::Forbidden => true,
@@ -102,12 +104,12 @@ impl Cluster {
 
     /// Whether a start of `id` must wait for the first result of a check.
     pub(super) fn awaits_tracking(&self, id: GroupId) -> bool {
-        self.tracking[id.index()] == Tracking::Pending && !on(Mutation::StartsUnchecked)
+        self.tracking[id.index()].0 == Tracking::Pending && !on(Mutation::StartsUnchecked)
     }
 
     /// Whether `id` must stop here, with or without a successor.
     pub(super) fn is_forbidden(&self, id: GroupId) -> bool {
-        let is_forbidden = self.tracking[id.index()] == Tracking::Forbidden;
+        let is_forbidden = self.tracking[id.index()].0 == Tracking::Forbidden;
         is_forbidden && !self.maintained && !on(Mutation::StaysWhereForbidden)
     }
 }

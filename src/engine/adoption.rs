@@ -57,14 +57,6 @@ impl Adoption {
         fs::remove_file(runtime.join(OFFER)).is_ok()
     }
 
-    /// Writes the files that a previous engine would have left.
-    pub(super) fn record(self, config: &NodeConfig, runtime: &Path) -> io::Result<()> {
-        for (id, group) in GroupId::all().zip(&config.groups) {
-            NotifyCall::note_inherited(runtime, &group.name, self.owned.contains(id))?;
-        }
-        latido_node::balance::record_kernel(&config.balance, runtime)
-    }
-
     /// Until when the lease gate must let the groups' traffic pass without the engine's loop.
     pub(super) fn open_until(self) -> (GroupSet, Instant) {
         (self.owned, clock::now() + OFFER_LASTS)
@@ -83,6 +75,20 @@ impl Adoption {
         cluster.inherit_groups(self.owned, self.pinned);
         Ok(latido_node::resource::adopt_addresses(config)?)
     }
+}
+
+/// Writes the files that a daemon's first engine continues from, and returns the open offer.
+pub(super) fn begin(config: &NodeConfig, runtime: &Path) -> io::Result<Option<Adoption>> {
+    let adoption = Adoption::offered(runtime);
+    if !crate::supervisor::is_started_again() {
+        for (id, group) in GroupId::all().zip(&config.groups).filter(|it| !it.1.notify.is_empty()) {
+            NotifyCall::reset(runtime, &group.name, adoption.map(|it| it.owned.contains(id)))?;
+        }
+    }
+    if adoption.is_some() {
+        latido_node::balance::record_kernel(&config.balance, runtime)?;
+    }
+    Ok(adoption)
 }
 
 pub(super) fn awaits_peer(state_dir: &Path) -> bool {

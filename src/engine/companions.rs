@@ -79,7 +79,7 @@ const CHECKS: CompanionSpec = CompanionSpec {
         Order::Checked,
         Order::ServerChecked,
         Order::Tracked,
-        Order::CheckWarning,
+        Order::Warn,
         Order::Condition,
     ],
 };
@@ -140,7 +140,7 @@ const MONITOR: CompanionSpec = CompanionSpec {
         Order::Status,
         Order::Note,
         Order::Monitor,
-        Order::CheckWarning,
+        Order::Warn,
         Order::Told,
         Order::Condition,
     ],

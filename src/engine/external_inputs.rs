@@ -102,10 +102,10 @@ fn pass_on(
     }
     for ((id, needs), told) in GroupId::all().zip(needs).zip(suited) {
         let suits = conditions.suit(needs);
-        let tracking = super::tracking::of_group(id.index(), tracked, conditions);
+        let (tracking, since) = super::tracking::of_group(id.index(), tracked, conditions);
         let before = std::mem::replace(told, (suits, tracking));
         if before.0 != suits && !sender.put(SensorEvent::Suits(id, suits))
-            || before.1 != tracking && !sender.put(SensorEvent::Tracked(id, tracking))
+            || before.1 != tracking && !sender.put(SensorEvent::Tracked(id, tracking, since))
         {
             return false;
         }

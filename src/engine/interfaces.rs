@@ -39,7 +39,7 @@ pub(super) enum SensorEvent {
     /// The conditions that a group needs are good here, or one is not.
     Suits(GroupId, bool),
     /// The result of a group's tracked checks.
-    Tracked(GroupId, latido_core::tracking::Tracking),
+    Tracked(GroupId, latido_core::tracking::Tracking, latido_core::time::Instant),
     /// A resource of a group fails repeatedly, or has recovered.
     Failing(GroupId, Option<Duration>),
     /// The resources of a group serve, or do not.

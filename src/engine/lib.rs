@@ -250,11 +250,8 @@ fn serve(
     latido_config::settings(config, me, in_force, Silencer::Lifetime)?;
     let (mut memory, remembered) = runtime.memory().map_err(|error| error.to_string())?;
     let remembered = last_good::rename(remembered, runtime);
-    let adoption = Adoption::offered(runtime.path());
-    adoption
-        .iter()
-        .try_for_each(|it| it.record(config, runtime.path()))
-        .map_err(say("cannot adopt"))?;
+    let adoption =
+        adoption::begin(config, runtime.path()).map_err(say("cannot record the initial state"))?;
     // The previous engine's list is stale.
     let _ = runtime.note_not_stopped(&[]);
     let warnings = note(runtime, &OwnedResources::of(config), supervisor::guardian_pid());

@@ -5,10 +5,11 @@ use latido_api::Level;
 use latido_api::checks::TrackingTask;
 use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_config::TrackedCheck;
+use latido_core::time;
 use latido_core::tracking::Tracking;
 use latido_messages::{Message, msg};
 use latido_node::logging::log_event;
-use latido_platform::thread;
+use latido_platform::{clock, thread};
 use std::time::{Duration, Instant};
 
 /// How long the companion may take to start.
@@ -30,7 +31,7 @@ pub(super) fn start(facts: &Facts, first: bool) -> std::io::Result<()> {
             std::thread::sleep(Duration::from_secs(1));
             checks.retain(|it| conditions.is_bad(&it.condition).is_none());
             for check in checks.iter().filter(|it| begun.elapsed() > patience(it)) {
-                record(check, true, &msg!(tracking_no_result), &conditions);
+                record(check, Some(0), &msg!(tracking_no_result), &conditions);
             }
         }
     };
@@ -42,9 +43,13 @@ fn patience(check: &TrackedCheck) -> Duration {
     COMPANION_START + if check.is_required() { check.track.check.timeout } else { Duration::ZERO }
 }
 
-/// The combined result for a group.
-pub(super) fn of_group(group: usize, checks: &[TrackedCheck], conditions: &Conditions) -> Tracking {
-    let mut worst = Tracking::Passing;
+/// The combined result for a group, and the beginning of its oldest failure.
+pub(super) fn of_group(
+    group: usize,
+    checks: &[TrackedCheck],
+    conditions: &Conditions,
+) -> (Tracking, time::Instant) {
+    let (mut worst, mut since) = (Tracking::Passing, clock::now());
     for check in checks {
         for (_, required) in check.groups.iter().filter(|(index, _)| *index == group) {
             worst = worst.max(match conditions.is_bad(&check.condition) {
@@ -53,9 +58,10 @@ pub(super) fn of_group(group: usize, checks: &[TrackedCheck], conditions: &Condi
                 Some(true) if *required => Tracking::Forbidden,
                 Some(true) => Tracking::Failing,
             });
+            since = conditions.bad_since(&check.condition).map_or(since, |it| it.min(since));
         }
     }
-    worst
+    (worst, since)
 }
 
 /// The checks, for the companion.
@@ -75,18 +81,25 @@ pub(super) fn take_result(request: &ControlRequest, facts: &Facts) -> ControlRep
         return ControlReply::no("no such check", "request the list again");
     };
     let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
-    record(check, request.state.as_deref() != Some("good"), &answer, &facts.conditions);
+    record(check, request.for_ms, &answer, &facts.conditions);
     ControlReply::done(None)
 }
 
-fn record(check: &TrackedCheck, bad: bool, answer: &Message, conditions: &Conditions) {
+/// `bad_for_ms`: for how long it has been failing; `None`: it passes.
+fn record(
+    check: &TrackedCheck,
+    bad_for_ms: Option<u64>,
+    answer: &Message,
+    conditions: &Conditions,
+) {
+    let (bad, ago) = (bad_for_ms.is_some(), time::Duration::from_millis(bad_for_ms.unwrap_or(0)));
     let (name, label) = (&check.condition, check.track.check.question.text());
     let why = if answer.is_empty() { label.into() } else { msg!(labelled, label, text = answer) };
     if conditions.is_bad(name).unwrap_or(false) != bad {
         let level = if bad { Level::Warning } else { Level::Notice };
         log_event(level, name, &msg!(tracking_changed, bad, why));
     }
-    if let Err(why) = conditions.set(name, bad, &why, None) {
+    if let Err(why) = conditions.set_since(name, (bad, clock::now() - ago), &why, None) {
         log_event(Level::Error, name, &why);
     }
 }

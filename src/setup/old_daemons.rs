@@ -4,6 +4,7 @@ use latido_config::{
     ConfigSource, HA_DIR, HostFiles, KeepalivedNode, LocalFiles, NodeConfig, keepalived_addresses,
     load_without_keys,
 };
+use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use latido_platform::process_list::ListedProcess;
 use serde::{Deserialize, Serialize};
@@ -14,9 +15,14 @@ use std::time::Duration;
 
 const KEEPALIVED_CONF: &str = "/etc/keepalived/keepalived.conf";
 const SYSTEMCTL_LIMIT: Duration = Duration::from_secs(5);
-/// Where packages put a daemon's unit or init script.
-const SERVICE_DIRS: [&str; 4] =
-    ["/etc/systemd/system", "/lib/systemd/system", "/usr/lib/systemd/system", "/etc/init.d"];
+const PROGRAM_DIRS: [&str; 5] = [
+    "/usr/sbin",
+    "/usr/local/sbin",
+    "/usr/lib/heartbeat",
+    "/usr/lib64/heartbeat",
+    "/usr/libexec/heartbeat",
+];
+const ENABLED_UNITS: &str = "/etc/systemd/system/multi-user.target.wants";
 
 /// A program that moves addresses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,15 +44,22 @@ impl OldProgram {
         }
     }
 
+    /// A removed package leaves its init script and its configuration behind.
+    pub(crate) fn is_installed(self) -> bool {
+        let unit = Path::new(ENABLED_UNITS).join(self.name()).with_extension("service");
+        unit.exists() || PROGRAM_DIRS.iter().any(|dir| Path::new(dir).join(self.name()).exists())
+    }
+
+    /// A cheap test for a running or enabled service.
+    pub(crate) fn may_be_active(self) -> bool {
+        let has =
+            |dir, extension| Path::new(dir).join(self.name()).with_extension(extension).exists();
+        has("/run", "pid") || has(ENABLED_UNITS, "service")
+    }
+
     /// Whether its service starts at boot.
     pub(crate) fn is_enabled(self) -> bool {
-        let name = self.name();
-        let paths = SERVICE_DIRS.map(|dir| Path::new(dir).join(name));
-        // A removed package leaves its init script and its configuration behind.
-        let is_installed = paths.iter().any(|path| path.with_extension("service").exists())
-            || ["/usr/sbin", "/usr/local/sbin", "/usr/lib/heartbeat", "/usr/libexec/heartbeat"]
-                .iter()
-                .any(|dir| Path::new(dir).join(name).exists());
+        let (name, is_installed) = (self.name(), self.is_installed());
         if is_installed && Path::new("/run/systemd/system").exists() {
             let mut command = Command::new("systemctl");
             command.args(["is-enabled", name]);
@@ -183,19 +196,17 @@ impl OldDaemon {
         found
     }
 
+    /// The instance that its service would start.
+    pub(crate) fn configured(program: OldProgram) -> OldDaemon {
+        let options = |dir| words_of(&Path::new(dir).join(program.name()));
+        OldDaemon::new(program, None, &["/etc/default", "/etc/sysconfig"].map(options).concat())
+    }
+
     /// Those that run, and then those that start at boot.
     pub(crate) fn all() -> Vec<OldDaemon> {
         let mut found = OldDaemon::running();
-        for program in [OldProgram::Keepalived, OldProgram::Heartbeat] {
-            if program.is_enabled() {
-                let options = |dir| words_of(&Path::new(dir).join(program.name()));
-                found.push(OldDaemon::new(
-                    program,
-                    None,
-                    &["/etc/default", "/etc/sysconfig"].map(options).concat(),
-                ));
-            }
-        }
+        let services = [OldProgram::Keepalived, OldProgram::Heartbeat].into_iter();
+        found.extend(services.filter(|it| it.is_enabled()).map(OldDaemon::configured));
         found.extend(enabled_ucarps());
         found
     }
@@ -203,13 +214,13 @@ impl OldDaemon {
 
 /// Debian starts ucarp with an interface, Red Hat with the unit `ucarp@ID`.
 fn enabled_ucarps() -> Vec<OldDaemon> {
-    if !Path::new("/usr/sbin/ucarp").exists() {
+    if !OldProgram::Ucarp.is_installed() {
         return Vec::new();
     }
     let mut files = vec!["/etc/network/interfaces".to_owned()];
     let parts = LocalFiles.list(Path::new("/etc/network/interfaces.d"));
     files.extend(parts.iter().map(|name| format!("/etc/network/interfaces.d/{name}")));
-    for unit in LocalFiles.list(Path::new("/etc/systemd/system/multi-user.target.wants")) {
+    for unit in LocalFiles.list(Path::new(ENABLED_UNITS)) {
         let id = unit.strip_prefix("ucarp@").and_then(|it| it.strip_suffix(".service"));
         files.extend(id.map(|id| format!("/etc/ucarp/vip-{id}.conf")));
     }
@@ -223,26 +234,11 @@ fn enabled_ucarps() -> Vec<OldDaemon> {
 }
 
 /// The problem and its fix, if one of these daemons manages an address of `config`.
-pub(crate) fn conflict(daemons: &[OldDaemon], config: &NodeConfig) -> Option<(String, String)> {
+pub(crate) fn conflict(daemons: &[OldDaemon], config: &NodeConfig) -> Option<(Message, Message)> {
     daemons.iter().find_map(|OldDaemon { program, pid, path, addresses, .. }| {
         let address = config.addresses().find(|it| addresses.contains(&it.address))?.address;
-        let name = program.name();
-        let state = match pid {
-            Some(pid) => format!("is running (process {pid})"),
-            None => format!("starts at boot with {path}"),
-        };
-        let problem = format!(
-            "{name} {state} and also manages {address}: it cannot hear Latido, so the address \
-             would get two owners"
-        );
-        let fix = match program {
-            OldProgram::Ucarp => "stop ucarp and remove its settings on all nodes".to_owned(),
-            _ => format!(
-                "run `systemctl disable --now {name}` on all nodes, or replace a running pair \
-                 without an outage with `latido adopt PEER`"
-            ),
-        };
-        Some((problem, fix))
+        let (name, pid) = (program.name(), pid.map(|pid| pid.to_string()));
+        Some((msg!(old_daemon_conflict, name, pid, path, address), msg!(old_daemon_fix, name)))
     })
 }
 

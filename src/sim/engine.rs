@@ -132,7 +132,7 @@ impl World {
                 self.give(node, now, Input::Suits { group, suits })
             }
             PendingInput::Tracked { group, tracking } => {
-                self.give(node, now, Input::Tracked { group, tracking })
+                self.give(node, now, Input::Tracked { group, result: tracking, since: now })
             }
             PendingInput::Maintained { on } => self.give(node, now, Input::Maintained { on }),
             PendingInput::Report { group, job, outcome } => {

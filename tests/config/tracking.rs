@@ -12,6 +12,7 @@ fn mistakes_are_named_with_their_fix() {
         ("track = { process = 'x', require = true }", "did you mean `required`"),
         ("track = { process = 'x', nodes = ['nobody'] }", "unknown node nobody"),
         ("track = { process = 'x', label = 'a b' }", "invalid label"),
+        ("track = { http = 'http://192.168.0.20:80/' }", "instead of the floating address"),
         (&too_many, "more than 128"),
         ("notify = ['/bin/x']", "notify = { exec"),
         ("notify = { exec = ['x'] }", "absolute path"),

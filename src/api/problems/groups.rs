@@ -117,7 +117,16 @@ fn alone(group: &GroupReport, report: &Report) -> Option<Message> {
         return None;
     }
     let nodes: Vec<&String> = others.into_iter().filter(there).map(|node| &node.name).collect();
-    (!nodes.is_empty()).then(|| msg!(problem_group_no_standby, group = group.name, nodes))
+    let tracks = |required| {
+        report
+            .conditions
+            .iter()
+            .any(|it| it.required == Some(required) && it.needed_by.contains(&group.name))
+    };
+    (!nodes.is_empty()).then(|| match tracks(false) && !tracks(true) {
+        true => msg!(problem_tracking_elsewhere, group = group.name, nodes),
+        false => msg!(problem_group_no_standby, group = group.name, nodes),
+    })
 }
 
 /// A resource could not be stopped on `node`, and the group was released all the same.

@@ -30,11 +30,12 @@ fn run(task: &TrackingTask, client: &Mutex<Client>) {
     state.failed = task.failed == Some(true);
     // The very first result counts at once.
     let mut steps = task.failed.map_or((1, 1), |_| (check.rise, check.fall));
-    let mut reported = None;
+    let (mut reported, mut bad_since) = (None, None);
     loop {
         let begun = Instant::now();
         let result = tracked_result(crate::ask(check, None), task.invert);
         state.count(result.is_ok(), std::mem::replace(&mut steps, (check.rise, check.fall)), false);
+        bad_since = bad_since.or(Some(begun)).filter(|_| result.is_err());
         let (Ok(text) | Err(CheckError::Bad(text) | CheckError::NotAsked(text))) = result;
         let is_known = reported.as_ref().is_some_and(|(failed, known, at)| {
             *failed == state.failed && (*known == text || begun - *at < REMIND)
@@ -42,7 +43,7 @@ fn run(task: &TrackingTask, client: &Mutex<Client>) {
         if !is_known && !state.is_contradicted() {
             let mut request = ControlRequest::of(Order::Tracked);
             request.name = Some(task.condition.clone());
-            request.state = Some(if state.failed { "bad" } else { "good" }.to_owned());
+            request.for_ms = bad_since.map(|it| it.elapsed().as_millis() as u64);
             request.why = Some(request.messages.add(&text));
             // The main thread notices a lost connection.
             reported = lock(client).send(&request).ok().map(|_| (state.failed, text, begun));

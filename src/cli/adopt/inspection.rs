@@ -1,14 +1,19 @@
 //! The agent's requests for `latido adopt`, and its answers to those that change nothing.
 use super::replacement;
+use crate::cli::check::LocalNetwork;
 use crate::cli::check::now::{ask_servers, ask_tracked};
 use crate::cli::remote::agent::output_of;
 use crate::cli::remote::{ConfigDraft, Transaction, encode, wait_until};
 use crate::setup::old_daemons::{OldDaemon, OldProgram};
 use latido_checks::CheckError;
-use latido_config::{ConfigSource, HA_DIR, HostFiles, LocalFiles, NodeConfig, load, migrate};
+use latido_config::{
+    ConfigSource, HA_DIR, HostFiles, LocalFiles, NodeConfig, Resource, ResourceSpec, load, migrate,
+};
 use latido_core::id::{GroupId, GroupSet};
 use latido_engine::Adoption;
+use latido_platform::netlink::Interface;
 use latido_platform::process_list::ListedProcess;
+use latido_platform::virtual_mac;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
@@ -28,6 +33,10 @@ pub(in crate::cli) enum AdoptRequest {
     Replace(OldProgram, Adoption),
     /// Replaces Latido by the old daemon.
     Revert(OldProgram),
+    /// Fails if the old daemon would not work.
+    TryRevert(OldProgram),
+    /// Returns to Latido after a `Revert`.
+    Resume(OldProgram),
 }
 
 impl AdoptRequest {
@@ -41,6 +50,8 @@ impl AdoptRequest {
                 encode(&replacement::replace(program, groups, changes))
             }
             Self::Revert(program) => encode(&replacement::revert(program)),
+            Self::TryRevert(program) => encode(&try_revert(program)),
+            Self::Resume(program) => encode(&replacement::resume(program)),
         }
     }
 }
@@ -84,6 +95,26 @@ fn inspect() -> Result<OldNode, String> {
     Ok(node)
 }
 
+fn try_revert(program: OldProgram) -> Result<(), String> {
+    let OldDaemon { path, addresses, .. } = OldDaemon::configured(program);
+    if !Path::new(&path).exists() {
+        return Err(format!("{path} is missing"));
+    }
+    let config = ConfigSource::find(None, None).ok().and_then(|source| load(&source).config);
+    let mut ours = config.iter().flat_map(|it| it.addresses()).map(|it| it.address);
+    if let Some(address) = ours.find(|it| !addresses.contains(it)) {
+        return Err(format!("{address} would have no owner: {path} does not configure it"));
+    }
+    // Its other complaints do not keep it from starting.
+    if program == OldProgram::Keepalived
+        && let Err(text) = output_of(&["keepalived", "-t", "-f", &path])
+        && text.contains("Non-existent interface")
+    {
+        return Err(format!("keepalived would not start:\n{text}"));
+    }
+    Ok(())
+}
+
 /// What a node runs, and what its checks say.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct NodeReadiness {
@@ -122,7 +153,62 @@ fn readiness(
         let text = why.map(|why| format!("no real server of {} is up: {why}", service.rule.key));
         found.failures.extend(text.map(|text| (text, true)));
     }
+    let problems = match program {
+        OldProgram::Heartbeat => without_status(&config, found.owned),
+        _ => renamed_in_firewall(&config),
+    };
+    found.failures.extend(problems.into_iter().map(|text| (text, true)));
     Ok(found)
+}
+
+/// Heartbeat starts these resources again when its peer stops, and Latido may do so too.
+fn without_status(config: &NodeConfig, owned: GroupSet) -> Vec<String> {
+    let mut problems = Vec::new();
+    for (_, group) in GroupId::all().zip(&config.groups).filter(|it| owned.contains(it.0)) {
+        for Resource { name, kind, .. } in &group.resources {
+            if matches!(kind, ResourceSpec::Service { .. } | ResourceSpec::Script { .. })
+                && output_of(&["/usr/share/heartbeat/ResourceManager", "status", name]).is_err()
+            {
+                problems.push(format!(
+                    "the `status` of {name} does not say \"running\", so it would be started \
+                     again\n    fix: correct its script; --force is safe if a second `start` is"
+                ));
+            }
+        }
+    }
+    problems
+}
+
+/// Firewall rules for the interface of a virtual MAC would stop matching when its group moves.
+fn renamed_in_firewall(config: &NodeConfig) -> Vec<String> {
+    let mut links = LocalNetwork::read(&[]).unwrap_or_default().links;
+    links.retain(|link| {
+        link.mac.is_some() && config.addresses().any(|it| it.virtual_mac == link.mac)
+    });
+    let commands = [&["nft", "list", "ruleset"][..], &["iptables-save"], &["ip6tables-save"]];
+    let listings =
+        commands.iter().filter(|_| !links.is_empty()).filter_map(|it| output_of(it).ok());
+    // keepalived's own tables are removed.
+    let is_own =
+        |table: &&str| table.lines().next().is_some_and(|it| it.ends_with(" keepalived {"));
+    let rules: String =
+        listings.collect::<String>().split("table ").filter(|it| !is_own(it)).collect();
+    let names = |name: &str| {
+        rules.split([' ', '"', '\n']).any(|word| {
+            word == name
+                || word
+                    .strip_suffix(['*', '+'])
+                    .is_some_and(|it| !it.is_empty() && name.starts_with(it))
+        })
+    };
+    let problem =
+        |link: Interface| {
+            let (old, new) = (&link.name, virtual_mac::name(link.mac?));
+            (names(old) && !names(&new)).then(|| format!(
+                "the firewall names {old}, which becomes {new} when its group moves\n    fix: add \
+                 the same rules for {new} (with nftables, use `iifname` and `oifname`)"))
+        };
+    links.into_iter().filter_map(problem).collect()
 }
 
 /// The groups whose addresses are on this machine. Those without addresses are as in `owned`.

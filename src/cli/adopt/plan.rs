@@ -62,6 +62,12 @@ impl AdoptPlan {
                 "one node runs keepalived, the other Heartbeat: they are no pair".to_owned()
             );
         }
+        let [ours, theirs] = olds.each_ref().map(|old| &old.daemon.addresses);
+        if !ours.is_empty() && !ours.iter().any(|address| theirs.contains(address)) {
+            return Err(
+                nodes[1].error("it has none of this node's addresses: is it the right PEER?")
+            );
+        }
         let mut plan = AdoptPlan { program, nodes: Vec::new(), losses: Vec::new() };
         let file = match (&args.config, program) {
             (Some(path), _) => {
@@ -77,8 +83,8 @@ impl AdoptPlan {
                 |found: FileContents| file.as_ref().is_none_or(|it| it.bytes != found.bytes);
             if args.config.is_none() && node.read(LATIDO_TOML)?.is_some_and(differs) {
                 return Err(node.error(&format!(
-                    "{LATIDO_TOML} already exists: remove it, or use it with \
-                     `--config {LATIDO_TOML}` on that node"
+                    "{LATIDO_TOML} exists, perhaps from an earlier adoption, and does not match \
+                     the old daemon's files: remove it on both nodes, or pass it with --config"
                 )));
             }
             plan.nodes.push(AdoptedNode::new(node, old, file.as_ref())?);
@@ -105,7 +111,10 @@ impl AdoptPlan {
         let both = [0, 1].map(|at| olds[at].daemon.as_node(&nodes[at].name, &nodes[at]));
         let converted = convert_keepalived(&both, Path::new(KEYS_FILE));
         print_all(&converted.diagnostics);
-        let text = converted.toml.ok_or("keepalived's files cannot be converted: see above")?;
+        let text = converted.toml.ok_or(
+            "keepalived's files cannot be converted: correct them, or edit the output of \
+             `latido migrate --keepalived` and pass it with --config",
+        )?;
         progress(format_args!("\n{LATIDO_TOML}:\n\n{text}"));
         self.losses = converted.losses;
         Ok(FileContents::new(&text, 0o644))

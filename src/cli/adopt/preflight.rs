@@ -21,7 +21,7 @@ pub(super) fn run(nodes: &BothNodes, plan: &mut AdoptPlan) -> Result<usize, Stri
             if config.addresses().all(|it| it.address != *address) {
                 ready
                     .failures
-                    .push((format!("{address} is in no group, and would never move again"), true));
+                    .push((format!("{address} would never move again: add it to a group"), true));
             }
         }
         for (text, is_serious) in &ready.failures {

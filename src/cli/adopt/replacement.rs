@@ -9,7 +9,7 @@ use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
 use latido_platform::process_list::ListedProcess;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 pub(super) const MOVED: &str = "a group has moved meanwhile: try again when the pair is stable";
@@ -23,6 +23,23 @@ const STAYS_UP: Duration = Duration::from_secs(1);
 
 pub(super) fn drop_in(program: OldProgram) -> String {
     format!("/run/systemd/system/{}.service.d/zz-latido.conf", program.name())
+}
+
+fn guard_file(program: OldProgram) -> PathBuf {
+    format!("/etc/systemd/system/{}.service.d/latido.conf", program.name()).into()
+}
+
+/// Keeps habit, cron jobs and configuration management from starting the old daemon again.
+fn install_guard(program: OldProgram) {
+    const GUARD: &str = "# Written by `latido adopt`; `latido adopt --undo` removes it.\n\
+        [Service]\nExecStartPre=/bin/sh -c \
+        'if systemctl -q is-active latido || systemctl -q is-enabled latido; \
+        then echo Latido has replaced this service: see latido adopt --help; exit 1; fi'\n";
+    let file = guard_file(program);
+    // Without it, Latido's status still reports such a start.
+    let _ =
+        fs::create_dir_all(latido_config::directory(&file)).and_then(|()| fs::write(&file, GUARD));
+    let _ = output_of(&["systemctl", "daemon-reload"]);
 }
 
 pub(super) fn awaiting_peer() -> String {
@@ -120,7 +137,8 @@ pub(super) fn replace(
     let ended = old.end(Signal::KILL);
     // What remains if these fail is harmless.
     let _ = fs::remove_file(drop_in(program));
-    let _ = output_of(&["systemctl", "daemon-reload"]);
+    let _ = fs::remove_file(format!("/run/{}.pid", program.name()));
+    install_guard(program);
     for family in ["ip", "ip6"].into_iter().filter(|_| program == OldProgram::Keepalived) {
         let _ = output_of(&["nft", "delete", "table", family, "keepalived"]);
     }
@@ -160,6 +178,8 @@ fn make_way(old: &mut FrozenDaemon, config: &NodeConfig, groups: Adoption) -> Re
 /// Stops Latido and starts the old daemon. The peer must not be running Latido.
 pub(super) fn revert(program: OldProgram) -> Result<(), String> {
     let (name, was_running) = (program.name(), systemctl("is-active", "latido").is_ok());
+    let _ = fs::remove_file(guard_file(program));
+    let _ = fs::remove_dir(latido_config::directory(&guard_file(program)));
     let exchange = || {
         // In this order, one of the two starts after a power cut.
         restore_at_boot(program)?;
@@ -170,17 +190,14 @@ pub(super) fn revert(program: OldProgram) -> Result<(), String> {
         std::thread::sleep(STAYS_UP);
         systemctl("is-active", name)
     };
-    if let Err(why) = exchange() {
-        if was_running {
-            systemctl("stop", name)?;
-            let enabled = at_boot("enable", "latido").and(at_boot("disable", name));
-            systemctl("start", "latido").and(enabled)?;
-        }
-        return Err(why);
-    }
-    for file in [&awaiting_peer(), RECORD] {
-        // Usually the daemon has removed the first.
-        let _ = fs::remove_file(file);
-    }
-    Ok(())
+    exchange().or_else(|why| if was_running { resume(program).and(Err(why)) } else { Err(why) })
+}
+
+/// Stops the old daemon and starts Latido again. The peer must not be running the old daemon.
+pub(super) fn resume(program: OldProgram) -> Result<(), String> {
+    systemctl("stop", program.name())?;
+    let enabled = at_boot("enable", "latido").and(at_boot("disable", program.name()));
+    systemctl("start", "latido")?;
+    install_guard(program);
+    enabled
 }

@@ -1,15 +1,22 @@
 //! `latido adopt --undo`: the return to the old daemon, from any state that `adopt` can leave.
 use super::inspection::OldNode;
-use super::replacement::RECORD;
+use super::replacement::{RECORD, awaiting_peer};
 use super::{AdoptArgs, AdoptRequest, BothNodes};
-use crate::cli::remote::{AgentSession, Destination, KnownHosts, progress, wait_until};
+use crate::cli::remote::{
+    AgentSession, Destination, FileContents, KnownHosts, progress, wait_until,
+};
 use crate::setup::old_daemons::OldProgram;
 use latido_core::io::Phase;
+use std::time::{Duration, Instant};
 
-/// keepalived's election takes three advertisement intervals.
-const ELECTION_SECONDS: u32 = 20;
-/// Heartbeat's start can take its `initdead`.
-const START_SECONDS: u32 = 180;
+/// Time limits for the old daemons to get their addresses. Heartbeat's start can take its
+/// `initdead`.
+const KEEPALIVED_SECONDS: u32 = 45;
+const HEARTBEAT_SECONDS: u32 = 180;
+/// By default, a keepalived that does not hear the owner takes the addresses within this time.
+const ELECTION: Duration = Duration::from_secs(4);
+/// Two owners that hear each other have agreed after this time.
+const PREEMPTION: Duration = Duration::from_secs(2);
 
 /// The daemon that was replaced on a node, and the name of its peer.
 fn record(node: &AgentSession) -> Result<Option<(OldProgram, String)>, String> {
@@ -30,9 +37,9 @@ pub(super) fn known_peer(local: &AgentSession) -> Result<Destination, String> {
 pub(super) fn unfinished(nodes: &BothNodes, why: &str) -> String {
     let peer = nodes[1].destination.as_ref().map(Destination::to_string).unwrap_or_default();
     format!(
-        "{why}\n  unfinished: there may be no standby. Do not start either daemon by hand. See \
-         `latido status` on both nodes; unless they work as a pair, fix the cause and run \
-         `latido adopt --undo {peer}`"
+        "{why}\n  unfinished: there may be no standby, and no service if the owner is down. Unless \
+         `latido status` shows a working pair, fix the cause and run `latido adopt --undo {peer}`. \
+         If a node stays off, see \"If something fails\" in docs/adopt.md"
     )
 }
 
@@ -40,17 +47,8 @@ pub(super) fn run(nodes: &mut BothNodes, args: &AdoptArgs) -> Result<String, Str
     let found = record(&nodes[0])?.or(record(&nodes[1])?);
     let (program, _) =
         found.ok_or("nothing to undo: `latido adopt` has replaced nothing on these nodes")?;
-    let name = program.name();
-    for (node, other) in [(&nodes[0], &nodes[1]), (&nodes[1], &nodes[0])] {
-        // A third node that ran Latido would take the addresses, too.
-        let has_others = node.status()?.is_some_and(|it| it.nodes.len() > 2);
-        if has_others || record(node)?.is_some_and(|(_, peer)| peer != other.name) {
-            return Err(node.error("these two nodes are not the whole pair that was adopted"));
-        }
-        if !node.test(&["systemctl", "cat", name])?.success {
-            return Err(node.error(&format!("{name} is no longer installed")));
-        }
-    }
+    let (name, both_ran) = (program.name(), super::both_run_latido(nodes)?);
+    preflight(nodes, program, args.force)?;
     progress(format_args!(
         "Plan: stop and disable Latido on both nodes, then start {name} with its own files.\n\
          Groups that Latido runs are stopped, and are unavailable until {name} has started them."
@@ -59,15 +57,42 @@ pub(super) fn run(nodes: &mut BothNodes, args: &AdoptArgs) -> Result<String, Str
         return Ok(super::DRY_RUN.to_owned());
     }
     let _uninterrupted = super::ignore_interruptions();
-    go_back(nodes, program, args).map_err(|why| match super::both_run_latido(nodes) {
-        Ok(true) => format!("{why}\n  reverted: Latido is in charge on both nodes"),
-        _ => unfinished(nodes, &why),
-    })?;
-    await_addresses(nodes, START_SECONDS).or_else(|why| match nodes[1].is_lost() {
-        true => Ok(()),
-        false => Err(format!("{name} is running on both nodes, but {why}; see its log")),
-    })?;
+    if let Err(why) = go_back(nodes, program, args) {
+        return Err(match both_ran && resume(nodes, program).is_ok() {
+            true => format!("{why}\n  reverted: Latido is in charge on both nodes"),
+            false => unfinished(nodes, &why),
+        });
+    }
     Ok(format!("{name} is in charge on both nodes; Latido is disabled, and its files are kept"))
+}
+
+fn preflight(nodes: &BothNodes, program: OldProgram, force: bool) -> Result<(), String> {
+    let name = program.name();
+    for (node, other) in nodes.iter().zip(nodes.iter().rev()) {
+        if node.status()?.is_some_and(|it| it.nodes.len() > 2) {
+            return Err(node.error("the cluster has more nodes now: reduce it to the pair first"));
+        }
+        if let Some((_, peer)) = record(node)?.filter(|(_, peer)| *peer != other.name) {
+            return Err(node.error(&format!("it was adopted with {peer}: name that node as PEER")));
+        }
+        if !node.test(&["systemctl", "cat", name])?.success {
+            return Err(node.error(&format!("{name} is not installed: install it first")));
+        }
+        if !force && let Err(why) = node.adopt::<()>(AdoptRequest::TryRevert(program)) {
+            return Err(format!("{why}\n  nothing was changed: correct that, or add --force"));
+        }
+    }
+    Ok(())
+}
+
+/// Returns to Latido after a failed undo.
+fn resume(nodes: &BothNodes, program: OldProgram) -> Result<(), String> {
+    // Without a connection, whatever serves now must go on.
+    super::both_run_latido(nodes)?;
+    nodes[1].run(&["systemctl", "disable", "--now", program.name()])?;
+    // If the connection fails next, this node must not wait for the other.
+    nodes[0].run(&["rm", "-f", &awaiting_peer()])?;
+    nodes.iter().try_for_each(|node| node.adopt(AdoptRequest::Resume(program)))
 }
 
 /// Returns both nodes to the old daemon, with a second attempt if the connection is lost.
@@ -104,40 +129,56 @@ fn attempt(nodes: &BothNodes, program: OldProgram) -> Result<(), String> {
         progress(format_args!("{}: {} has replaced Latido", node.name, program.name()));
         Ok::<_, String>(())
     };
-    let standby_is_due = is_due(standby)?;
-    if standby_is_due {
-        standby.run(&["systemctl", "disable", "--now", "latido"])?;
-        standby.run(&["sync", "-f", "/etc/systemd/system"])?;
+    if is_due(standby)? {
+        // After a reboot it joins the owner if that still runs Latido, and otherwise waits.
+        standby.write(&awaiting_peer(), &FileContents::new("", 0o644))?;
+        standby.commit()?;
+        standby.run(&["systemctl", "stop", "latido"])?;
         progress(format_args!("{}: Latido has stopped", standby.name));
     }
-    if is_due(owner)?
-        && let Err(why) = revert(owner)
-    {
-        if both_ran && owner.status()?.is_some() {
-            standby.run(&["systemctl", "enable", "--now", "latido"])?;
-        }
-        return Err(why);
+    if is_due(owner)? {
+        revert(owner)?;
     }
-    if standby_is_due {
-        // With `nopreempt`, the first to start keeps the addresses. Heartbeat waits for its peer.
-        if program == OldProgram::Keepalived && both_ran {
-            let _ = await_addresses(std::slice::from_ref(owner), ELECTION_SECONDS);
-        }
+    // With `nopreempt`, the first to start keeps the addresses. Heartbeat waits for its peer.
+    let is_keepalived = program == OldProgram::Keepalived;
+    if is_keepalived && both_ran {
+        let _ = await_one_owner(std::slice::from_ref(owner), ELECTION.as_secs() as u32 * 4);
+    }
+    if is_due(standby)? {
         revert(standby)?;
+    } else {
+        standby.run(&["systemctl", "start", program.name()])?;
     }
-    Ok(())
+    if is_keepalived {
+        std::thread::sleep(ELECTION);
+    }
+    await_one_owner(nodes, if is_keepalived { KEEPALIVED_SECONDS } else { HEARTBEAT_SECONDS })?;
+    nodes
+        .iter()
+        .rev()
+        .try_for_each(|node| node.run(&["rm", "-f", RECORD, &awaiting_peer()]).map(drop))
 }
 
-/// Waits until each address of the old daemon is on one of these nodes.
-fn await_addresses(nodes: &[AgentSession], seconds: u32) -> Result<(), String> {
-    for address in nodes[0].adopt::<OldNode>(AdoptRequest::Inspect)?.daemon.addresses {
+/// Waits until each address of the old daemon is on exactly one of these nodes.
+fn await_one_owner(nodes: &[AgentSession], seconds: u32) -> Result<(), String> {
+    let mut addresses = Vec::new();
+    for node in nodes {
+        addresses = node.adopt::<OldNode>(AdoptRequest::Inspect)?.daemon.addresses;
+    }
+    for address in addresses.iter().map(ToString::to_string) {
+        let mut doubled: Option<Instant> = None;
         wait_until(seconds, &mut || {
+            let mut owners = 0;
             for node in nodes {
-                if node.survey(&address.to_string())?.has_address {
-                    return Ok(None);
-                }
+                owners += usize::from(node.survey(&address)?.has_address);
             }
-            Ok(Some(format!("no node has {address}")))
+            if owners > 1 && doubled.get_or_insert_with(Instant::now).elapsed() > PREEMPTION {
+                return Err(format!(
+                    "both nodes have taken {address}: the old daemons do not hear each other. For \
+                     keepalived, firewalls must let in IP protocol 112"
+                ));
+            }
+            Ok((owners != 1).then(|| format!("{address} has no owner; see the old daemon's log")))
         })?;
     }
     Ok(())

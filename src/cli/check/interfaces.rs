@@ -147,7 +147,8 @@ pub(super) fn look(config: &NodeConfig, here: &LocalNetwork) -> Vec<HostFinding>
     found.extend(own_references(config, here));
     for address in addresses(config) {
         found.extend(gateway(address, here));
-        found.extend(mask(address, here).or_else(|| elsewhere(address, here)));
+        let misplaced = || elsewhere(address, here).filter(|_| !has_gateway(address, config));
+        found.extend(mask(address, here).or_else(misplaced));
     }
     found
 }
@@ -310,6 +311,17 @@ fn mask(wanted: &AddressConfig, here: &LocalNetwork) -> Option<HostFinding> {
         message,
         format!("write {address}/{}", own.prefix),
     ))
+}
+
+/// Whether a route leads through the address's network, as on a router with one public address.
+fn has_gateway(wanted: &AddressConfig, config: &NodeConfig) -> bool {
+    config.groups.iter().flat_map(|group| &group.resources).any(|resource| {
+        let ResourceSpec::Route(route) = &resource.kind else { return false };
+        route
+            .via
+            .zip(wanted.prefix)
+            .is_some_and(|(via, bits)| same_network(wanted.address, via, bits))
+    })
 }
 
 /// An address on one interface, whose network is that of another.

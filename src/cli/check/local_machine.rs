@@ -104,7 +104,12 @@ pub(in crate::cli) fn look(
     let own = own.map(|finding| HostFinding { severity: Severity::Error, ..finding });
     found.extend(old.or(own).filter(|_| !matches!(probe, AddressProbe::Adopting)));
     if let Some(here) = interfaces::LocalNetwork::look(config) {
-        found.extend(interfaces::look(config, &here));
+        // Addresses that are in service work, however unusual they look.
+        let is_proven = |it: &HostFinding| {
+            matches!(probe, AddressProbe::Adopting)
+                && config.addresses().any(|one| one.address.to_string() == it.word)
+        };
+        found.extend(interfaces::look(config, &here).into_iter().filter(|it| !is_proven(it)));
         found.extend(direct_links::look(config, &here));
         found.extend(duplicate_addresses::taken(config, node, &here, probe));
         found.extend(uplink::look(config, node, &here));

@@ -82,8 +82,7 @@ pub(super) fn of_real_servers(config: &NodeConfig) -> Vec<HostFinding> {
 /// Warns about tracked checks and notify programs that cannot run here.
 pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     let mut found: Vec<HostFinding> = Vec::new();
-    let mut examine = |command: &[String], user: Option<&str>, fix| {
-        let why = server_check_obstacle(command, user);
+    let mut examine = |command: &[String], why: Option<latido_messages::Message>, fix| {
         let finding =
             command.first().zip(why).map(|(word, why)| HostFinding::warning(word, why, fix));
         found.extend(finding.filter(|it| !found.contains(it)));
@@ -92,7 +91,7 @@ pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
         if let Question::Exec { command, user } = &tracked.track.check.question {
             examine(
                 command,
-                user.as_deref(),
+                server_check_obstacle(command, user.as_deref()),
                 "repair this node or correct `track`; until then the check fails",
             );
         }
@@ -100,7 +99,7 @@ pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     for program in config.groups.iter().flat_map(|group| config.notify_programs(group, node)) {
         examine(
             &program.command,
-            program.user.as_deref().or(Some("root")),
+            latido_node::resource::notify_obstacle(program),
             "repair this node or correct `notify`",
         );
     }

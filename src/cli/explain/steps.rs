@@ -159,7 +159,7 @@ fn told(input: Input<'_>, names: &Names) -> String {
             )
         }
         Input::Health { group: id, health } => format!("{} here: {health:?}", group(id)),
-        Input::Tracked { group: id, tracking } => {
+        Input::Tracked { group: id, result: tracking, .. } => {
             format!("the tracked checks of {}: {tracking:?}", group(id))
         }
         Input::Disk { step } => format!("DRBD: {step:?}"),

@@ -165,8 +165,12 @@ fn link_end(link: &latido_config::Link) -> LinkEnd {
 
 pub(super) fn examine(draft: &ConfigDraft, how: Scrutiny) -> Result<Vec<Concern>, String> {
     let LoadedDraft { config, node, warnings } = load(draft)?;
-    let mut concerns = Vec::new();
-    let mut add = |what, fix, serious| concerns.push(Concern { what, fix, serious });
+    let mut concerns: Vec<Concern> = Vec::new();
+    let mut add = |what, fix, serious| {
+        if concerns.iter().all(|known| known.what != what) {
+            concerns.push(Concern { what, fix, serious });
+        }
+    };
     for found in warnings {
         add(found.message, found.cure, found.stops_group);
     }

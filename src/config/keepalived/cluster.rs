@@ -99,7 +99,7 @@ fn links(hosts: &[KeepalivedHost], routers: &[VirtualRouter]) -> String {
         }
         if is_new && count < LINKS_MAX {
             count += 1;
-            let header = "[[link]]  # firewalls must let in UDP port 694 instead of VRRP";
+            let header = "[[link]]  # firewalls must let in UDP port 694";
             text += &merge(hosts, &tables, 0, "interface")[0].under(header);
         }
     }

@@ -46,6 +46,8 @@ pub struct KeepalivedNode<'a> {
 pub struct KeepalivedConversion {
     /// A valid `latido.toml`; `None` if there are errors.
     pub toml: Option<String>,
+    /// Instead of `toml`: the result if it is invalid, to be corrected by hand.
+    pub invalid: Option<String>,
     /// All errors and warnings. Their files are named `NODE:PATH`.
     pub diagnostics: Vec<Diagnostic>,
     /// The warnings that change which node owns a group or what clients get, one line each.
@@ -59,13 +61,14 @@ pub fn convert_keepalived(nodes: &[KeepalivedNode], keys: &Path) -> KeepalivedCo
     let text = convert(nodes, keys, &notes).filter(|_| !notes.has_errors());
     let mut toml = text.map(|text| notes.header() + &text);
     let (mut diagnostics, losses) = notes.finish();
+    let mut invalid = None;
     if let Some(text) = &toml {
         // Warnings are left to `latido check`, because some depend on the machine.
         let errors = errors_in(text);
-        toml = toml.filter(|_| errors.is_empty());
+        invalid = toml.take_if(|_| !errors.is_empty());
         diagnostics.extend(errors);
     }
-    KeepalivedConversion { toml, diagnostics, losses }
+    KeepalivedConversion { toml, invalid, diagnostics, losses }
 }
 
 /// The virtual addresses of all VRRP instances, as far as the files can be read.

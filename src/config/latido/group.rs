@@ -80,20 +80,21 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<RawGro
         let group = name.as_ref().map_or("", |name| &name.value);
         let announced = RawAnnouncing::read(&table, report);
         let usual = GroupDefaults { cluster: &cluster, group, announced, monitoring: &monitoring };
-        let resources = table
+        let resources: Vec<RawResource> = table
             .tables("resources", "a resource", report)
             .into_iter()
             .filter_map(|resource| read_resource(&resource, &usual, report))
             .collect();
         let all_nodes = nodes.as_deref().unwrap_or_default();
         let tracked = groups.iter().map(|group| group.tracks.len()).sum();
+        let tracks = tracking::tracks(&table, all_nodes, tracked, &resources, report);
         groups.push(RawGroup {
             name: name.unwrap_or(Located::new(String::new(), table.at)),
             prefer: prefer.into_iter().map(lower).collect(),
             failback,
             resources,
             needs: table.strings("needs", report).unwrap_or_default(),
-            tracks: tracking::tracks(&table, all_nodes, tracked, report),
+            tracks,
             notify: tracking::notify(&table, all_nodes, report),
             objective: objective(&table, report),
         });

@@ -1,8 +1,9 @@
 //! `track` and `notify` of a `[[group]]`.
 use super::super::diagnostic::{Diagnostics, Located};
+use super::super::raw::RawResource;
 use super::super::suggest::did_you_mean;
 use super::super::tracking::{LABEL_MAX, is_label_character};
-use super::super::{NotifyProgram, Track};
+use super::super::{NotifyProgram, Question, ResourceSpec, Track, UrlParts};
 use super::checks;
 use super::table::TomlTable;
 use latido_core::tracking::GroupRole;
@@ -50,11 +51,26 @@ fn nodes(table: &TomlTable, all: &[Located<String>], report: &mut Diagnostics) -
     names
 }
 
+fn is_aimed_at(question: &Question, resources: &[RawResource]) -> bool {
+    let host = match question {
+        Question::Service { host, .. } | Question::Dns { host, .. } | Question::Icmp { host } => {
+            host
+        }
+        Question::Http { url, .. } => UrlParts::of(url).host_and_port().unwrap_or_default().0,
+        _ => return false,
+    };
+    let target = host.trim_matches(['[', ']']).parse().ok();
+    resources
+        .iter()
+        .any(|it| matches!(&it.kind, ResourceSpec::Address(it) if Some(it.address) == target))
+}
+
 /// A group's tracked checks. Earlier groups have `before` of them.
 pub(super) fn tracks(
     group: &TomlTable,
     all_nodes: &[Located<String>],
     before: usize,
+    resources: &[RawResource],
     report: &mut Diagnostics,
 ) -> Vec<Track> {
     let mut tracks = Vec::new();
@@ -74,6 +90,11 @@ pub(super) fn tracks(
         }
         let [required, invert] =
             ["required", "invert"].map(|key| table.boolean(key, report) == Some(true));
+        if is_aimed_at(&check.question, resources) {
+            let message = "this check reaches the group's owner, not the node that runs it";
+            let fix = "use 127.0.0.1 or the node's own address instead of the floating address";
+            report.error(table.at, message, fix);
+        }
         let nodes = nodes(&table, all_nodes, report);
         tracks.push(Track { check, label, required, invert, nodes });
     }

@@ -68,6 +68,17 @@ impl Conditions {
         why: &Message,
         lasts: Option<Duration>,
     ) -> Result<(), Message> {
+        self.set_since(name, (bad, clock::now()), why, lasts)
+    }
+
+    /// The same for a state that began earlier.
+    pub(crate) fn set_since(
+        &self,
+        name: &str,
+        (bad, began): (bool, Instant),
+        why: &Message,
+        lasts: Option<Duration>,
+    ) -> Result<(), Message> {
         if !is_condition(name) {
             return Err(msg!(condition_name_invalid, name));
         }
@@ -81,7 +92,7 @@ impl Conditions {
         let until = lasts.map(|span| (now + span).micros());
         let before = table.conditions.get(name);
         let same = before.filter(|told| told.bad == bad && told.quality(now) != Quality::Unknown);
-        let since = same.map_or(now.micros(), |told| told.since);
+        let since = same.map_or(began.micros(), |told| told.since);
         table
             .conditions
             .insert(name.to_owned(), ConditionEntry { bad, why, since, until, message });
@@ -117,6 +128,14 @@ impl Conditions {
                 table.changes += 1;
             }
         }
+    }
+
+    pub(crate) fn bad_since(&self, name: &str) -> Option<Instant> {
+        self.lock()
+            .conditions
+            .get(name)
+            .filter(|it| it.bad)
+            .map(|it| Instant::from_micros(it.since))
     }
 
     /// `None`: it was never set.

@@ -31,7 +31,7 @@ pub(super) fn answer(request: &ControlRequest, facts: &Facts) -> Option<DirectAn
             crate::balance::command(request, facts).map(|reply| (reply, None))
         }
         Order::Tracked => Ok((crate::tracking::take_result(request, facts), None)),
-        Order::CheckWarning => {
+        Order::Warn => {
             facts
                 .defects
                 .add_briefly(request.messages.get(request.why.as_deref().unwrap_or_default()));

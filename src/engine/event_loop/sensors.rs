@@ -19,7 +19,9 @@ impl Engine {
                 }
                 SensorEvent::Balance(note) => Input::Balance { note },
                 SensorEvent::Suits(group, suits) => Input::Suits { group, suits },
-                SensorEvent::Tracked(group, tracking) => Input::Tracked { group, tracking },
+                SensorEvent::Tracked(group, result, since) => {
+                    Input::Tracked { group, result, since }
+                }
                 SensorEvent::Failing(group, failing) => Input::Failing { group, failing },
                 SensorEvent::Health(group, health) => Input::Health { group, health },
                 SensorEvent::Maintained(on) => Input::Maintained { on },

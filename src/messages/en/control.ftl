@@ -9,7 +9,7 @@ refusal-stopping = this node is shutting down
 refusal-stopping-fix = start it again, or use the other node
 refusal-no-taker = no other node can take over { $group }
 refusal-no-taker-fix = see `latido status`: another node must be alive (not late), not in standby, and able
-    to run it; with DRBD, its conditions must be good, too
+    to run it; its tracked checks must pass; with DRBD, its conditions must be good, too
 refusal-not-able = this node cannot run { $name }
 refusal-not-able-fix = see `latido status`: if a tracked check fails, repair its service; if a start
     failed, fix it and run

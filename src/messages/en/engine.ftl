@@ -65,3 +65,13 @@ adoption-awaits-peer = There is no standby: `latido adopt` has not finished. The
     keepalived or Heartbeat, so this node takes over nothing until it hears Latido there. If the command was
     interrupted, run `latido adopt --undo`. If the other node is powered off and stays off, remove { $file }
     and run `systemctl restart latido`.
+old-daemon-conflict = { $name } { $pid ->
+        [none] starts at boot with { $path }
+       *[other] is running (process { $pid })
+    } and also manages { $address }: it cannot hear Latido, so the address would get two owners
+old-daemon-fix = { $name ->
+        [ucarp] stop ucarp and remove its settings on all nodes
+       *[other] run `systemctl disable --now { $name }` on all nodes; or, if it still runs the pair, replace
+            it without an outage with `latido adopt PEER`
+    }
+old-daemon-problem = { $problem }. Latido does not start beside it: { $fix }

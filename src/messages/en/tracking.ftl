@@ -9,7 +9,7 @@ answer-interface-down = { $up ->
     }
 answer-interface-missing = no such interface
 answer-file-missing = no such file
-answer-file-unreadable = cannot read it: { $error }; make it readable for all users
+answer-file-unreadable = cannot read it: { $error }; make it and its directory readable for all users
 answer-file-contains = contains "{ $text }"
 stop-reason-tracking = a tracked check fails here
 health-tracking = a tracked check fails{ $node ->
@@ -36,3 +36,5 @@ status-tracked = { $name } { $state ->
     }
 status-tracking = on this node: { $checks }
 event-group-role = group { $group }: the state for notify programs is { $role }
+problem-tracking-elsewhere = { $group } has no healthy standby: see `latido status` on { $nodes }. If only a
+    tracked check fails there, that node still takes over as a last resort.

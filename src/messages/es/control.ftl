@@ -9,7 +9,8 @@ refusal-stopping = este nodo se está deteniendo
 refusal-stopping-fix = arránquelo de nuevo, o use el otro nodo
 refusal-no-taker = ningún otro nodo puede asumir { $group }
 refusal-no-taker-fix = consulte `latido status`: otro nodo tiene que estar vivo (sin retraso), no en reserva,
-    y poder ejecutarlo; con DRBD, además, sus condiciones tienen que estar bien
+    y poder ejecutarlo; sus comprobaciones de seguimiento tienen que pasar;
+    con DRBD, además, sus condiciones tienen que estar bien
 refusal-not-able = este nodo no puede ejecutar { $name }
 refusal-not-able-fix = consulte `latido status`: si falla una comprobación de seguimiento, repare su
     servicio; tras un arranque fallido, corríjalo y

@@ -64,3 +64,13 @@ adoption-awaits-peer = No hay nodo de reserva: `latido adopt` no ha terminado. P
     ejecutando keepalived o Heartbeat, así que este nodo no se hace cargo de nada hasta que oiga a Latido allí.
     Si la orden se interrumpió, ejecute `latido adopt --undo`. Si el otro nodo está apagado y seguirá así,
     borre { $file } y ejecute `systemctl restart latido`.
+old-daemon-conflict = { $name } { $pid ->
+        [none] se inicia en el arranque con { $path }
+       *[other] está en ejecución (proceso { $pid })
+    } y también gestiona { $address }: no oye a Latido, así que la dirección tendría dos propietarios
+old-daemon-fix = { $name ->
+        [ucarp] detenga ucarp y quite su configuración en todos los nodos
+       *[other] ejecute `systemctl disable --now { $name }` en todos los nodos; o, si aún lleva la pareja,
+            sustitúyalo sin corte con `latido adopt PEER`
+    }
+old-daemon-problem = { $problem }. Latido no arranca junto a él: { $fix }

@@ -56,13 +56,14 @@ impl NotifyCall {
         calls
     }
 
-    /// Records that the daemon which Latido replaces has made the calls for a group's role.
+    /// Sets a group's role when the daemon starts. `is_master`: the daemon that Latido replaces has
+    /// made the calls. Otherwise they are due, because a crash has ended what they had started.
     ///
     /// # Errors
     /// The runtime directory is not writable.
-    pub fn note_inherited(runtime: &Path, group: &str, is_master: bool) -> io::Result<()> {
-        let role = if is_master { GroupRole::Master.word() } else { NOT_MASTER };
-        std::fs::write(role_file(runtime, group), role)
+    pub fn reset(runtime: &Path, group: &str, is_master: Option<bool>) -> io::Result<()> {
+        let role = is_master.map(|is| if is { GroupRole::Master.word() } else { NOT_MASTER });
+        std::fs::write(role_file(runtime, group), role.unwrap_or_default())
     }
 
     /// `readers` gets the process that reads the output of services which the program starts.
@@ -100,6 +101,8 @@ impl RoleQueue {
     /// Returns whether the oldest role was dropped.
     fn push(&self, role: Option<GroupRole>) -> bool {
         let mut waiting = lock(&self.0);
+        // A late MASTER would promote a database, or fetch an address, beside the new owner.
+        waiting.retain(|old| role.is_none() || *old != Some(GroupRole::Master));
         waiting.push(role);
         self.1.notify_one();
         waiting.len() > WAITING_MAX && waiting.remove(0).is_some()

@@ -445,7 +445,9 @@ impl LogWriter {
         self.shared.hooks().iter_mut().for_each(|hooks| complaints.extend(work(hooks)));
         for complaint in complaints {
             if self.put(Level::Warning, kin(&complaint), &complaint, uptime()) {
-                self.keep(Level::Warning, complaint.into(), None);
+                let (level, text) = (Level::Warning, Message::from(complaint));
+                self.note(Some(latido_api::history::Record::saying("resource", "warning", &text)));
+                self.keep(level, text, None);
             }
         }
     }

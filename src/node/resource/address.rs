@@ -186,9 +186,11 @@ pub(super) fn resolve(
     let (link, fresh) = AddressPlan::carrier_on(socket, wanted, &lan, None)?;
     let there = places.iter().find(|place| place.index == link.index);
     // Where the interface itself leads to that network a second way would only confuse.
-    let beside = wanted.virtual_mac.is_some() && leads_to(socket, ip, lan.index);
+    // Replies from a link-local address can leave only through its own interface.
+    let is_link_local = matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local());
+    let beside = wanted.virtual_mac.is_some() && !is_link_local && leads_to(socket, ip, lan.index);
     let prefix = match (wanted.prefix, there) {
-        _ if beside => bits,
+        _ if beside => there.map_or(bits, |adopted| adopted.prefix),
         (Some(prefix), _) => prefix,
         (None, Some(there)) => there.prefix,
         (None, None) => match socket.route_to(ip, Some(lan.index)) {

@@ -63,7 +63,7 @@ pub use preflight::{
     started_at_boot,
 };
 pub use promotable::Roles;
-pub use readiness::{Inspection, Obstacle, obstacles, server_check_obstacle};
+pub use readiness::{Inspection, Obstacle, notify_obstacle, obstacles, server_check_obstacle};
 pub use recover::RepeatedFailure;
 pub use route::remove_stale as remove_stale_routes;
 pub use serving::CheckAnswer;

@@ -59,7 +59,7 @@ fn connections_survive_and_a_failed_server_stays_out() {
         assert_alive(&open);
         eventually("the rules on the standby", 0, || site.table("laptop").len());
         site.start_nginx("web2");
-        site.all_up("pi");
+        site.weights_are("pi", &["192.168.0.31=1", "192.168.0.32=1"]);
         assert_eq!(site.requests(WEB, 6), "web1=3 web2=3");
     });
 }

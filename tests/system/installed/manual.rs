@@ -86,7 +86,7 @@ fn the_pi_hole_recipe_answers_after_a_power_cut() {
         node.does("systemctl enable --now pihole-FTL");
     }
     let said = follow(&page("pi-hole.md"), &[&laptop, &pi]).concat();
-    assert_eq!(said.matches("\n192.168.0.20\n").count(), 2, "{said}");
+    assert_eq!(said.lines().filter(|line| *line == super::lan::ADDRESS).count(), 2, "{said}");
     laptop.until("a failback", || laptop.has(super::lan::ADDRESS));
     lan.cut_power(LAPTOP, laptop);
     pi.until("an answer", || {

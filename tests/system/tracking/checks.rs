@@ -50,6 +50,8 @@ fn a_group_never_runs_where_a_required_check_has_not_passed() {
     configure(&scene, "track = { process = \"no-such-process\", required = true }");
     let (code, text) = scene.latido("laptop", &["reload"]);
     assert!(code == 1 && text.contains("no-such-process: not running"), "{text}");
+    configure(&scene, "track = { file = \"{dir}/keys\", invert = true }");
+    assert!(scene.latido("laptop", &["reload"]).1.contains("Permission denied"));
     configure(&scene, &format!("track = {{ {SCRIPT}, required = true, label = \"db\" }}"));
     succeeds(&scene, "laptop", &["reload"]);
     until_status_shows(&scene, "laptop", "track:db passes", true);
@@ -91,6 +93,17 @@ fn a_process_an_interface_and_a_file_are_tracked() {
     scene.settled("web", "pi");
     ip("ip link add spare link eth0 up type macvlan");
     fails_with("up (inverted)");
+}
+
+#[test]
+fn an_outage_counts_from_the_first_failed_run() {
+    let scene = Scene::pair();
+    configure(&scene, &format!("track = {{ {SCRIPT}, fall = 31 }}"));
+    set_broken(&scene, "laptop", true);
+    scene.start_and_settle();
+    set_broken(&scene, "pi", true);
+    until_health(&scene, "failing");
+    assert!(scene.status("laptop")["groups"][0]["health"]["since_s"].as_u64() >= Some(2));
 }
 
 #[test]

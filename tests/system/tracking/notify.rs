@@ -59,6 +59,19 @@ fn each_change_is_reported_once_and_in_order() {
         "pi",
         &["INSTANCE web FAULT 150", "INSTANCE web BACKUP 150", "a $b", "INSTANCE web MASTER 150"],
     );
+
+    // A MASTER that is outdated when its turn comes is skipped.
+    scene.write("pi", "hold", "");
+    for (broken, owner) in [(true, "laptop"), (false, "pi"), (true, "laptop")] {
+        set_broken(&scene, "pi", broken);
+        scene.settled("web", owner);
+    }
+    std::fs::remove_file(scene.node("pi").dir().join("hold")).expect("removed");
+    expect_calls(
+        &scene,
+        "pi",
+        &["INSTANCE web FAULT 150", "INSTANCE web BACKUP 150", "INSTANCE web FAULT 150"],
+    );
     scene.signal("pi", Signal::TERM);
     scene.wait_for_end("pi");
     expect_calls(&scene, "pi", &["INSTANCE web STOP 150"]);
@@ -82,5 +95,12 @@ fn failures_are_shown_and_a_group_may_have_only_notify_programs() {
     expect_calls(&scene, "pi", &["GROUP C BACKUP 100", "GROUP C MASTER 100"]);
     succeeds(&scene, "pi", &["switchover", "--group", "cloud"]);
     expect_calls(&scene, "pi", &["GROUP C BACKUP 100"]);
-    assert_eq!(scene.holders(crate::world::VIRTUAL), ["pi"]);
+    // A crash ends what the programs have started, so they are called again.
+    let pi = scene.node("pi");
+    let runner = pi.processes().into_iter().find(|it| it.command.contains(&"hooks".into()));
+    for process in [pi.daemon(), pi.engine(), runner] {
+        pi.signal(process.expect("running").pid, Signal::KILL).expect("killed");
+    }
+    scene.start("pi");
+    expect_calls(&scene, "pi", &["GROUP C BACKUP 100"]);
 }

@@ -58,6 +58,13 @@ pub fn server_check_obstacle(command: &[String], user: Option<&str>) -> Option<M
     programs::check(command, user, &EarlierResources::default()).err()
 }
 
+/// Why a notify program cannot run.
+pub fn notify_obstacle(program: &latido_config::NotifyProgram) -> Option<Message> {
+    let latido_config::NotifyProgram { command, user, group, .. } = program.clone();
+    let run = latido_config::RunSpec { command, user, group, ..Default::default() };
+    programs::run(&run, &EarlierResources::default()).err()
+}
+
 fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection) -> Readiness {
     match (&resource.kind, how) {
         (ResourceSpec::Mount(mount), _) => storage::mount(mount, earlier, how),

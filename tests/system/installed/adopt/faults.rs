@@ -21,7 +21,7 @@ type Step = (bool, &'static str);
 
 /// The steps of `adopt`, each with one of `--undo`.
 const STEPS: [(Step, Step); 5] = [
-    ((false, "enable latido"), (false, "disable --now latido")),
+    ((false, "enable latido"), (false, "stop latido")),
     ((false, "disable OLD"), (true, "enable OLD")),
     ((true, "disable OLD"), (true, "stop latido")),
     ((true, "start latido"), (true, "start OLD")),

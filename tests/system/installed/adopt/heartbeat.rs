@@ -1,5 +1,5 @@
 //! The adoption of a Heartbeat pair with a serial cable.
-use super::site::OldSite;
+use super::site::{ADOPT, OldSite};
 
 #[test]
 fn a_group_that_was_moved_by_hand_stays_and_its_service_keeps_running() {
@@ -12,6 +12,9 @@ fn a_group_that_was_moved_by_hand_stays_and_its_service_keeps_running() {
         site.service(1).ends_with("running\n")
     });
     site.until_in_charge("heartbeat", 1);
+    pi.does("mv /run/app.pid /run/hidden");
+    laptop.fails(ADOPT, "would be started again");
+    pi.does("mv /run/hidden /run/app.pid");
     let said = site.adopt(1);
     assert!(said.contains("until `latido failback`"), "{said}");
     pi.does("test ! -e /etc/latido/latido.toml; latido status --json | grep '\"pinned\": *true'");

@@ -62,8 +62,8 @@ fn each_node_keeps_its_own_address() {
 }
 
 const ROUTER: &str = "use_vmac\n vmac_xmit_base
-    virtual_ipaddress_excluded {\n 192.168.0.22\n }
-    virtual_routes {\n 198.51.100.0/24 via 192.168.0.100\n blackhole 203.0.113.0/24\n }
+    virtual_ipaddress_excluded {\n 192.168.0.22\n 192.0.2.5/29\n }
+    virtual_routes {\n 198.51.100.0/24 via 192.0.2.1\n blackhole 203.0.113.0/24\n }
     notify_master \"/etc/conntrackd/primary-backup.sh primary\"
     notify_backup \"/etc/conntrackd/primary-backup.sh backup\"
     notify_fault \"/etc/conntrackd/primary-backup.sh fault\"";
@@ -91,7 +91,10 @@ fn a_router_keeps_its_virtual_mac_its_routes_and_conntrackd() {
              systemctl reset-failed; systemctl restart conntrackd",
         );
         node.block("ct state new tcp dport 9");
-        node.write(CONF, &instance(index, 20, [150, 100][index], ROUTER));
+        let priority = [150, 100][index];
+        let ipv6 = instance(index, 6, priority, "use_vmac")
+            .replace("192.168.0.6/24", "fe80::1/64\n fd00::20/64");
+        node.write(CONF, &(instance(index, 20, priority, ROUTER) + &ipv6));
     });
     let until_only_on = |owner: usize| {
         for (index, node) in site.nodes.iter().enumerate() {
@@ -103,6 +106,9 @@ fn a_router_keeps_its_virtual_mac_its_routes_and_conntrackd() {
         }
     };
     site.until_in_charge("keepalived", 0);
+    site.nodes[1].block("iifname \"vrrp.20\" ct state new tcp dport 9");
+    site.nodes[0].fails(ADOPT, "becomes latido5e000114");
+    site.nodes[1].block("ct state new tcp dport 9");
     site.adopt(0);
     until_only_on(0);
 
@@ -118,6 +124,8 @@ fn a_router_keeps_its_virtual_mac_its_routes_and_conntrackd() {
     laptop.does("latido switchover");
     site.until_in_charge("latido", 1);
     until_only_on(1);
+    let ping = || std::process::Command::new("ping").args(["-c1", "-W1", "fe80::1%eth0"]).output();
+    pi.until("an answer by IPv6", || site.outside.run(ping).expect("ping").status.success());
     pi.until("the committed connection", || lists("-i"));
     laptop.does("latido takeover");
     site.undo(0);

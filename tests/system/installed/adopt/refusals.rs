@@ -33,8 +33,30 @@ fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
         }
     });
     site.adopt(0);
-    break_unit(0, "keepalived");
-    laptop.fails(UNDO, "reverted: Latido is in charge");
+    site.unnoticed(0, || {
+        assert_ne!(pi.run("systemctl enable --now keepalived").code, Some(0));
+        pi.until("a warning", || {
+            pi.run("latido status --check").text.contains("keepalived starts at boot")
+        });
+        pi.does("systemctl disable keepalived");
+        for (edit, why) in
+            [("s/ipaddress/ipadress/", "would have no owner"), ("s/eth0/eth9/", "would not start")]
+        {
+            pi.does(&format!("sed -i.good {edit} {CONF}"));
+            laptop.fails(UNDO, why);
+            pi.does(&format!("mv {CONF}.good {CONF}"));
+        }
+    });
+    for node in [0, 1] {
+        let repair = break_unit(node, "keepalived");
+        laptop.fails(UNDO, "reverted: Latido is in charge");
+        site.until_in_charge("latido", 0);
+        site.nodes[node].does(&repair);
+    }
+    // Now both keepaliveds take the address.
+    site.unplugged.store(true, std::sync::atomic::Ordering::SeqCst);
+    site.nodes.iter().for_each(|node| node.block("ip protocol 112"));
+    laptop.fails(UNDO, "IP protocol 112");
     site.until_in_charge("latido", 0);
 }
 

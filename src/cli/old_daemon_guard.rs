@@ -1,0 +1,50 @@
+//! The daemon's protection against a keepalived, ucarp or Heartbeat that has one of its addresses.
+use crate::setup::old_daemons::{OldDaemon, OldProgram, conflict};
+use latido_api::Client;
+use latido_config::{ConfigSource, load_without_keys};
+use latido_engine::{Adoption, supervisor};
+use latido_messages::{Message, msg};
+use latido_platform::thread;
+use std::path::Path;
+use std::time::Duration;
+
+/// Seconds between two searches while the daemon runs.
+const SEARCH_SECONDS: u32 = 10;
+const STACK: usize = 512 << 10;
+
+fn find(source: &ConfigSource) -> Option<Message> {
+    let daemons = Some(OldDaemon::all()).filter(|all| !all.is_empty())?;
+    let (problem, fix) = conflict(&daemons, &load_without_keys(source).config?)?;
+    Some(msg!(old_daemon_problem, problem, fix))
+}
+
+/// Refuses a first start beside such a daemon. One that appears later is shown in the status.
+// Not inlined: its stack would stay in use for as long as the engine runs.
+#[inline(never)]
+pub(super) fn start(source: &ConfigSource, runtime: &Path) -> Result<(), Message> {
+    if !supervisor::is_started_again() && Adoption::offered(runtime).is_none() {
+        find(source).map_or(Ok(()), Err)?;
+    }
+    if OldProgram::ALL.into_iter().any(OldProgram::is_installed) {
+        let (source, runtime) = (source.clone(), runtime.to_owned());
+        // If threads cannot start, the engine reports that.
+        let _ = thread::start("old daemons", STACK, move || watch(&source, &runtime));
+    }
+    Ok(())
+}
+
+fn watch(source: &ConfigSource, runtime: &Path) {
+    std::thread::sleep(Duration::from_secs(SEARCH_SECONDS.into()));
+    loop {
+        let is_suspected = OldProgram::ALL.into_iter().any(OldProgram::may_be_active);
+        let Some(problem) = is_suspected.then(|| find(source)).flatten() else {
+            std::thread::sleep(Duration::from_secs(SEARCH_SECONDS.into()));
+            continue;
+        };
+        for _ in 0..SEARCH_SECONDS {
+            // The engine may be ending.
+            let _ = Client::connect(runtime).and_then(|mut client| client.warn(&problem));
+            std::thread::sleep(Duration::from_secs(1));
+        }
+    }
+}
