@@ -145,7 +145,7 @@ fn adopt(nodes: &mut BothNodes, args: &AdoptArgs) -> Result<String, String> {
     }
     let _uninterrupted = ignore_interruptions();
     replace(nodes, &plan).and_then(|()| verify(nodes)).or_else(|why| {
-        progress(format_args!("Failed: {why}"));
+        progress(format_args!("A step has failed. Recovering."));
         let old = plan.program.name();
         match recover(nodes, &plan, args) {
             Ok(Some(finished)) => Ok(finished),

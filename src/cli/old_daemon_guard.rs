@@ -12,8 +12,8 @@ use std::time::Duration;
 const SEARCH_SECONDS: u32 = 10;
 const STACK: usize = 512 << 10;
 
-fn find(source: &ConfigSource) -> Option<Message> {
-    let daemons = Some(OldDaemon::all()).filter(|all| !all.is_empty())?;
+fn find(source: &ConfigSource, daemons: Vec<OldDaemon>) -> Option<Message> {
+    let daemons = Some(daemons).filter(|all| !all.is_empty())?;
     let (problem, fix) = conflict(&daemons, &load_without_keys(source).config?)?;
     Some(msg!(old_daemon_problem, problem, fix))
 }
@@ -23,7 +23,11 @@ fn find(source: &ConfigSource) -> Option<Message> {
 #[inline(never)]
 pub(super) fn start(source: &ConfigSource, runtime: &Path) -> Result<(), Message> {
     if !supervisor::is_started_again() && Adoption::offered(runtime).is_none() {
-        find(source).map_or(Ok(()), Err)?;
+        // A service with the guard cannot start at boot. If Latido refused too, nothing would
+        // serve.
+        let mut daemons = OldDaemon::all();
+        daemons.retain(|it| it.pid.is_some() || !it.program.guard_file().exists());
+        find(source, daemons).map_or(Ok(()), Err)?;
     }
     if OldProgram::ALL.into_iter().any(OldProgram::is_installed) {
         let (source, runtime) = (source.clone(), runtime.to_owned());
@@ -37,7 +41,7 @@ fn watch(source: &ConfigSource, runtime: &Path) {
     std::thread::sleep(Duration::from_secs(SEARCH_SECONDS.into()));
     loop {
         let is_suspected = OldProgram::ALL.into_iter().any(OldProgram::may_be_active);
-        let Some(problem) = is_suspected.then(|| find(source)).flatten() else {
+        let Some(problem) = is_suspected.then(|| find(source, OldDaemon::all())).flatten() else {
             std::thread::sleep(Duration::from_secs(SEARCH_SECONDS.into()));
             continue;
         };

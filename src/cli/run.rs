@@ -165,7 +165,7 @@ pub(super) fn engine(args: &RunArgs) -> ExitCode {
         }
     };
     if let Err(why) = super::old_daemon_guard::start(&source, &args.runtime_dir) {
-        super::complain(why);
+        super::complain(format_args!("not started: {why}"));
         return ExitCode::from(supervisor::EXIT_CONFIG);
     }
     let options = latido_engine::EngineOptions {

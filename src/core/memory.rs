@@ -214,12 +214,12 @@ impl Cluster {
         self.standby = false;
         for id in self.config.group_ids() {
             let group = &mut self.groups[id.index()];
-            (group.pinned, group.declined, group.grant) = (pinned.contains(id), false, None);
+            (group.pinned, group.declined) = (pinned.contains(id), false);
             group.word = Default::default();
             if owned.contains(id) {
                 group.term =
                     Term { count: group.term.count.saturating_add(1), node: self.config.me };
-                (group.adoptable, group.half_started) = (Some((group.term, self.now)), false);
+                group.adoptable = Some((group.term, self.now));
             }
         }
     }

@@ -33,7 +33,10 @@ impl Startup<'_> {
         sender: Sender<SensorEvent>,
     ) -> io::Result<drbd::SharedDisks> {
         let (config, runtime, conditions) = (self.config, self.runtime.path(), &facts.conditions);
-        if let Ok(saved) = std::fs::read(runtime.join(FILE)) {
+        if self.adoption.is_some() {
+            // An earlier Latido may have left it, with its maintenance.
+            let _ = std::fs::remove_file(runtime.join(FILE));
+        } else if let Ok(saved) = std::fs::read(runtime.join(FILE)) {
             conditions.recall(&saved);
         }
         let first = !supervisor::is_started_again();

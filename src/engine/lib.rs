@@ -252,6 +252,8 @@ fn serve(
     let remembered = last_good::rename(remembered, runtime);
     let adoption =
         adoption::begin(config, runtime.path()).map_err(say("cannot record the initial state"))?;
+    // The old daemon has run since: what an earlier Latido knew about the peer proves nothing.
+    let remembered = remembered.filter(|_| adoption.is_none());
     // The previous engine's list is stale.
     let _ = runtime.note_not_stopped(&[]);
     let warnings = note(runtime, &OwnedResources::of(config), supervisor::guardian_pid());

@@ -50,6 +50,11 @@ impl OldProgram {
         unit.exists() || PROGRAM_DIRS.iter().any(|dir| Path::new(dir).join(self.name()).exists())
     }
 
+    /// The drop-in by which `latido adopt` keeps its service from starting.
+    pub(crate) fn guard_file(self) -> PathBuf {
+        format!("/etc/systemd/system/{}.service.d/latido.conf", self.name()).into()
+    }
+
     /// A cheap test for a running or enabled service.
     pub(crate) fn may_be_active(self) -> bool {
         let has =

@@ -1,6 +1,6 @@
 //! The plan of `latido adopt`: the configuration, and the files that each node gets.
 use super::inspection::OldNode;
-use super::replacement::{self, DROP_IN, RECORD};
+use super::replacement::{self, DROP_IN};
 use super::{AdoptArgs, AdoptRequest, BothNodes};
 use crate::cli::remote::{AgentSession, ConfigDraft, FileContents, PROGRAM, progress};
 use crate::setup::card::{SYSUSERS, UNIT};
@@ -55,6 +55,15 @@ impl HostFiles for AgentSession {
 
 impl AdoptPlan {
     pub(super) fn new(nodes: &BothNodes, args: &AdoptArgs) -> Result<AdoptPlan, String> {
+        for node in nodes {
+            if node.status()?.is_some() {
+                return Err(node.error(
+                    "Latido is running on this node only. After an interrupted `latido adopt`, run \
+                     it with --undo first. To add a reinstalled node, use `latido pair`",
+                ));
+            }
+        }
+        let inspect = |node: &AgentSession| node.adopt::<OldNode>(AdoptRequest::Inspect);
         let olds = [inspect(&nodes[0])?, inspect(&nodes[1])?];
         let program = olds[0].daemon.program;
         if olds[1].daemon.program != program {
@@ -169,9 +178,8 @@ impl AdoptPlan {
             }
             node.on_rollback(&["systemctl", "daemon-reload"])?;
             planned.files.iter().try_for_each(|(path, file)| node.write(path, file))?;
-            let at_boot = if planned.old.enabled { "enable" } else { "disable" };
             let write = |path: &str, text: &str| node.write(path, &FileContents::new(text, 0o644));
-            write(RECORD, &format!("{} {at_boot} {}\n", self.program.name(), peer.name))?;
+            super::undo::write_record(node, self.program, planned.old.enabled, peer)?;
             write(&replacement::awaiting_peer(), "")?;
             write(&replacement::drop_in(self.program), DROP_IN)?;
             // Without these accounts Latido uses spare user ids.
@@ -181,16 +189,6 @@ impl AdoptPlan {
         }
         Ok(())
     }
-}
-
-fn inspect(node: &AgentSession) -> Result<OldNode, String> {
-    if node.status()?.is_some() {
-        return Err(node.error(
-            "Latido is running on this node only. After an interrupted `latido adopt`, run it with \
-             --undo first; otherwise stop Latido here",
-        ));
-    }
-    node.adopt(AdoptRequest::Inspect)
 }
 
 impl AdoptedNode {

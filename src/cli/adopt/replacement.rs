@@ -9,7 +9,7 @@ use latido_node::run_dir::{DEFAULT_DIR, STATE_DIR};
 use latido_platform::process_list::ListedProcess;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 pub(super) const MOVED: &str = "a group has moved meanwhile: try again when the pair is stable";
@@ -25,17 +25,13 @@ pub(super) fn drop_in(program: OldProgram) -> String {
     format!("/run/systemd/system/{}.service.d/zz-latido.conf", program.name())
 }
 
-fn guard_file(program: OldProgram) -> PathBuf {
-    format!("/etc/systemd/system/{}.service.d/latido.conf", program.name()).into()
-}
-
 /// Keeps habit, cron jobs and configuration management from starting the old daemon again.
 fn install_guard(program: OldProgram) {
     const GUARD: &str = "# Written by `latido adopt`; `latido adopt --undo` removes it.\n\
         [Service]\nExecStartPre=/bin/sh -c \
         'if systemctl -q is-active latido || systemctl -q is-enabled latido; \
         then echo Latido has replaced this service: see latido adopt --help; exit 1; fi'\n";
-    let file = guard_file(program);
+    let file = program.guard_file();
     // Without it, Latido's status still reports such a start.
     let _ =
         fs::create_dir_all(latido_config::directory(&file)).and_then(|()| fs::write(&file, GUARD));
@@ -48,7 +44,8 @@ pub(super) fn awaiting_peer() -> String {
 
 fn systemctl(verb: &str, unit: &str) -> Result<(), String> {
     output_of(&["systemctl", verb, unit]).map(drop).map_err(|why| {
-        let log = output_of(&["journalctl", "-qu", unit, "-n15", "-ocat"]).unwrap_or_default();
+        let log = output_of(&["journalctl", "-qu", unit, "-n8", "--since=-10s", "-ocat"])
+            .unwrap_or_default();
         format!("`systemctl {verb} {unit}` failed: {why}\n{log}")
     })
 }
@@ -178,13 +175,16 @@ fn make_way(old: &mut FrozenDaemon, config: &NodeConfig, groups: Adoption) -> Re
 /// Stops Latido and starts the old daemon. The peer must not be running Latido.
 pub(super) fn revert(program: OldProgram) -> Result<(), String> {
     let (name, was_running) = (program.name(), systemctl("is-active", "latido").is_ok());
-    let _ = fs::remove_file(guard_file(program));
-    let _ = fs::remove_dir(latido_config::directory(&guard_file(program)));
+    let _ = fs::remove_file(program.guard_file());
+    let _ = fs::remove_dir(latido_config::directory(&program.guard_file()));
     let exchange = || {
         // In this order, one of the two starts after a power cut.
         restore_at_boot(program)?;
-        at_boot("disable", "latido")?;
-        systemctl("stop", "latido")?;
+        // It may never have been installed here.
+        if systemctl("cat", "latido").is_ok() {
+            at_boot("disable", "latido")?;
+            systemctl("stop", "latido")?;
+        }
         let _ = latido_platform::gate::sweep_directory(Path::new(DEFAULT_DIR));
         systemctl("start", name)?;
         std::thread::sleep(STAYS_UP);

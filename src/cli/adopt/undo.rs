@@ -6,6 +6,7 @@ use crate::cli::remote::{
     AgentSession, Destination, FileContents, KnownHosts, progress, wait_until,
 };
 use crate::setup::old_daemons::OldProgram;
+use latido_api::report::Report;
 use latido_core::io::Phase;
 use std::time::{Duration, Instant};
 
@@ -15,6 +16,9 @@ const KEEPALIVED_SECONDS: u32 = 45;
 const HEARTBEAT_SECONDS: u32 = 180;
 /// By default, a keepalived that does not hear the owner takes the addresses within this time.
 const ELECTION: Duration = Duration::from_secs(4);
+/// How long the standby waits for the owner to take its groups alone, under Latido and keepalived.
+const HEAD_START_SECONDS: u32 = 6;
+const FIRST_ELECTION_SECONDS: u32 = 16;
 /// Two owners that hear each other have agreed after this time.
 const PREEMPTION: Duration = Duration::from_secs(2);
 
@@ -23,6 +27,19 @@ fn record(node: &AgentSession) -> Result<Option<(OldProgram, String)>, String> {
     let text = node.read(RECORD)?.unwrap_or_default().text();
     let program = OldProgram::ALL.into_iter().find(|it| text.starts_with(it.name()));
     Ok(program.zip(text.split_whitespace().nth(2).map(str::to_owned)))
+}
+
+pub(super) fn write_record(
+    node: &AgentSession,
+    program: OldProgram,
+    was_enabled: bool,
+    peer: &AgentSession,
+) -> Result<(), String> {
+    let at_boot = if was_enabled { "enable" } else { "disable" };
+    node.write(
+        RECORD,
+        &FileContents::new(&format!("{} {at_boot} {}\n", program.name(), peer.name), 0o644),
+    )
 }
 
 pub(super) fn known_peer(local: &AgentSession) -> Result<Destination, String> {
@@ -56,9 +73,17 @@ pub(super) fn run(nodes: &mut BothNodes, args: &AdoptArgs) -> Result<String, Str
     if !super::is_confirmed(args)? {
         return Ok(super::DRY_RUN.to_owned());
     }
+    let owner = main_owner(nodes)?;
+    // A node that was reinstalled since has no record.
+    for (node, other) in nodes.iter().zip(nodes.iter().rev()) {
+        if record(node)?.is_none() {
+            write_record(node, program, true, other)?;
+            node.commit()?;
+        }
+    }
     let _uninterrupted = super::ignore_interruptions();
     if let Err(why) = go_back(nodes, program, args) {
-        return Err(match both_ran && resume(nodes, program).is_ok() {
+        return Err(match both_ran && resume(nodes, program, owner).is_ok() {
             true => format!("{why}\n  reverted: Latido is in charge on both nodes"),
             false => unfinished(nodes, &why),
         });
@@ -85,14 +110,26 @@ fn preflight(nodes: &BothNodes, program: OldProgram, force: bool) -> Result<(), 
     Ok(())
 }
 
+/// The index of the node on which Latido runs the most groups.
+fn main_owner(nodes: &BothNodes) -> Result<usize, String> {
+    let running =
+        |status: Report| status.groups.iter().filter(|it| it.local == Phase::Running).count();
+    Ok(usize::from(nodes[0].status()?.map(running) < nodes[1].status()?.map(running)))
+}
+
 /// Returns to Latido after a failed undo.
-fn resume(nodes: &BothNodes, program: OldProgram) -> Result<(), String> {
+fn resume(nodes: &BothNodes, program: OldProgram, owner: usize) -> Result<(), String> {
+    let (owner, standby) = (&nodes[owner], &nodes[1 - owner]);
     // Without a connection, whatever serves now must go on.
     super::both_run_latido(nodes)?;
-    nodes[1].run(&["systemctl", "disable", "--now", program.name()])?;
-    // If the connection fails next, this node must not wait for the other.
-    nodes[0].run(&["rm", "-f", &awaiting_peer()])?;
-    nodes.iter().try_for_each(|node| node.adopt(AdoptRequest::Resume(program)))
+    standby.run(&["systemctl", "disable", "--now", program.name()])?;
+    owner.run(&["rm", "-f", &awaiting_peer()])?;
+    owner.adopt::<()>(AdoptRequest::Resume(program))?;
+    // A head start keeps the groups there, unless `initial_dead` would make the clients wait long.
+    let _ = wait_until(HEAD_START_SECONDS, &mut || {
+        Ok(owner.report()?.groups.into_iter().find(|it| it.owner.is_none()).map(|it| it.name))
+    });
+    standby.adopt(AdoptRequest::Resume(program))
 }
 
 /// Returns both nodes to the old daemon, with a second attempt if the connection is lost.
@@ -111,25 +148,15 @@ pub(super) fn go_back(
 }
 
 fn attempt(nodes: &BothNodes, program: OldProgram) -> Result<(), String> {
-    let groups = |node: &AgentSession| {
-        let status = node.status()?;
-        Ok::<_, String>(
-            status.map(|it| it.groups.iter().filter(|it| it.local == Phase::Running).count()),
-        )
-    };
-    let [mut owner, mut standby] = nodes.each_ref();
-    let both_ran = super::both_run_latido(nodes)?;
-    if groups(owner)? < groups(standby)? {
-        (owner, standby) = (standby, owner);
-    }
-    let is_due =
-        |node: &AgentSession| Ok::<_, String>(record(node)?.is_some() || node.status()?.is_some());
+    let (both_ran, owner) = (super::both_run_latido(nodes)?, main_owner(nodes)?);
+    let (owner, standby) = (&nodes[owner], &nodes[1 - owner]);
+    let is_due = |node| record(node).map(|found| found.is_some());
     let revert = |node: &AgentSession| {
         node.adopt::<()>(AdoptRequest::Revert(program))?;
         progress(format_args!("{}: {} has replaced Latido", node.name, program.name()));
         Ok::<_, String>(())
     };
-    if is_due(standby)? {
+    if standby.status()?.is_some() {
         // After a reboot it joins the owner if that still runs Latido, and otherwise waits.
         standby.write(&awaiting_peer(), &FileContents::new("", 0o644))?;
         standby.commit()?;
@@ -142,12 +169,10 @@ fn attempt(nodes: &BothNodes, program: OldProgram) -> Result<(), String> {
     // With `nopreempt`, the first to start keeps the addresses. Heartbeat waits for its peer.
     let is_keepalived = program == OldProgram::Keepalived;
     if is_keepalived && both_ran {
-        let _ = await_one_owner(std::slice::from_ref(owner), ELECTION.as_secs() as u32 * 4);
+        let _ = await_one_owner(std::slice::from_ref(owner), FIRST_ELECTION_SECONDS);
     }
     if is_due(standby)? {
         revert(standby)?;
-    } else {
-        standby.run(&["systemctl", "start", program.name()])?;
     }
     if is_keepalived {
         std::thread::sleep(ELECTION);
@@ -175,7 +200,7 @@ fn await_one_owner(nodes: &[AgentSession], seconds: u32) -> Result<(), String> {
             if owners > 1 && doubled.get_or_insert_with(Instant::now).elapsed() > PREEMPTION {
                 return Err(format!(
                     "both nodes have taken {address}: the old daemons do not hear each other. For \
-                     keepalived, firewalls must let in IP protocol 112"
+                     keepalived, compare the files; firewalls must let in IP protocol 112"
                 ));
             }
             Ok((owners != 1).then(|| format!("{address} has no owner; see the old daemon's log")))

@@ -74,4 +74,4 @@ old-daemon-fix = { $name ->
        *[other] run `systemctl disable --now { $name }` on all nodes; or, if it still runs the pair, replace
             it without an outage with `latido adopt PEER`
     }
-old-daemon-problem = { $problem }. Latido does not start beside it: { $fix }
+old-daemon-problem = { $problem }. Fix: { $fix }

@@ -73,4 +73,4 @@ old-daemon-fix = { $name ->
        *[other] ejecute `systemctl disable --now { $name }` en todos los nodos; o, si aún lleva la pareja,
             sustitúyalo sin corte con `latido adopt PEER`
     }
-old-daemon-problem = { $problem }. Latido no arranca junto a él: { $fix }
+old-daemon-problem = { $problem }. Solución: { $fix }

@@ -1,6 +1,6 @@
 //! The adoption of typical keepalived pairs.
 use super::site::{
-    ADOPT, CONF, MODELS, OldSite, assert_served, client_of, install_package, instance,
+    ADOPT, CONF, MODELS, OldSite, UNDO, assert_served, client_of, install_package, instance,
 };
 use crate::installed::lan::{ADDRESS, LAPTOP};
 use std::time::Instant;
@@ -29,7 +29,13 @@ fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
     let said = site.adopt(1);
     assert!(shown.contains(&pi.config()) && pi.config() == laptop.config(), "{said}");
     assert!(site.adopt(1).contains("already"));
-    site.undo(1);
+    let repair = site.break_unit(0, "keepalived", "false");
+    laptop.fails(UNDO, "reverted: Latido");
+    site.until_in_charge("latido", 1);
+    // As after a reinstallation, the standby has no record.
+    laptop.does(&format!("{repair}; latido maintenance on; rm /var/lib/latido/adopted"));
+    laptop.succeeds(&format!("{UNDO} ana@pi"));
+    site.until_in_charge("keepalived", 1);
 
     pi.until("the service", || site.service(1).ends_with("running\n"));
     site.adopt(1);
@@ -41,7 +47,7 @@ fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
     // Nothing of the adoption keeps a node from serving alone.
     site.unplugged.store(true, std::sync::atomic::Ordering::SeqCst);
     site.lan.set_cables(LAPTOP, false);
-    pi.does("rm /run/broken; systemctl restart latido");
+    pi.does("rm /run/broken; systemctl enable keepalived; systemctl restart latido");
     pi.until("a takeover", || pi.has(ADDRESS));
 }
 
@@ -59,6 +65,15 @@ fn each_node_keeps_its_own_address() {
     // keepalived's own preemption briefly has two owners.
     site.unplugged.store(true, std::sync::atomic::Ordering::SeqCst);
     site.undo(0);
+
+    // If only one node gets as far as Latido, that one gives way, whatever it knew before.
+    let [laptop, pi] = &site.nodes;
+    pi.until("its address", || pi.has("192.168.0.21") && !laptop.has("192.168.0.21"));
+    site.unplugged.store(true, std::sync::atomic::Ordering::SeqCst);
+    site.break_unit(1, "latido", "sleep 5; false");
+    laptop.fails(ADOPT, "reverted: keepalived");
+    site.until_in_charge("keepalived", 0);
+    laptop.does("grep -r contested /var/lib/latido");
 }
 
 const ROUTER: &str = "use_vmac\n vmac_xmit_base

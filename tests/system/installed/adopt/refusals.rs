@@ -10,12 +10,6 @@ fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
         CHECK.to_owned() + &instance(node, 20, [150, 100][node], "track_script {\n x\n }")
     });
     let [laptop, pi] = &site.nodes;
-    let break_unit = |node: usize, unit: &str| {
-        let path = format!("/run/systemd/system/{unit}.service.d/broken.conf");
-        site.nodes[node].write(&path, "[Service]\nExecStartPre=/bin/false\n");
-        site.nodes[node].does("systemctl daemon-reload");
-        format!("rm {path}; systemctl daemon-reload")
-    };
     site.until_in_charge("keepalived", 0);
     site.unnoticed(0, || {
         laptop.fails(&format!("{UNDO} ana@pi"), "nothing to undo");
@@ -26,7 +20,7 @@ fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
         laptop.fails(ADOPT, "laptop: problem: track:x fails");
         laptop.does("rm /run/broken");
         for node in [1, 0] {
-            let repair = break_unit(node, "latido");
+            let repair = site.break_unit(node, "latido", "false");
             laptop.fails(ADOPT, "reverted: keepalived is in charge");
             site.until_in_charge("keepalived", 0);
             site.nodes[node].does(&repair);
@@ -48,7 +42,7 @@ fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
         }
     });
     for node in [0, 1] {
-        let repair = break_unit(node, "keepalived");
+        let repair = site.break_unit(node, "keepalived", "false");
         laptop.fails(UNDO, "reverted: Latido is in charge");
         site.until_in_charge("latido", 0);
         site.nodes[node].does(&repair);

@@ -141,6 +141,14 @@ impl OldSite {
         self.unplugged.store(false, Ordering::SeqCst);
     }
 
+    /// Runs `script` before each start of a unit. Returns the command that ends that.
+    pub(super) fn break_unit(&self, node: usize, unit: &str, script: &str) -> String {
+        let path = format!("/run/systemd/system/{unit}.service.d/broken.conf");
+        self.nodes[node].write(&path, &format!("[Service]\nExecStartPre=/bin/sh -c '{script}'\n"));
+        self.nodes[node].does("systemctl daemon-reload");
+        format!("rm {path}; systemctl daemon-reload")
+    }
+
     /// What the service on a node has been told, and its process.
     pub(super) fn service(&self, node: usize) -> String {
         self.nodes[node].run("cat /run/app.log /run/app.pid; /etc/init.d/app status").text
