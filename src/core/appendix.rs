@@ -21,6 +21,7 @@ pub(super) enum Mark {
     /// Drained servers, and what else load balancers share: `balance.rs`.
     Balance = 0xda,
     /// The results of tracked checks; only in snapshots.
+    #[cfg(feature = "_record")]
     Tracking = 0xdb,
 }
 
