@@ -216,6 +216,7 @@ mod test_settings;
 pub mod time;
 pub mod tracking;
 mod transmit;
+mod vote_key;
 mod voter;
 mod voter_lists;
 mod watchdog;

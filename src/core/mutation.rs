@@ -86,9 +86,16 @@ pub enum Mutation {
     StartsUnchecked,
     /// Rule 15: a group without a successor stays where a required check fails.
     StaysWhereForbidden,
+    /// Rule 18: a witness answers until it learns that it has lost its seat.
+    OutlivesSeat,
+    /// Rule 18: a witness answers as soon as it has taken a seat.
+    SkipsSeatWait,
 }
 
 impl Mutation {
+    /// Those that concern seats.
+    pub const OF_SEATS: [Mutation; 2] = [Mutation::OutlivesSeat, Mutation::SkipsSeatWait];
+
     /// Those that concern tracked checks.
     pub const OF_TRACKING: [Mutation; 2] =
         [Mutation::StartsUnchecked, Mutation::StaysWhereForbidden];

@@ -25,7 +25,7 @@
 //!
 //! `rekey::tests` plays all of this at random and collects every nonce.
 use super::outline::Tail;
-use super::wire::{BODY_MAX, Body, FRAME_MIN, FrameBuf, HEADER_LEN, Header, SEAL_LEN};
+use super::wire::{BODY_MAX, Body, FRAME_MIN, FrameBuf, HEADER_LEN, Header, NameHash, SEAL_LEN};
 use super::witness::power::SwitchRequest;
 use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{KeyInit, Tag, XChaCha20Poly1305, XNonce};
@@ -77,7 +77,21 @@ impl Keys {
         self.sealing
     }
 
-    fn cipher(&self, number: u8) -> Option<&XChaCha20Poly1305> {
+    /// The key with which `witness` can only vote in the cluster `tag`, derived from key `number`.
+    ///
+    /// It is 32 bytes of that key's XChaCha20 stream, under a nonce that no frame has: theirs end
+    /// in zeros. It reveals neither that key nor any other that is derived from it.
+    pub fn vote_key(&self, number: u8, tag: u32, witness: NameHash) -> Option<[u8; 32]> {
+        let mut nonce = *b"tag-namelatido vote key1";
+        let names = tag.to_le_bytes().into_iter().chain(witness.0.to_le_bytes());
+        nonce.iter_mut().zip(names).for_each(|(byte, part)| *byte = part);
+        let mut key = [0; 32];
+        let cipher = self.cipher(number)?;
+        cipher.encrypt_inout_detached(&nonce.into(), &[], key.as_mut_slice().into()).ok()?;
+        Some(key)
+    }
+
+    pub(super) fn cipher(&self, number: u8) -> Option<&XChaCha20Poly1305> {
         self.accepted.iter().find(|key| key.0 == number).map(|key| &key.1)
     }
 

@@ -190,16 +190,5 @@ fn grant_part(group: &Group, heard: &[Heard], now: Instant, me: super::id::NodeI
     let Some(grant) = group.binding(now).filter(told) else {
         return GrantPart::None;
     };
-    // `Body::grant` uses the node's first entry.
-    let first = heard.iter().find(|heard| heard.node == grant.node);
-    match first.filter(|heard| heard.incarnation == grant.incarnation) {
-        Some(heard) if grant.sequence > 0 && heard.sequence >= grant.sequence => {
-            GrantPart::Heard { node: grant.node, behind: heard.sequence - grant.sequence }
-        }
-        _ => GrantPart::Other {
-            node: grant.node,
-            incarnation: grant.incarnation,
-            sequence: grant.sequence,
-        },
-    }
+    GrantPart::of(grant.node, grant.incarnation, grant.sequence, heard)
 }

@@ -286,6 +286,25 @@ pub enum GrantPart {
     },
 }
 
+impl GrantPart {
+    /// The shortest form of a grant in a body that has `heard`.
+    pub(super) fn of(
+        node: NodeId,
+        incarnation: Incarnation,
+        sequence: u64,
+        heard: &[Heard],
+    ) -> GrantPart {
+        // `Body::grant` uses the node's first entry.
+        let first = heard.iter().find(|heard| heard.node == node);
+        match first.filter(|heard| heard.incarnation == incarnation) {
+            Some(heard) if sequence > 0 && heard.sequence >= sequence => {
+                GrantPart::Heard { node, behind: heard.sequence - sequence }
+            }
+            _ => GrantPart::Other { node, incarnation, sequence },
+        }
+    }
+}
+
 impl Body {
     /// Writes the body into `out`; the length, or `None` if it does not fit.
     pub fn encode(&self, out: &mut [u8]) -> Option<usize> {

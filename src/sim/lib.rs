@@ -7,7 +7,8 @@
 //! * [`fault`]: what can go wrong, and how it is put right;
 //! * [`network`], [`clock`], [`machine`]: the parts;
 //! * [`swarm`]: each seed draws its own settings and its own mix of faults;
-//! * [`data_swarm`]: the same for a group with files.
+//! * [`data_swarm`]: the same for a group with files;
+//! * [`seats`]: candidates for a witness's seat, and their etcd.
 
 mod checker;
 pub mod clock;
@@ -25,6 +26,7 @@ pub mod network;
 mod power;
 pub mod random;
 mod script;
+pub mod seats;
 mod setup;
 pub mod swarm;
 mod trace;

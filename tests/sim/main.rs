@@ -18,6 +18,7 @@ mod relays;
 mod released;
 mod rules;
 mod scene;
+mod seats;
 mod speed;
 mod starts;
 mod steady;

@@ -22,7 +22,11 @@ fn variable(name: &str) -> Option<u64> {
 }
 
 fn all() -> impl Iterator<Item = Mutation> {
-    Mutation::ALL.into_iter().chain(Mutation::OF_FILES).chain(Mutation::OF_TRACKING)
+    Mutation::ALL
+        .into_iter()
+        .chain(Mutation::OF_FILES)
+        .chain(Mutation::OF_TRACKING)
+        .chain(Mutation::OF_SEATS)
 }
 
 /// The swarm in which a mistake matters.
@@ -38,6 +42,9 @@ fn play(mutation: Mutation) -> Play {
         Mutation::StartsBesideWhatIsHeard => heard_to_be_there,
         _ if Mutation::OF_FILES.contains(&mutation) => data_swarm::run,
         _ if Mutation::OF_TRACKING.contains(&mutation) => crate::tracking::play,
+        _ if Mutation::OF_SEATS.contains(&mutation) => {
+            |seed| latido_sim::seats::run(seed).map(|_| swarm::Summary::default())
+        }
         _ => harsh::run,
     }
 }

@@ -40,34 +40,33 @@
 //! **It speaks when it is spoken to.** Every frame that counts is answered at once, on all links;
 //! those that prove nothing only twenty times a second, so nobody can make it shout. Otherwise it
 //! speaks on its own only when a vote that somebody waits for becomes free.
+mod answer;
 mod body;
 pub mod health;
 mod identity;
 pub mod power;
+pub mod seat;
 mod table;
+mod view;
+
+pub use view::WitnessedNode;
 
 use super::id::{Incarnation, LinkId, LinkSet, NodeId};
-use super::io::Phase;
 use super::limits::FRAME_MAX;
 use super::seal;
 use super::time::Instant;
-use super::wire::{
-    BODY_MAX, FrameBuf, GrantPart, GroupFlags, GroupPart, HEADER_LEN, Header, Heard, NameHash,
-    NodeFlags,
-};
-use body::{Reader, Writer};
+use super::wire::{FrameBuf, Header, NameHash};
+use body::Reader;
 use chacha20poly1305::XChaCha20Poly1305;
 use health::Health;
 use heapless::{Deque, Vec};
-use power::{RELAYS, Relays, SwitchAnswer, SwitchRequest};
-use table::{Address, Due, FrameContext, FrameVerdict, Table, Voter, WitnessGroup};
+use power::{RELAYS, Relays, SwitchRequest};
+use table::{FrameContext, FrameVerdict, Table};
 
 /// Keys that one cluster may accept at once, as far as a witness goes.
 pub const KEYS_MAX: usize = 8;
 /// Events that were not told yet.
 const NOTES_MAX: usize = 8;
-/// Unproven incarnations that one frame answers.
-const UNPROVEN_MAX: usize = 2;
 
 type Ciphers = Vec<(u8, XChaCha20Poly1305), KEYS_MAX>;
 
@@ -373,12 +372,24 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
     /// The next thing to do, or `None`: wait for the next input.
     #[must_use]
     pub fn poll(&mut self, frame: &mut FrameBuf) -> Option<WitnessOutput> {
+        self.poll_addressed(frame, |_| None)
+    }
+
+    /// As [`poll`](Self::poll), for a caller that can send a frame to a single node. `alone` gets
+    /// the node for which a frame is built. If only that node will receive it, it returns the
+    /// number of frames sent to the node, from which the node computes the loss rate.
+    #[must_use]
+    pub fn poll_addressed(
+        &mut self,
+        frame: &mut FrameBuf,
+        mut alone: impl FnMut(Incarnation) -> Option<u16>,
+    ) -> Option<WitnessOutput> {
         if core::mem::take(&mut self.cloned) {
             return Some(WitnessOutput::Restart);
         }
         for place in 0..self.tables.len() {
             // Each answer, sent or not, ends what it is due to: the loop does too.
-            while let Some(answer) = self.answer(place, frame) {
+            while let Some(answer) = self.answer(place, frame, &mut alone) {
                 if let Some(transmit) = answer {
                     return Some(transmit);
                 }
@@ -487,137 +498,6 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         };
         *count += 1;
     }
-
-    /// The next frame that is due to nodes of one cluster; `Some(None)`: it cannot be sent.
-    fn answer(&mut self, place: usize, frame: &mut FrameBuf) -> Option<Option<WitnessOutput>> {
-        let table = self.tables.get_mut(place)?;
-        let (to, unproven) = table.next(self.now)?;
-        if unproven {
-            table.spaced = Some(self.now);
-        }
-        // Several frames in one microsecond: all but the first run a little ahead of the clock.
-        let sequence = self.now.micros().max(self.sent + 1);
-        let header = Header {
-            key: to.key,
-            tag: table.tag,
-            node: to.me,
-            incarnation: self.incarnation,
-            sequence,
-        };
-        table.sent = table.sent.wrapping_add(1);
-        let board = self.healthy.then_some((&self.health, &self.relays));
-        let body = frame.get_mut(HEADER_LEN..)?.get_mut(..BODY_MAX)?;
-        let blind = self.now < table.blind_until(self.started);
-        let len = table.write(&to, self.now, blind, board, body);
-        let cipher = table.ciphers.iter().find(|known| known.0 == to.key);
-        let sealed = len.zip(cipher).and_then(|(len, known)| {
-            seal::close(&known.1, &header, len, frame).and_then(|len| u16::try_from(len).ok())
-        });
-        self.sent = sequence;
-        let links = self.links_up;
-        let sent = sealed.filter(|_| !links.is_empty());
-        self.counters.sent += u64::from(sent.is_some());
-        Some(sent.map(|len| WitnessOutput::Transmit { links, len }))
-    }
-}
-
-impl Table {
-    /// Writes a frame's body for those with this address, who are answered by it.
-    fn write(
-        &mut self,
-        to: &Address,
-        now: Instant,
-        blind: bool,
-        board: Option<(&Health, &Relays)>,
-        out: &mut [u8],
-    ) -> Option<usize> {
-        let mut unproven = Vec::<Heard, UNPROVEN_MAX>::new();
-        let kept = self.kept();
-        self.candidates.retain(|known| now.since(known.at) <= kept);
-        for known in &mut self.candidates {
-            if known.due && known.address == *to && !unproven.is_full() {
-                known.due = false;
-                let age = now.since(known.at).micros();
-                let heard = heard(known.node, known.incarnation, known.sequence, age);
-                // Cannot fail: there is room.
-                let _ = unproven.push(heard);
-            }
-        }
-        for voter in &mut self.voters {
-            if voter.address == *to {
-                voter.due = Due::Nothing;
-            }
-        }
-        let listed = self.voters.iter().filter(|voter| voter.address.voters == to.voters);
-        let mut writer = Writer::new(out);
-        writer.put(&self.sent)?;
-        writer.put(&NodeFlags::default().with_witness(true).with_ready(true))?;
-        writer.put(&NameHash(0))?;
-        writer.put(&NameHash(to.voters))?;
-        writer.put(&None::<Incarnation>)?;
-        writer.put(&0u8)?;
-        writer.put(&0u32)?;
-        writer.count(0)?;
-        writer.count(listed.clone().count() + unproven.len())?;
-        for voter in listed {
-            let age = now.since(voter.heard_at).micros();
-            writer.put(&heard(voter.node, voter.incarnation, voter.sequence, age))?;
-        }
-        for heard in &unproven {
-            writer.put(heard)?;
-        }
-        writer.count(self.groups.len())?;
-        for group in &self.groups {
-            let (name, term) = (group.name, group.term);
-            let (phase, flags) = (Phase::Stopped, GroupFlags::default().with_blind(blind));
-            writer.put(&GroupPart { name, phase, flags, term, ..GroupPart::default() })?;
-        }
-        writer.count(self.groups.len())?;
-        for group in &self.groups {
-            writer.put(&self.grant_part(group, to.voters, now))?;
-        }
-        if let Some((health, relays)) = board {
-            // Where there is no room left, the votes are what matters.
-            let _ = writer.put(health).and_then(|()| self.answers(to, relays, &mut writer));
-        }
-        Some(writer.len())
-    }
-
-    /// Writes what came of the requests of those with this address.
-    fn answers(&self, to: &Address, relays: &Relays, writer: &mut Writer<'_>) -> Option<()> {
-        for (incarnation, answer) in relays.answers() {
-            let asked = |voter: &Voter| voter.incarnation == incarnation && voter.address == *to;
-            if self.voters.iter().any(asked) {
-                writer.put::<SwitchAnswer>(&answer)?;
-            }
-        }
-        Some(())
-    }
-
-    fn grant_part(&self, group: &WitnessGroup, voters: u32, now: Instant) -> GrantPart {
-        let Some(grant) = group.binding(now) else { return GrantPart::None };
-        let mut listed = self.voters.iter().filter(|voter| voter.address.voters == voters);
-        let Some(voter) = listed.find(|voter| voter.node == grant.node) else {
-            // Its number means somebody else to those who have this list, or it is long silent.
-            return GrantPart::None;
-        };
-        match voter.sequence.checked_sub(grant.sequence) {
-            Some(behind) if voter.incarnation == grant.incarnation => {
-                GrantPart::Heard { node: grant.node, behind }
-            }
-            _ => GrantPart::Other {
-                node: grant.node,
-                incarnation: grant.incarnation,
-                sequence: grant.sequence,
-            },
-        }
-    }
-}
-
-/// An entry of [`Body::heard`](super::wire::Body::heard). No links: ours have other numbers than
-/// the node's; what we hear at all is said of the link that carries our frame.
-fn heard(node: NodeId, incarnation: Incarnation, sequence: u64, age: u64) -> Heard {
-    Heard { node, incarnation, sequence, age, links: LinkSet::EMPTY }
 }
 
 #[cfg(test)]

@@ -496,22 +496,22 @@ impl Table {
         self.spaced.map_or(Instant::default(), |last| last + SPACING)
     }
 
-    /// Whom to answer now.
-    pub(super) fn next(&self, now: Instant) -> Option<(Address, bool)> {
+    /// Whom to answer now, and whether its frame proved nothing.
+    pub(super) fn next(&self, now: Instant) -> Option<(Address, Incarnation, bool)> {
         let urgent = self.voters.iter().find(|voter| voter.due == Due::Now);
         if let Some(voter) = urgent {
-            return Some((voter.address, false));
+            return Some((voter.address, voter.incarnation, false));
         }
         if now < self.answers_at() {
             return None;
         }
         let late = self.voters.iter().find(|voter| voter.due == Due::Later);
-        let late = late.map(|voter| voter.address);
+        let late = late.map(|voter| (voter.address, voter.incarnation, true));
         let unproven = || {
             let due = self.candidates.iter().filter(|known| known.due);
-            due.min_by_key(|known| known.at).map(|known| known.address)
+            due.min_by_key(|known| known.at).map(|known| (known.address, known.incarnation, true))
         };
-        Some((late.or_else(unproven)?, true))
+        late.or_else(unproven)
     }
 
     /// Whether a frame of a witness is of another one of our name: nodes call it as they call us.

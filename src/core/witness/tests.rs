@@ -15,6 +15,7 @@ use proptest::prelude::*;
 use std::vec::Vec;
 
 mod power;
+mod vote_key;
 
 const MS: u64 = 1_000;
 const SECOND: u64 = 1_000_000;
@@ -86,6 +87,8 @@ struct Scene {
     from_witness: Vec<(u64, Vec<u8>)>,
     from_nodes: Vec<(u64, usize, Vec<u8>)>,
     born: u64,
+    /// The witness has a vote-only key.
+    vote_only: bool,
     /// What the witness has answered about the nodes' power.
     outcomes: Vec<super::power::SwitchOutcome>,
 }
@@ -107,6 +110,7 @@ impl Scene {
             from_witness: Vec::new(),
             from_nodes: Vec::new(),
             born: 1000,
+            vote_only: false,
             outcomes: Vec::new(),
         };
         scene.power_on(0);
@@ -196,7 +200,8 @@ impl Scene {
 
     fn send(&mut self, from: usize, bytes: &[u8]) {
         for to in (0..3).filter(|to| *to != from && !self.cut[from][*to]) {
-            self.under_way.push((self.now + MS, to, bytes.to_vec()));
+            let bytes = self.translate(from, to, bytes);
+            self.under_way.extend(bytes.map(|bytes| (self.now + MS, to, bytes)));
         }
     }
 

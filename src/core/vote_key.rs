@@ -1,0 +1,106 @@
+//! Vote-only keys: the translation of frames on a link that leads to one witness.
+//!
+//! Such a witness has a key derived from the cluster's ([`Keys::vote_key`]). Frames are
+//! re-encrypted between the link and the state machine, and reduced to what a vote needs. The state
+//! machine and the flight recorder therefore see ordinary frames, and the witness needs no special
+//! code.
+//!
+//! [`Keys::vote_key`]: super::seal::Keys::vote_key
+use super::cluster::Cluster;
+use super::config::Config;
+use super::id::{LinkSet, NodeId, Term};
+use super::io::Phase;
+use super::limits::FRAME_MAX;
+use super::seal;
+use super::wire::{
+    Body, FrameBuf, GrantPart, GroupFlags, GroupPart, HEADER_LEN, Header, Heard, NodeFlags,
+};
+use chacha20poly1305::XChaCha20Poly1305;
+
+/// Higher terms from a witness are ignored, so that it cannot exhaust them (rule 12).
+const TERM_MAX: u32 = u32::MAX / 2;
+
+impl Cluster {
+    /// Re-encrypts one of this node's frames with the vote key of `witness`, without the extensions
+    /// after its body.
+    pub fn seal_for_witness<'a>(
+        &self,
+        witness: NodeId,
+        frame: &[u8],
+        out: &'a mut FrameBuf,
+    ) -> Option<&'a [u8]> {
+        let header = Header::decode(frame).ok()?;
+        let text = self.config.keys.open(&header, frame, out).ok()?;
+        let len = text.len() - Body::default().read(text).ok()?.len();
+        let len = seal::close(&self.vote_cipher(witness, header.key)?, &header, len, out)?;
+        out.get(..len)
+    }
+
+    /// Turns the first `len` bytes of `frame`, received on the link to `witness`, into the bytes of
+    /// an [`Input::Frame`](super::io::Input::Frame). Returns their length, or `None` to discard
+    /// them. Anything that the vote key does not decrypt stays as it is.
+    ///
+    /// The result must not leave this process: the witness chose its nonce.
+    pub fn admit_from_witness(
+        &self,
+        witness: NodeId,
+        frame: &mut FrameBuf,
+        len: usize,
+    ) -> Option<usize> {
+        let (bytes, mut clear) = (frame.get(..len)?, [0; FRAME_MAX]);
+        let Ok(header) = Header::decode(bytes) else { return Some(len) };
+        let cipher = self.vote_cipher(witness, header.key);
+        let text = cipher.and_then(|cipher| seal::open(&cipher, &header, bytes, &mut clear).ok());
+        let Some(text) = text else { return Some(len) };
+        let mut body = Body::default();
+        body.read(text).ok()?;
+        let expected = (witness, self.config.tag, self.config.voters_digest);
+        if (header.node, header.tag, body.voters) != expected {
+            return None;
+        }
+        body.align(self.config.names());
+        let len = self.votes_of(&body)?.encode(frame.get_mut(HEADER_LEN..)?)?;
+        seal::close(self.config.keys.cipher(header.key)?, &header, len, frame)
+    }
+
+    fn vote_cipher(&self, witness: NodeId, number: u8) -> Option<XChaCha20Poly1305> {
+        let mut names = self.config.witnesses.iter().enumerate();
+        let (_, name) = names.find(|(place, _)| Config::witness(*place) == Some(witness))?;
+        Some(seal::cipher(&self.config.keys.vote_key(number, self.config.tag, *name)?))
+    }
+
+    /// A new body with only the votes, terms and echoes of `body`. `None` if it refers to a frame
+    /// that we have not sent: that would restart this node, or extend its lease.
+    fn votes_of(&self, body: &Body) -> Option<Body> {
+        let own = self.own.incarnation;
+        let unsent = |incarnation, sequence| incarnation == own && sequence > self.outbox.sent;
+        let flags = NodeFlags::default().with_witness(true).with_ready(true);
+        let mut votes = Body { count: body.count, flags, voters: body.voters, ..Body::default() };
+        for heard in &body.heard {
+            if unsent(heard.incarnation, heard.sequence) {
+                return None;
+            }
+            if heard.node == self.config.me && heard.incarnation != own {
+                // The report of a namesake could restart this node too, so it only gets an answer.
+                votes.flags = flags.with_asks(true);
+            } else {
+                votes.heard.push(Heard { links: LinkSet::EMPTY, ..*heard }).ok()?;
+            }
+        }
+        for (id, part) in self.config.group_ids().zip(&body.groups) {
+            let flags = GroupFlags::default().with_blind(part.flags.blind());
+            let term = if part.term.count <= TERM_MAX { part.term } else { Term::NONE };
+            let (name, phase) = (part.name, Phase::Stopped);
+            votes.groups.push(GroupPart { name, phase, flags, term, ..GroupPart::NONE }).ok()?;
+            let grant = match body.grant(id) {
+                Some((_, incarnation, sequence)) if unsent(incarnation, sequence) => return None,
+                None => GrantPart::None,
+                Some((node, incarnation, sequence)) => {
+                    GrantPart::of(node, incarnation, sequence, &votes.heard)
+                }
+            };
+            votes.grants.push(grant).ok()?;
+        }
+        Some(votes)
+    }
+}

@@ -1,0 +1,179 @@
+//! The frames with which a witness answers nodes.
+use super::body::Writer;
+use super::health::Health;
+use super::power::{Relays, SwitchAnswer};
+use super::table::{Address, Due, Table, Voter, WitnessGroup};
+use super::{Witness, WitnessOutput};
+use crate::id::{Incarnation, LinkSet, NodeId};
+use crate::io::Phase;
+use crate::seal;
+use crate::time::Instant;
+use crate::wire::{
+    BODY_MAX, FrameBuf, GrantPart, GroupFlags, GroupPart, HEADER_LEN, Header, Heard, NameHash,
+    NodeFlags,
+};
+use heapless::Vec;
+
+/// Unproven incarnations that one frame answers.
+const UNPROVEN_MAX: usize = 2;
+
+/// The nodes that one frame answers.
+struct Recipients {
+    address: Address,
+    /// `None`: all with that address.
+    only: Option<Incarnation>,
+    /// The number of frames sent to them.
+    count: u16,
+}
+
+impl Recipients {
+    fn include(&self, address: Address, incarnation: Incarnation) -> bool {
+        self.address == address && self.only.is_none_or(|only| only == incarnation)
+    }
+}
+
+impl<const CLUSTERS: usize> Witness<CLUSTERS> {
+    /// The next frame that is due to nodes of one cluster; `Some(None)`: it cannot be sent.
+    pub(super) fn answer(
+        &mut self,
+        place: usize,
+        frame: &mut FrameBuf,
+        alone: impl FnOnce(Incarnation) -> Option<u16>,
+    ) -> Option<Option<WitnessOutput>> {
+        let table = self.tables.get_mut(place)?;
+        let (to, node, unproven) = table.next(self.now)?;
+        if unproven {
+            table.spaced = Some(self.now);
+        }
+        // Several frames in one microsecond: all but the first run a little ahead of the clock.
+        let sequence = self.now.micros().max(self.sent + 1);
+        let header = Header {
+            key: to.key,
+            tag: table.tag,
+            node: to.me,
+            incarnation: self.incarnation,
+            sequence,
+        };
+        table.sent = table.sent.wrapping_add(1);
+        let recipients = match alone(node) {
+            Some(count) => Recipients { address: to, only: Some(node), count },
+            None => Recipients { address: to, only: None, count: table.sent },
+        };
+        let board = self.healthy.then_some((&self.health, &self.relays));
+        let body = frame.get_mut(HEADER_LEN..)?.get_mut(..BODY_MAX)?;
+        let blind = self.now < table.blind_until(self.started);
+        let len = table.write(&recipients, self.now, blind, board, body);
+        let cipher = table.ciphers.iter().find(|known| known.0 == to.key);
+        let sealed = len.zip(cipher).and_then(|(len, known)| {
+            seal::close(&known.1, &header, len, frame).and_then(|len| u16::try_from(len).ok())
+        });
+        self.sent = sequence;
+        let links = self.links_up;
+        let sent = sealed.filter(|_| !links.is_empty());
+        self.counters.sent += u64::from(sent.is_some());
+        Some(sent.map(|len| WitnessOutput::Transmit { links, len }))
+    }
+}
+
+impl Table {
+    /// Writes a frame's body, which answers `recipients`.
+    fn write(
+        &mut self,
+        recipients: &Recipients,
+        now: Instant,
+        blind: bool,
+        board: Option<(&Health, &Relays)>,
+        out: &mut [u8],
+    ) -> Option<usize> {
+        let to = &recipients.address;
+        let mut unproven = Vec::<Heard, UNPROVEN_MAX>::new();
+        let kept = self.kept();
+        self.candidates.retain(|known| now.since(known.at) <= kept);
+        for known in &mut self.candidates {
+            if known.due
+                && recipients.include(known.address, known.incarnation)
+                && !unproven.is_full()
+            {
+                known.due = false;
+                let age = now.since(known.at).micros();
+                let heard = heard(known.node, known.incarnation, known.sequence, age);
+                // Cannot fail: there is room.
+                let _ = unproven.push(heard);
+            }
+        }
+        for voter in &mut self.voters {
+            if recipients.include(voter.address, voter.incarnation) {
+                voter.due = Due::Nothing;
+            }
+        }
+        let listed = self.voters.iter().filter(|voter| voter.address.voters == to.voters);
+        let mut writer = Writer::new(out);
+        writer.put(&recipients.count)?;
+        writer.put(&NodeFlags::default().with_witness(true).with_ready(true))?;
+        writer.put(&NameHash(0))?;
+        writer.put(&NameHash(to.voters))?;
+        writer.put(&None::<Incarnation>)?;
+        writer.put(&0u8)?;
+        writer.put(&0u32)?;
+        writer.count(0)?;
+        writer.count(listed.clone().count() + unproven.len())?;
+        for voter in listed {
+            let age = now.since(voter.heard_at).micros();
+            writer.put(&heard(voter.node, voter.incarnation, voter.sequence, age))?;
+        }
+        for heard in &unproven {
+            writer.put(heard)?;
+        }
+        writer.count(self.groups.len())?;
+        for group in &self.groups {
+            let (name, term) = (group.name, group.term);
+            let (phase, flags) = (Phase::Stopped, GroupFlags::default().with_blind(blind));
+            writer.put(&GroupPart { name, phase, flags, term, ..GroupPart::default() })?;
+        }
+        writer.count(self.groups.len())?;
+        for group in &self.groups {
+            writer.put(&self.grant_part(group, to.voters, now))?;
+        }
+        if let Some((health, relays)) = board {
+            // Where there is no room left, the votes are what matters.
+            let _ = writer.put(health).and_then(|()| self.answers(to, relays, &mut writer));
+        }
+        Some(writer.len())
+    }
+
+    /// Writes what came of the requests of those with this address.
+    fn answers(&self, to: &Address, relays: &Relays, writer: &mut Writer<'_>) -> Option<()> {
+        for (incarnation, answer) in relays.answers() {
+            let asked = |voter: &Voter| voter.incarnation == incarnation && voter.address == *to;
+            if self.voters.iter().any(asked) {
+                writer.put::<SwitchAnswer>(&answer)?;
+            }
+        }
+        Some(())
+    }
+
+    fn grant_part(&self, group: &WitnessGroup, voters: u32, now: Instant) -> GrantPart {
+        let Some(grant) = group.binding(now) else { return GrantPart::None };
+        let mut listed = self.voters.iter().filter(|voter| voter.address.voters == voters);
+        let Some(voter) = listed.find(|voter| voter.node == grant.node) else {
+            // Its number means somebody else to those who have this list, or it is long silent.
+            return GrantPart::None;
+        };
+        match voter.sequence.checked_sub(grant.sequence) {
+            Some(behind) if voter.incarnation == grant.incarnation => {
+                GrantPart::Heard { node: grant.node, behind }
+            }
+            _ => GrantPart::Other {
+                node: grant.node,
+                incarnation: grant.incarnation,
+                sequence: grant.sequence,
+            },
+        }
+    }
+}
+
+/// An entry of [`Body::heard`](crate::wire::Body::heard). No links: ours have other numbers than
+/// the node's; what we hear at all is said of the link that carries our frame.
+fn heard(node: NodeId, incarnation: Incarnation, sequence: u64, age: u64) -> Heard {
+    Heard { node, incarnation, sequence, age, links: LinkSet::EMPTY }
+}

@@ -1,0 +1,212 @@
+//! The seat protocol (rule 18): the election of one witness among several candidates.
+//!
+//! A seat is one key in a store with compare-and-swap, such as etcd. A [`Seat`] decides what to
+//! send to the store, and issues [`SeatPermit`]s. A [`SeatGate`] checks them before each answer to
+//! a node. The two may run in different processes of one machine.
+use crate::id::Incarnation;
+use crate::mutation::{Mutation, on};
+use crate::time::{Duration, Instant};
+use serde::{Deserialize, Serialize};
+
+/// T: a seat whose value has not changed for this long may be taken. It is not configurable,
+/// because all candidates must agree on it.
+pub const SEAT_TIME: Duration = Duration::from_millis(15_000);
+/// How long to wait for one reply. Three attempts fit between a due renewal and the expiry.
+pub const REQUEST_TIMEOUT: Duration = Duration::from_millis(3_000);
+const VALID: Duration = SEAT_TIME.ratio(98, 100);
+const SILENT: Duration = SEAT_TIME.ratio(102, 100);
+const RENEW: Duration = SEAT_TIME.ratio(1, 3);
+const POLL: Duration = Duration::from_millis(1_000);
+const RETRY: Duration = Duration::from_millis(250);
+
+/// The value of a seat's key. No value is written twice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SeatValue {
+    /// The writer.
+    pub holder: Incarnation,
+    /// The number of its write.
+    pub counter: u64,
+}
+
+/// A request to the store.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SeatRequest {
+    /// Read the value.
+    Read,
+    /// Write `new` if the value is `old`; otherwise read it.
+    Swap {
+        /// `None`: the key does not exist.
+        old: Option<SeatValue>,
+        /// The value to write.
+        new: SeatValue,
+    },
+}
+
+/// The result of a [`SeatRequest`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SeatReply {
+    /// The new value was written.
+    Swapped,
+    /// Nothing was written, and this is the value.
+    Found(Option<SeatValue>),
+    /// An error or a timeout. A write may have happened, or may still happen.
+    Unknown,
+}
+
+/// The permission to answer nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SeatPermit {
+    /// The value with which the seat was taken. Renewals keep it.
+    pub tenure: SeatValue,
+    /// The expiry, in µs of this machine's clock.
+    pub until_micros: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum SeatPhase {
+    /// The value is unknown.
+    Unread,
+    /// The seat may be taken at `free_at` if it still has this value.
+    Watching {
+        value: Option<SeatValue>,
+        free_at: Instant,
+    },
+    Holding(Tenure),
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Tenure {
+    first: SeatValue,
+    last: SeatValue,
+    /// When the last successful write was sent.
+    renewed: Instant,
+    /// Every predecessor is silent by then.
+    silent_until: Instant,
+}
+
+impl Tenure {
+    fn until(&self) -> Instant {
+        if on(Mutation::OutlivesSeat) { Instant::NEVER } else { self.renewed + VALID }
+    }
+}
+
+/// One candidate for a seat. Call [`request`](Self::request) at [`due`](Self::due), then
+/// [`reply`](Self::reply), and repeat.
+#[derive(Clone, Copy, Debug)]
+pub struct Seat {
+    /// The last value that was sent.
+    written: SeatValue,
+    sent: Instant,
+    due: Instant,
+    phase: SeatPhase,
+}
+
+impl Seat {
+    /// A candidate. `incarnation` must be drawn at random for each.
+    pub fn new(incarnation: Incarnation, now: Instant) -> Seat {
+        let written = SeatValue { holder: incarnation, counter: 0 };
+        Seat { written, sent: now, due: now, phase: SeatPhase::Unread }
+    }
+
+    /// When the next request is due.
+    pub fn due(&self) -> Instant {
+        self.due
+    }
+
+    /// The next request. `now` must be read before it is sent.
+    pub fn request(&mut self, now: Instant) -> SeatRequest {
+        self.expire(now);
+        self.sent = now;
+        let old = match self.phase {
+            SeatPhase::Holding(tenure) => Some(tenure.last),
+            SeatPhase::Watching { value, free_at } if now >= free_at => value,
+            SeatPhase::Watching { .. } | SeatPhase::Unread => return SeatRequest::Read,
+        };
+        self.written.counter += 1;
+        SeatRequest::Swap { old, new: self.written }
+    }
+
+    /// Takes the result of the last request. `now` must be read after it has arrived.
+    pub fn reply(&mut self, now: Instant, reply: SeatReply) {
+        self.expire(now);
+        let ours = |value: SeatValue| value.holder == self.written.holder;
+        match (reply, &mut self.phase) {
+            (SeatReply::Swapped, _) => self.hold(now),
+            (SeatReply::Unknown, SeatPhase::Holding(_)) => self.due = now + RETRY,
+            (SeatReply::Unknown, _) => self.due = now + POLL,
+            // A renewal whose reply was lost. It extends nothing; the next one does.
+            (SeatReply::Found(Some(found)), SeatPhase::Holding(tenure))
+                if ours(found) && found.counter > tenure.last.counter =>
+            {
+                tenure.last = found;
+                self.due = now;
+            }
+            (SeatReply::Found(found), SeatPhase::Watching { value, .. }) if found == *value => {
+                self.due = now + POLL;
+            }
+            (SeatReply::Found(value), _) => {
+                // This wait only protects a living holder. Safety does not depend on it.
+                let free_at = if value.is_none_or(ours) { now } else { now + SEAT_TIME };
+                self.phase = SeatPhase::Watching { value, free_at };
+                self.due = free_at.min(now + POLL);
+            }
+        }
+    }
+
+    /// Whether this candidate has taken the seat, even if it may not vote yet.
+    pub fn is_held(&self) -> bool {
+        matches!(self.phase, SeatPhase::Holding(_))
+    }
+
+    /// The current permission. It needs a renewal that was sent after the silent time, which shows
+    /// that no restore has given the seat back to the predecessor meanwhile.
+    pub fn permit(&self) -> Option<SeatPermit> {
+        let SeatPhase::Holding(tenure) = self.phase else { return None };
+        let waited = tenure.renewed >= tenure.silent_until || on(Mutation::SkipsSeatWait);
+        waited.then_some(SeatPermit { tenure: tenure.first, until_micros: tenure.until().micros() })
+    }
+
+    fn hold(&mut self, now: Instant) {
+        let (last, renewed) = (self.written, self.sent);
+        let tenure = match self.phase {
+            SeatPhase::Holding(tenure) => Tenure { last, renewed, ..tenure },
+            SeatPhase::Watching { .. } | SeatPhase::Unread => {
+                Tenure { first: last, last, renewed, silent_until: now + SILENT }
+            }
+        };
+        self.phase = SeatPhase::Holding(tenure);
+        self.due = renewed + RENEW;
+        if renewed < tenure.silent_until {
+            self.due = self.due.min(tenure.silent_until);
+        }
+    }
+
+    fn expire(&mut self, now: Instant) {
+        if matches!(self.phase, SeatPhase::Holding(tenure) if now >= tenure.until()) {
+            self.phase = SeatPhase::Unread;
+        }
+    }
+}
+
+/// The witness's end of a seat. It starts closed.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SeatGate {
+    open: Option<(SeatPermit, Instant)>,
+}
+
+impl SeatGate {
+    /// Takes the latest result of [`Seat::permit`], however late.
+    pub fn update(&mut self, now: Instant, permit: Option<SeatPermit>) {
+        let same = self.open.map(|(old, _)| old.tenure) == permit.map(|new| new.tenure);
+        let since = self.open_since(now).filter(|_| same).unwrap_or(now);
+        self.open = permit.map(|permit| (permit, since));
+    }
+
+    /// Since when the witness may answer without interruption; `None`: it must be silent. Another
+    /// candidate may have voted before that time, so an older [`Witness`](super::Witness) must be
+    /// replaced by a new one.
+    pub fn open_since(&self, now: Instant) -> Option<Instant> {
+        let (permit, since) = self.open?;
+        (now.micros() < permit.until_micros).then_some(since)
+    }
+}
