@@ -7,9 +7,11 @@ use crate::{Client, ClientError};
 use latido_platform::launcher::{self, ProgramList};
 use latido_platform::role::{self, CompanionRole};
 use rustix::process::{Signal, set_parent_process_death_signal};
+use std::convert::Infallible;
 use std::ffi::CStr;
 use std::io::{self, Write};
 use std::os::fd::AsFd;
+use std::os::unix::net::UnixStream;
 
 /// What happens to a companion when its engine exits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,6 +96,26 @@ pub fn main<S>(
     let CompanionExit::Failed(why) = exit else { return 0 };
     let _ = writeln!(io::stdout(), "{why}");
     1
+}
+
+/// Runs this process as the companion `name` of a witness, without privileges. `work` gets the
+/// connection to the witness, and returns only with an error. Returns the exit code.
+pub fn of_witness(name: &CStr, work: impl FnOnce(UnixStream) -> io::Result<Infallible>) -> u8 {
+    let privileges = |(): &()| Privileges::Role(CompanionRole::Web, None);
+    main(
+        name,
+        AfterEngine::Killed,
+        |_| Ok(()),
+        privileges,
+        |client, ()| {
+            let witness = client.into_stream();
+            if witness.peer_addr().is_err() {
+                return CompanionExit::Failed(BY_HAND.to_owned());
+            }
+            let Err(error) = work(witness);
+            CompanionExit::Failed(error.to_string())
+        },
+    )
 }
 
 fn run<S>(

@@ -36,6 +36,7 @@ pub mod states;
 pub mod watchdog;
 pub mod watched;
 pub mod web;
+pub mod witness;
 pub mod witness_board;
 
 pub use address_conflicts::RivalReport;

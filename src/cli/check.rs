@@ -479,7 +479,8 @@ fn rule_cost(rule: Rule) -> &'static str {
 
 fn describe_link(config: &NodeConfig, link: &Link) -> String {
     let cable = if link.direct { "; direct cable" } else { "" };
-    format!("{}{cable}", describe_medium(config, link))
+    let key = link.witness.as_ref().map(|name| format!("; vote-only key of {name}"));
+    format!("{}{cable}{}", describe_medium(config, link), key.unwrap_or_default())
 }
 
 fn describe_medium(config: &NodeConfig, link: &Link) -> String {

@@ -1,4 +1,6 @@
 //! `latido key`: key rotation in a running cluster, without losing a heartbeat.
+mod witness;
+
 use super::command::CommandError;
 use super::keygen;
 use super::reload::{WAIT, read_again};
@@ -24,12 +26,12 @@ To rotate the key, finish each step on all nodes before starting the next:
   latido key retire 1     on every node: stop accepting the old key
 
 The key file (set in [keys], or authkeys) is replaced atomically, keeping its comments. The running
-daemon loads it without a restart. Only `add --show` prints a secret.
+daemon loads it without a restart. Only `add --show` and `witness` print secrets.
 
 Exit codes: 0 success, 1 refused or failed (nothing changed), 2 usage error,
 3 no daemon is running";
 
-/// Rotate or list the cluster's keys.
+/// Rotate or list the cluster's keys, or derive a witness's key.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER)]
 pub(super) struct KeyArgs {
@@ -75,6 +77,7 @@ enum KeyCommand {
         #[command(flatten)]
         place: KeySourceArgs,
     },
+    Witness(witness::VoteKeyArgs),
     /// List the key numbers and the nodes that use and accept each, without secrets.
     List {
         /// Print JSON.
@@ -118,6 +121,7 @@ pub(super) fn run(args: &KeyArgs) -> ExitCode {
         }
         KeyCommand::Use { number, apart, place } => change_to(*number, apart, place),
         KeyCommand::Retire { number, apart, place } => retire(*number, apart, place),
+        KeyCommand::Witness(args) => witness::export(args),
         KeyCommand::List { json, place } => list(*json, place),
     };
     let (text, code) = match done {
@@ -232,6 +236,7 @@ fn add(
 ) -> Result<String, CommandError> {
     let target = KeyTarget::open(place)?;
     let others = others(&target);
+    let for_witnesses = witness::update_advice(&target, &|_| true);
     let line = match made.from {
         Some(from) => target.file.news(&read(from)?).map_err(CommandError::Failed)?,
         None => {
@@ -271,6 +276,7 @@ fn add(
              there\n"
         )),
     }
+    text.push_str(&for_witnesses);
     text.push_str(&format!("Then run on every node: latido key use {number}\n"));
     if show {
         text.push_str(&format!("{line}\n"));
@@ -293,10 +299,11 @@ fn read(from: &Path) -> Result<String, CommandError> {
     read.map(|_| text).map_err(say)
 }
 
-/// The other voters' names, joined for a message.
+/// The other nodes' names, joined for a message.
 fn others(target: &KeyTarget) -> String {
     let Some((_, report)) = &target.client else { return "every other node".to_owned() };
-    voters(report).collect::<Vec<_>>().join(" and ")
+    let nodes = report.nodes.iter().filter(|node| !node.me);
+    nodes.map(|node| node.name.as_str()).collect::<Vec<_>>().join(" and ")
 }
 
 fn voters(report: &Report) -> impl Iterator<Item = String> {
@@ -319,19 +326,21 @@ fn change_to(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<Stri
     if !target.file.numbers().contains(&number) {
         target.file.choose(number).map_err(CommandError::Failed)?;
     }
-    let before = target.file.active();
+    let (before, file) = (target.file.active(), target.file.path().display().to_string());
     let others = others(&target);
     if let Some((client, report)) = target.daemon(apart.offline)? {
         let opened =
             client.who_accepts(number)?.ok_or_else(|| CommandError::Failed(ENDLESS.to_owned()))?;
         let lacks = awaited(voters(report).filter(|name| !opened.contains(name)), apart);
         if !lacks.is_empty() {
-            let names = lacks.join(" and ");
+            let nodes = report.nodes.iter().filter(|node| lacks.contains(&node.name));
+            let copy = |name| format!("Copy {file} to {name} and run `latido reload` there\n");
+            let mut advice: String = nodes.map(|node| copy(&node.name)).collect();
+            advice += &witness::update_advice(&target, &|name| lacks.contains(name));
             return Err(CommandError::Failed(format!(
-                "refused: {names} did not accept key {number} and would be locked out. First \
-                 copy {} there and run `latido reload`, or, for a node that stays off, pass \
-                 --without {}",
-                target.file.path().display(),
+                "refused: {} did not accept key {number} and would be locked out.\n{advice}For a \
+                 machine that stays off, pass --without {}",
+                lacks.join(" and "),
                 lacks.join(" --without ")
             )));
         }

@@ -1,7 +1,12 @@
 //! `latido witness`: a third vote on any Linux machine.
 mod provision;
+mod status;
 
+use super::DaemonArgs;
+use latido_api::witness::{RELOAD, SOCKET, WitnessReloaded, request};
 use latido_config::{Medium, WitnessConfig};
+use std::io;
+use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -28,6 +33,7 @@ A witness on a microcontroller (docs/witness-board.md):
 
 The configuration file has the same settings: `name`, `[[cluster]]` with `name` and `keys`, and
 `[[link]]` as in latido.toml (including multicast and unicast). docs/witness.md has an example.
+docs/fleet.md describes a witness for many sites, with metrics and failover through etcd.
 
 Exit codes: 0 stopped by SIGTERM or SIGINT, 1 failed (the output says why), 2 usage error";
 
@@ -36,7 +42,7 @@ Exit codes: 0 stopped by SIGTERM or SIGINT, 1 failed (the output says why), 2 us
 #[command(after_help = AFTER, args_conflicts_with_subcommands = true)]
 pub(super) struct WitnessArgs {
     #[command(subcommand)]
-    board: Option<BoardCommand>,
+    command: Option<WitnessCommand>,
     /// Configuration file with the name, clusters and links; command-line options add to it.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -55,11 +61,25 @@ pub(super) struct WitnessArgs {
     /// Also log which node gets the vote; use twice to log everything.
     #[arg(long, short, action = clap::ArgAction::Count)]
     verbose: u8,
+    #[command(flatten)]
+    place: DaemonArgs,
 }
 
-/// Commands for microcontroller witnesses.
 #[derive(clap::Subcommand, Debug)]
-enum BoardCommand {
+enum WitnessCommand {
+    Status(status::WitnessStatusArgs),
+    /// Load added, changed and removed key files, without disturbing the other clusters.
+    #[command(after_help = "Exit codes: 0 success, 1 something was refused, 3 no witness is \
+        running, 4 it cannot be queried")]
+    Reload(DaemonArgs),
+    /// The companion that serves the metrics.
+    #[cfg(feature = "desk")]
+    #[command(hide = true)]
+    Metrics,
+    /// The companion that holds the seat.
+    #[cfg(feature = "etcd")]
+    #[command(hide = true)]
+    Etcd,
     Provision(provision::ProvisionArgs),
     Identify(provision::IdentifyArgs),
 }
@@ -102,24 +122,72 @@ fn serial(text: &str) -> Result<Medium, String> {
 }
 
 pub(super) fn run(args: &WitnessArgs) -> ExitCode {
-    match &args.board {
-        Some(BoardCommand::Provision(args)) => return provision::run(args),
-        Some(BoardCommand::Identify(args)) => return provision::identify(args),
-        None => {}
+    match &args.command {
+        Some(WitnessCommand::Status(args)) => {
+            with_witness(&args.place, &|it| status::run(args, it))
+        }
+        Some(WitnessCommand::Reload(place)) => with_witness(place, &reload),
+        #[cfg(feature = "desk")]
+        Some(WitnessCommand::Metrics) => latido_web::witness::serve_metrics().into(),
+        #[cfg(feature = "etcd")]
+        Some(WitnessCommand::Etcd) => latido_web::witness::hold_seat().into(),
+        Some(WitnessCommand::Provision(args)) => provision::run(args),
+        Some(WitnessCommand::Identify(args)) => provision::identify(args),
+        None => serve(args),
     }
+}
+
+/// Runs a command that talks to the running witness, and returns whether it succeeded.
+fn with_witness(place: &DaemonArgs, run: &dyn Fn(&UnixStream) -> io::Result<bool>) -> ExitCode {
+    let path = place.runtime_dir.join(SOCKET);
+    let error = match UnixStream::connect(&path).and_then(|witness| run(&witness)) {
+        Ok(done) => return ExitCode::from(if done { super::DONE } else { super::FAILED }),
+        Err(error) => error,
+    };
+    let (code, what) = match error.kind() {
+        io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused => {
+            (super::NOT_RUNNING, "no witness is running: start it, or pass its --runtime-dir")
+        }
+        io::ErrorKind::PermissionDenied => (super::UNKNOWN, "run this as root"),
+        _ => (super::UNKNOWN, "the witness does not respond: see its log"),
+    };
+    super::complain(format_args!("{what} ({}: {error})", path.display()));
+    ExitCode::from(code)
+}
+
+fn reload(witness: &UnixStream) -> io::Result<bool> {
+    let WitnessReloaded { summary, errors } = request(witness, RELOAD)?;
+    errors.iter().for_each(|error| super::complain(status::printable(error)));
+    Ok(super::show(&(status::printable(&summary) + "\n")) && errors.is_empty())
+}
+
+/// The error for a table that this build of the program lacks.
+pub(super) fn unsupported(config: &WitnessConfig) -> Option<String> {
+    let (table, feature) = if config.etcd.is_some() && !cfg!(feature = "etcd") {
+        ("[etcd]", "etcd")
+    } else if !config.metrics.is_empty() && !cfg!(feature = "desk") {
+        ("[metrics]", "desk")
+    } else {
+        return None;
+    };
+    Some(format!("{table} needs the cargo feature `{feature}`: install the full program"))
+}
+
+fn serve(args: &WitnessArgs) -> ExitCode {
     let media: Vec<Medium> = args.udp.iter().chain(&args.serial).cloned().collect();
-    let name = args.name.as_deref();
-    let (config, diagnostics) =
-        WitnessConfig::load(args.config.as_deref(), name, &args.cluster, &media);
+    let (file, name, clusters) = (args.config.clone(), args.name.clone(), args.cluster.clone());
+    let load = move || WitnessConfig::load(file.as_deref(), name.as_deref(), &clusters, &media);
+    let (config, diagnostics) = load();
     latido_config::print_all(&diagnostics);
-    let config = match config {
+    let config = match config.and_then(|config| unsupported(&config).map_or(Ok(config), Err)) {
         Ok(config) => config,
         Err(error) => {
             super::complain(error);
             return ExitCode::from(super::run::refused());
         }
     };
-    match latido_engine::witness::run(&config, args.verbose) {
+    let runtime_dir = Some(args.place.runtime_dir.clone());
+    match latido_engine::witness::serve(config, Box::new(load), runtime_dir, args.verbose) {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
             super::complain(error);

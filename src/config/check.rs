@@ -4,6 +4,7 @@ mod order;
 mod pins;
 mod serial;
 mod virtual_macs;
+mod witness_links;
 
 use super::compare::rule_name;
 use super::diagnostic::{At, Diagnostics, Located};
@@ -310,6 +311,7 @@ fn check_links(raw: &Raw, report: &mut Diagnostics) -> Vec<Link> {
     let mut links = name_links(media.iter().map(|link| &link.value));
     for (link, written) in links.iter_mut().zip(media) {
         link.direct = raw.direct.contains(&written.at);
+        link.witness = witness_links::witness_of(written.at, raw, report);
         if link.direct {
             direct::check(link, written.at, raw, report);
         }

@@ -61,7 +61,18 @@ pub(super) fn text(
     syntax: Syntax,
     cure: &str,
 ) -> Option<(usize, String)> {
-    match read(path) {
+    text_up_to(report, path, FILE_MAX, syntax, cure)
+}
+
+/// The same for a file of at most `largest` bytes.
+pub(super) fn text_up_to(
+    report: &mut Diagnostics,
+    path: &Path,
+    largest: u64,
+    syntax: Syntax,
+    cure: &str,
+) -> Option<(usize, String)> {
+    match read_up_to(path, largest) {
         Ok(content) => {
             let text = String::from_utf8_lossy(&content.bytes).into_owned();
             let file = report.file(path, &text);

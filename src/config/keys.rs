@@ -75,8 +75,12 @@ pub(super) fn unauthenticated() -> ClusterKeys {
 
 /// The text of a key file that holds `keys`; `read` reads it.
 pub fn key_file(keys: &ClusterKeys) -> String {
-    let mut text = String::from("# Latido keys: keep secret, the same file on every node.\n");
-    text.push_str(&format!("use {}\n", keys.active));
+    format!("# Latido keys: keep secret, the same file on every node.\n{}", key_lines(keys))
+}
+
+/// The same without its comment.
+pub(super) fn key_lines(keys: &ClusterKeys) -> String {
+    let mut text = format!("use {}\n", keys.active);
     for (id, key) in &keys.keys {
         let hex: String = key.iter().map(|byte| format!("{byte:02x}")).collect();
         text.push_str(&format!("{id} {hex}\n"));
@@ -93,6 +97,15 @@ pub(super) fn wipe(secret: &mut [u8]) {
 
 /// Reads a key file.
 pub(super) fn read(report: &mut Diagnostics, path: &Path) -> Option<ClusterKeys> {
+    read_except(report, path, &mut |_| false)
+}
+
+/// Reads a key file, without the lines that `takes` accepts.
+pub(super) fn read_except(
+    report: &mut Diagnostics,
+    path: &Path,
+    takes: &mut dyn FnMut(&str) -> bool,
+) -> Option<ClusterKeys> {
     let content = match files::read(path) {
         Ok(content) => content,
         Err(message) => {
@@ -111,7 +124,12 @@ pub(super) fn read(report: &mut Diagnostics, path: &Path) -> Option<ClusterKeys>
     let text = String::from_utf8_lossy(&content.bytes);
     let file = report.file(path, &blank_out(&text));
     files::say_converted(report, file, &content);
-    let text = files::plain(report, file, &text, Syntax::Words);
+    let mut rest = String::new();
+    for line in text.split_inclusive('\n') {
+        // Blanked out, so that the other lines keep their places.
+        rest += &if takes(line) { " ".repeat(line.len() - 1) + "\n" } else { line.to_owned() };
+    }
+    let text = files::plain(report, file, &rest, Syntax::Words);
     if content.mode & 0o077 != 0 {
         let message = format!("{} (mode {:04o})", files::NOT_PRIVATE, content.mode);
         report.error(At::file(file), message, format!("chmod 600 {}", path.display()));
@@ -132,6 +150,11 @@ fn parse(report: &mut Diagnostics, file: usize, text: &str) -> Option<ClusterKey
         let words: Vec<&str> = content.split_ascii_whitespace().collect();
         match words[..] {
             [] => {}
+            ["witness", _] => {
+                let message = "this is the vote-only key of a witness, which a node cannot use";
+                report.error(At::file(file), message, "copy the key file from another node");
+                return None;
+            }
             ["use", number] => match (number.parse(), active) {
                 (_, Some((_, first))) => {
                     let line = report.line(first);

@@ -121,7 +121,10 @@ pub use web::{
     InlinedFile, Login, Mail, Metrics, Mqtt, Notify, NotifyMethod, PAGE_PORT, Page, Security, Tls,
     WebConfig, Webhook,
 };
-pub use witness::{CLUSTERS_MAX, ServedCluster, WitnessConfig};
+pub use witness::{
+    CLUSTERS_MAX, ClusterLabels, EtcdConfig, RefusedCluster, ServedCluster, WitnessConfig,
+    vote_key_file,
+};
 pub use write::toml_string;
 
 /// The core's quorum rule and its policy for a group that cannot be stopped.
@@ -263,12 +266,14 @@ pub struct Link {
     pub medium: Medium,
     /// A direct cable without a switch: loss of carrier means that the peer or the cable failed.
     pub direct: bool,
+    /// The witness to which alone this link leads. Its frames use that witness's vote-only key.
+    pub witness: Option<String>,
 }
 
 impl Link {
     /// A link with default settings.
     pub fn new(name: impl Into<String>, medium: Medium) -> Self {
-        Link { name: name.into(), medium, direct: false }
+        Link { name: name.into(), medium, direct: false, witness: None }
     }
 }
 

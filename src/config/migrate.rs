@@ -92,7 +92,10 @@ pub fn link_table(link: &Link) -> String {
             entry("serial", device).put("baud", baud).and(line_fields(line))
         }
     };
-    medium.changed("direct", link.direct, false).under("[[link]]")
+    medium
+        .changed("direct", link.direct, false)
+        .optional("witness", link.witness.as_ref())
+        .under("[[link]]")
 }
 
 /// The non-default settings of a serial line.

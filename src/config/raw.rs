@@ -45,6 +45,8 @@ pub(super) struct Raw {
     pub(super) links: Vec<Located<Medium>>,
     /// The places of those that are a cable from machine to machine.
     pub(super) direct: Vec<At>,
+    /// The source locations of the links that lead to one witness, each with its name.
+    pub(super) to_witnesses: Vec<(At, Located<String>)>,
     /// There are more that could not be read, which has been reported.
     pub(super) links_unread: bool,
     pub(super) groups: Vec<RawGroup>,

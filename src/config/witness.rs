@@ -1,15 +1,21 @@
-//! The configuration of `latido witness`: a name, the keys of its clusters, its links, and nothing
-//! else.
+//! The configuration of `latido witness`.
+mod directory;
+mod key_file;
+
+pub use key_file::{ClusterLabels, vote_key_file};
+
 use super::check::name_links;
-use super::diagnostic::{Diagnostic, Diagnostics, Severity};
+use super::diagnostic::{At, Diagnostic, Diagnostics, Severity};
 use super::latido::witness::read;
-use super::{ClusterKeys, Link, Medium, keys, tag_of, values};
+use super::{ClusterKeys, InlinedFile, Link, Login, Medium, tag_of, values};
 use latido_core::limits::LINKS_MAX;
-use latido_core::witness::KEYS_MAX;
+use latido_platform::sort::SharedSort;
+use serde::{Deserialize, Serialize};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 /// Maximum number of clusters per witness.
-pub const CLUSTERS_MAX: usize = 16;
+pub const CLUSTERS_MAX: usize = 10_000;
 
 /// A witness.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,6 +26,16 @@ pub struct WitnessConfig {
     pub clusters: Vec<ServedCluster>,
     /// Its links.
     pub links: Vec<Link>,
+    /// UDP addresses on which it answers each node at the source address of its frames.
+    pub listen: Vec<SocketAddr>,
+    /// A directory with a file `NAME.keys` for each further cluster.
+    pub cluster_dir: Option<PathBuf>,
+    /// The clusters in that directory whose files cannot be used.
+    pub refused: Vec<RefusedCluster>,
+    /// TCP addresses on which it serves `/metrics`.
+    pub metrics: Vec<SocketAddr>,
+    /// The seat that it must hold to vote.
+    pub etcd: Option<EtcdConfig>,
 }
 
 /// A cluster that a witness serves.
@@ -31,12 +47,46 @@ pub struct ServedCluster {
     pub file: PathBuf,
     /// Its keys.
     pub keys: ClusterKeys,
+    /// The names in its key file.
+    pub labels: ClusterLabels,
+}
+
+/// A cluster whose key file cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RefusedCluster {
+    /// The cluster's name.
+    pub cluster: String,
+    /// The first error.
+    pub why: Diagnostic,
+}
+
+/// `[etcd]`, with the contents of its files.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EtcdConfig {
+    /// The seat's name, in lower case.
+    pub seat: String,
+    /// The members' client URLs, without a path.
+    pub endpoints: Vec<String>,
+    /// A user of etcd.
+    pub login: Option<Login>,
+    /// An additional certificate authority.
+    pub ca: Option<InlinedFile>,
+    /// A client certificate and its key.
+    pub identity: Option<(InlinedFile, InlinedFile)>,
+}
+
+impl ServedCluster {
+    /// Whether both have one of their keys in common.
+    pub fn shares_a_key(&self, other: &ServedCluster) -> bool {
+        self.keys.keys.iter().any(|key| other.keys.keys.contains(key))
+    }
 }
 
 impl WitnessConfig {
     /// Reads the file, if any, adds the command-line options, and validates the result.
     ///
-    /// Returns the configuration and the diagnostics for the files.
+    /// Returns the configuration and the diagnostics for the files. An error in a file of
+    /// `cluster_dir` affects only its cluster, and is returned in [`refused`](Self::refused).
     ///
     /// # Errors
     /// One line that describes the inconsistency and its fix. If the files have errors, it
@@ -66,7 +116,24 @@ impl WitnessConfig {
         {
             found.insert(0, Diagnostic::whole(Severity::Error, file, &what, &cure));
         }
+        found.extend(config.refused.iter().map(|refused| refused.why.clone()));
         ((!found.iter().any(Diagnostic::is_error)).then_some(config), found)
+    }
+
+    /// The clusters' names, or their number if there are many.
+    pub fn cluster_summary(&self) -> String {
+        let names: Vec<&str> = self.clusters.iter().map(|served| &*served.cluster).collect();
+        match names.len() {
+            1..=16 => names.join(", "),
+            count => format!("{count} clusters"),
+        }
+    }
+
+    /// The links' names and the `listen` addresses.
+    pub fn link_summary(&self) -> String {
+        let mut names: Vec<String> = self.links.iter().map(|link| link.name.clone()).collect();
+        names.extend(self.listen.iter().map(|address| format!("UDP {address}")));
+        names.join(", ")
     }
 
     fn read(
@@ -75,19 +142,57 @@ impl WitnessConfig {
         (clusters, media): (&[(String, PathBuf)], &[Medium]),
         report: &mut Diagnostics,
     ) -> WitnessConfig {
-        let (written, mut wards, mut links) =
-            file.and_then(|file| read(file, report)).unwrap_or_default();
-        wards.extend_from_slice(clusters);
-        links.extend_from_slice(media);
-        let name = name.map(str::to_owned).or(written).unwrap_or_default();
-        let clusters = wards
-            .into_iter()
-            .filter_map(|(cluster, file)| {
-                Some(ServedCluster { keys: keys::read(report, &file)?, cluster, file })
-            })
-            .collect();
-        let name = name.to_ascii_lowercase();
-        WitnessConfig { name, clusters, links: name_links(links.iter()) }
+        let mut raw = file.and_then(|file| read(file, report)).unwrap_or_default();
+        raw.clusters.extend_from_slice(clusters);
+        raw.links.extend_from_slice(media);
+        let mut config = WitnessConfig {
+            name: name.map(str::to_owned).or(raw.name).unwrap_or_default().to_ascii_lowercase(),
+            links: name_links(raw.links.iter()),
+            listen: raw.listen,
+            metrics: raw.metrics,
+            etcd: raw.etcd,
+            cluster_dir: raw.cluster_dir,
+            ..WitnessConfig::default()
+        };
+        let dir = config.cluster_dir.as_deref();
+        let files = dir.map(|dir| directory::list(dir, report)).unwrap_or_default();
+        if raw.clusters.len() + files.len() > CLUSTERS_MAX {
+            let at = At::file(report.file(dir.or(file).unwrap_or(Path::new("--cluster")), ""));
+            let message = format!("more than {CLUSTERS_MAX} clusters, the limit of one witness");
+            report.error(at, message, "move some to a second witness (docs/fleet.md)");
+            return config;
+        }
+        for (cluster, file) in raw.clusters {
+            config.clusters.extend(key_file::read(&config.name, cluster, file, report));
+        }
+        directory::add(&mut config, files);
+        config
+    }
+
+    /// The clusters whose frames cannot be distinguished from those of an earlier one, as indices
+    /// in descending order, each with a message and a fix. Keys distinguish colliding tags.
+    fn ambiguous(&self) -> Vec<(usize, String, &'static str)> {
+        let tags = self.clusters.iter().map(|served| tag_of(&served.cluster));
+        let mut tags: Vec<(u32, usize)> = tags.zip(0..).collect();
+        tags.shared_sort();
+        let mut found = Vec::new();
+        for same in tags.chunk_by(|one, other| one.0 == other.0) {
+            for (place, (_, index)) in same.iter().enumerate() {
+                let later = &self.clusters[*index];
+                let mut earlier = same[..place].iter().map(|(_, index)| &self.clusters[*index]);
+                let twin = earlier.find(|it| it.cluster == later.cluster || it.shares_a_key(later));
+                let Some(twin) = twin else { continue };
+                let (one, other) = (&twin.cluster, &later.cluster);
+                let cure = match one == other {
+                    true => "list each once, with a unique name",
+                    false => "their names have the same hash: give one a new name or its own key",
+                };
+                let what = format!("clusters {one} and {other} are indistinguishable");
+                found.push((*index, what, cure));
+            }
+        }
+        found.shared_sort_by(|one, other| other.0.cmp(&one.0));
+        found
     }
 
     /// Checks consistency. The error is a message and a fix.
@@ -102,32 +207,19 @@ impl WitnessConfig {
         if let Err(cure) = values::node_name(&self.name) {
             return refuse(&format!("`{}` is not a valid witness name", self.name), &cure);
         }
-        if self.clusters.is_empty() {
+        if self.clusters.is_empty() && self.cluster_dir.is_none() {
             return refuse(
                 "no cluster",
                 "add --cluster NAME=KEYFILE with the name under [cluster] in the nodes' \
                  latido.toml and a copy of their key file",
             );
         }
-        if self.clusters.len() > CLUSTERS_MAX {
-            return refuse(&format!("more than {CLUSTERS_MAX} clusters"), "start a second witness");
+        if let Some((_, what, cure)) = self.ambiguous().pop() {
+            return refuse(&what, cure);
         }
-        for (index, ward) in self.clusters.iter().enumerate() {
-            let tag = tag_of(&ward.cluster);
-            if let Some(other) =
-                self.clusters[..index].iter().find(|other| tag_of(&other.cluster) == tag)
-            {
-                let (one, other) = (&other.cluster, &ward.cluster);
-                let what = format!("clusters {one} and {other} are indistinguishable");
-                return refuse(&what, "list each once, with a unique name");
-            }
-            if ward.keys.keys.len() > KEYS_MAX {
-                let what = format!("{} has more than {KEYS_MAX} keys", ward.file.display());
-                return refuse(&what, "remove unused keys");
-            }
-        }
-        if self.links.is_empty() {
-            return refuse("no link", "add --udp eth0 or --serial /dev/ttyUSB0");
+        if self.links.is_empty() && self.listen.is_empty() {
+            let cure = "add --udp eth0 or --serial /dev/ttyUSB0, or set `listen` in the file";
+            return refuse("no link", cure);
         }
         if self.links.len() > LINKS_MAX {
             return refuse(&format!("{} links", self.links.len()), &format!("at most {LINKS_MAX}"));
@@ -135,6 +227,14 @@ impl WitnessConfig {
         for (index, link) in self.links.iter().enumerate() {
             if self.links[..index].iter().any(|other| other.medium == link.medium) {
                 return refuse(&format!("link {} appears twice", link.name), "list it once");
+            }
+            if let Medium::Broadcast { port, .. }
+            | Medium::Multicast { port, .. }
+            | Medium::Unicast { port, .. } = link.medium
+                && self.listen.iter().any(|address| address.port() == port)
+            {
+                let what = format!("`listen` and link {} both use UDP port {port}", link.name);
+                return refuse(&what, "give one of them another port");
             }
             if let Medium::Serial { line, .. } = &link.medium
                 && line.bus.is_some()

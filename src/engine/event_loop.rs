@@ -66,6 +66,8 @@ pub(super) struct EngineParts {
     pub(super) dead: Duration,
     pub(super) resources: Resources,
     pub(super) ports: Ports,
+    /// For each link with a vote-only key, its witness.
+    pub(super) link_witnesses: [Option<NodeId>; LINKS_MAX],
     pub(super) reports: Mailbox<JobResult>,
     pub(super) senses: Mailbox<SensorEvent>,
     // Before the threads that put into it: none of them may wait for it when they are to end.

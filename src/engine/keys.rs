@@ -135,7 +135,8 @@ impl KeyChange {
                 ),
                 format!(
                     "first add the same key to the key file there and run `latido reload` there \
-                     (restart a witness); then retry here. If a node is off, give it the key \
+                     (for a witness, see docs/witness.md); \
+                     then retry here. If a node is off, give it the key \
                      before it starts; to continue without it, restore `use {}` in the local \
                      file, then run: latido key use {used} --without {}",
                     self.used,

@@ -91,7 +91,6 @@ impl Startup<'_> {
         started: Instant,
     ) -> Result<(EngineParts, Server), String> {
         let Startup { options, config, me, runtime, teller, .. } = *self;
-        let say = |what: &'static str| move |error: io::Error| format!("{what}: {error}");
         let (reports, report_sender) = mailbox(LETTERS).map_err(say("cannot create a queue"))?;
         let (senses, inputs) = mailbox(LETTERS).map_err(say("cannot create a queue"))?;
         let shared: Arc<[AtomicU64]> = (0..GROUPS_MAX).map(|_| AtomicU64::new(0)).collect();
@@ -112,7 +111,7 @@ impl Startup<'_> {
         (facts.inquests, facts.gaps) = (inquest.board(), stats.board());
         let disks = self.companions(&facts, inputs.clone())?;
         facts.balancer = self.balancer(&resources, inputs)?;
-        let Facts { files, copy, balancer, .. } = facts.clone();
+        let Facts { files, copy, balancer, link_witnesses, .. } = facts.clone();
         let (ring, clerk) = keys::connect().map_err(say("cannot create a queue"))?;
         let control = control((options, config, me), runtime, teller, facts, clerk, running);
         let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;
@@ -127,6 +126,7 @@ impl Startup<'_> {
             dead: latido_config::span(config.timing.dead),
             resources,
             ports,
+            link_witnesses,
             reports,
             senses,
             guards,
@@ -354,6 +354,11 @@ impl Startup<'_> {
             .map(|()| disks)
             .map_err(say)
     }
+}
+
+/// Prefixes an error with the step that failed.
+fn say(what: &'static str) -> impl Fn(io::Error) -> String {
+    move |error| format!("{what}: {error}")
 }
 
 /// Reports each group's health and repeated failures to the core.

@@ -37,6 +37,8 @@ pub struct HeaderFilter {
     count: usize,
     /// A few frames of other clusters too.
     strangers: bool,
+    /// The tag is not tested.
+    any_cluster: bool,
 }
 
 /// Which datagrams a UDP socket is there for; three links on one port must not mix.
@@ -65,12 +67,23 @@ impl HeaderFilter {
     /// Frames of this version of the format and of the clusters with these tags, of which those
     /// beyond [`TAGS_MAX`] are left out.
     pub const fn new(version: u8, tags: &[u32]) -> HeaderFilter {
-        let mut filter = HeaderFilter { version, tags: [0; TAGS_MAX], count: 0, strangers: false };
+        let mut filter = HeaderFilter {
+            version,
+            tags: [0; TAGS_MAX],
+            count: 0,
+            strangers: false,
+            any_cluster: false,
+        };
         while filter.count < tags.len() && filter.count < TAGS_MAX {
             filter.tags[filter.count] = tags[filter.count];
             filter.count += 1;
         }
         filter
+    }
+
+    /// Frames of this version of the format, whatever their cluster.
+    pub const fn any_cluster(version: u8) -> HeaderFilter {
+        HeaderFilter { any_cluster: true, ..HeaderFilter::new(version, &[]) }
     }
 
     /// The same, and now and then a frame of another cluster: a peer whose cluster has another
@@ -123,23 +136,27 @@ impl HeaderFilter {
         code.drop_unless(JEQ, u32::from(u16::from_be_bytes(form.mark)));
         code.load(BYTE, form.frame_at + VERSION_AT);
         code.drop_unless(JEQ, u32::from(self.version));
-        code.load(WORD, form.frame_at + TAG_AT);
-        let tags = self.tags.iter().take(self.count).map(|tag| tag.swap_bytes());
-        code.drop_unless_any(tags, self.strangers);
+        self.test_tag(&mut code, form.frame_at);
         code.finish()
     }
 
-    fn program(&self, cast: Cast) -> Vec<SockFilter> {
+    fn test_tag(&self, code: &mut FilterBuilder, frame_at: u32) {
+        if !self.any_cluster {
+            code.load(WORD, frame_at + TAG_AT);
+            // Loads are big endian, the tag is little endian.
+            let tags = self.tags.iter().take(self.count).map(|tag| tag.swap_bytes());
+            code.drop_unless_any(tags, self.strangers);
+        }
+    }
+
+    pub(super) fn program(&self, cast: Cast) -> Vec<SockFilter> {
         let mut code = FilterBuilder::default();
         code.load_len();
         code.drop_unless(JGE, UDP_HEADER_LEN + FRAME_MIN);
         code.drop_if(JGT, UDP_HEADER_LEN + FRAME_MAX as u32);
         code.load(BYTE, UDP_HEADER_LEN + VERSION_AT);
         code.drop_unless(JEQ, u32::from(self.version));
-        code.load(WORD, UDP_HEADER_LEN + TAG_AT);
-        // Loads are big endian, the tag is little endian.
-        let tags = self.tags.iter().take(self.count).map(|tag| tag.swap_bytes());
-        code.drop_unless_any(tags, self.strangers);
+        self.test_tag(&mut code, UDP_HEADER_LEN);
         code.load(BYTE, AUX_OFF + AUX_PACKET_TYPE);
         match cast {
             // Our own broadcasts, looped back by the stack: waking up for them is for nothing.
@@ -154,24 +171,24 @@ impl HeaderFilter {
 }
 
 // linux/bpf_common.h, linux/filter.h, linux/if_packet.h
-const LD: u16 = 0x00;
-const WORD: u16 = 0x00;
-const HALF: u16 = 0x08;
+pub(super) const LD: u16 = 0x00;
+pub(super) const WORD: u16 = 0x00;
+pub(super) const HALF: u16 = 0x08;
 const BYTE: u16 = 0x10;
-const ABS: u16 = 0x20;
+pub(super) const ABS: u16 = 0x20;
 const LEN: u16 = 0x80;
 const ALU_AND: u16 = 0x54;
-const JEQ: u16 = 0x15;
+pub(super) const JEQ: u16 = 0x15;
 const JGT: u16 = 0x25;
 const JGE: u16 = 0x35;
-const RET: u16 = 0x06;
+pub(super) const RET: u16 = 0x06;
 const AUX_OFF: u32 = -0x1000_i32 as u32;
 const AUX_PACKET_TYPE: u32 = 4;
 const AUX_INTERFACE: u32 = 8;
 const AUX_VLAN_TAG: u32 = 44;
 const AUX_VLAN_PRESENT: u32 = 48;
 const AUX_RANDOM: u32 = 56;
-const NETWORK_OFF: u32 = -0x10_0000_i32 as u32;
+pub(super) const NETWORK_OFF: u32 = -0x10_0000_i32 as u32;
 const PACKET_HOST: u32 = 0;
 const PACKET_BROADCAST: u32 = 1;
 const PACKET_LOOPBACK: u32 = 5;

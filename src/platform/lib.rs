@@ -55,6 +55,7 @@ pub mod tap;
 pub mod terminal;
 pub mod thread;
 pub mod tty;
+pub mod udp_server;
 pub mod uplink_replies;
 pub mod uplink_routes;
 pub mod user;

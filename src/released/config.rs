@@ -1,18 +1,18 @@
 //! The configuration: `latido.toml` or Heartbeat's files, read and checked by [`load`].
 pub use latido_config::{
-    AddressConfig, Announcing, Bus, BusTiming, CLUSTERS_MAX, Check, ClusterKeys, ConfigSource,
-    Copied, Copier, Cost, Ddns, DdnsFamily, DdnsProvider, DeviceKind, DeviceOptions, Diagnostic,
-    Direction, Disagreement, ETHERTYPE, Failback, FenceDevice, Fencing, FileSync, Flow,
-    GroupConfig, HA_DIR, HealthLimits, Hooks, InlinedFile, KEYS_FILE, KeyFile, LATIDO_TOML, Link,
-    LinkMismatch, Loaded, Log, Login, Mac, Mail, Medium, Method, Metrics, Modem, Monitoring, Mount,
-    Mqtt, NodeConfig, Notify, NotifyMethod, Ocf, PAGE_PORT, PORT, Page, Panel, Parameters, Program,
-    Protocol, Question, References, Relay, Resource, ResourceSpec, Route, Rule, RunSpec,
-    SERVICE_TIMEOUT, SYNC_PORT, Security, SelfFence, SerialLine, ServedCluster, Severity,
-    StopFailure, Stray, TIMEOUT, TRIES, Timing, Tls, TsigAlgorithm, UNAUTHENTICATED_ID,
-    UNAUTHENTICATED_KEY, UPLINK_CONDITION, Uplink, WatchdogConfig, WebConfig, Webhook, Wire,
-    WitnessConfig, check_keys, deaf_links, derive, differences, disagreements, format_duration,
-    interface_of, key_file, link_of, load, load_for_another, log_all, migrate, migrate_with_keys,
-    name_hash, parse_duration, plan_of, print_all, read_copier, tag_of,
+    AddressConfig, Announcing, Bus, BusTiming, Check, ClusterKeys, ConfigSource, Copied, Copier,
+    Cost, Ddns, DdnsFamily, DdnsProvider, DeviceKind, DeviceOptions, Diagnostic, Direction,
+    Disagreement, ETHERTYPE, Failback, FenceDevice, Fencing, FileSync, Flow, GroupConfig, HA_DIR,
+    HealthLimits, Hooks, InlinedFile, KEYS_FILE, KeyFile, LATIDO_TOML, Link, LinkMismatch, Loaded,
+    Log, Login, Mac, Mail, Medium, Method, Metrics, Modem, Monitoring, Mount, Mqtt, NodeConfig,
+    Notify, NotifyMethod, Ocf, PAGE_PORT, PORT, Page, Panel, Parameters, Program, Protocol,
+    Question, References, Relay, Resource, ResourceSpec, Route, Rule, RunSpec, SERVICE_TIMEOUT,
+    SYNC_PORT, Security, SelfFence, SerialLine, ServedCluster, Severity, StopFailure, Stray,
+    TIMEOUT, TRIES, Timing, Tls, TsigAlgorithm, UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY,
+    UPLINK_CONDITION, Uplink, WatchdogConfig, WebConfig, Webhook, Wire, WitnessConfig, check_keys,
+    deaf_links, derive, differences, disagreements, format_duration, interface_of, key_file,
+    link_of, load, load_for_another, log_all, migrate, migrate_with_keys, name_hash,
+    parse_duration, plan_of, print_all, read_copier, tag_of,
 };
 
 #[doc(hidden)]
@@ -74,3 +74,6 @@ pub mod monitor {
         Settings = latido_config::monitor::MonSettings;
     }
 }
+
+/// A number of clusters for which a `Witness` fits on the stack. `latido witness` serves more.
+pub const CLUSTERS_MAX: usize = 16;

@@ -18,6 +18,11 @@ pub(super) const CONNECT: Duration = Duration::from_secs(8);
 /// More than this of an answer is not read, in bytes.
 const ANSWER: usize = 64 << 10;
 
+/// A connection, with or without TLS.
+pub(super) trait ByteStream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> ByteStream for T {}
+
 /// Why a server does not do what it is asked for, and what to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum HttpError {
@@ -53,6 +58,8 @@ pub(super) struct HttpCall {
     pub(super) by_ipv6: Option<bool>,
     /// Taken out of the answer: some servers quote the request, and people are shown what they say.
     pub(super) secret: String,
+    /// A client certificate and its key.
+    pub(super) identity: Option<(InlinedFile, InlinedFile)>,
 }
 
 /// What a server has answered.
@@ -115,15 +122,16 @@ async fn ask(
     let request = request(call, &url)?;
     let stream = connect(host, port, call.by_ipv6).await?;
     let mut answer = if url.scheme == "https" {
-        let connector = tokio_rustls::TlsConnector::from(trust::client(ca)?);
+        let connector =
+            tokio_rustls::TlsConnector::from(trust::client(ca, call.identity.as_ref())?);
         let stream =
             connector.connect(trust::server_name(host)?, stream).await.map_err(|error| {
                 trust::refusal(&error)
                     .unwrap_or_else(|| HttpError::Later(msg!(labelled, label = host, text = error)))
             })?;
-        exchange(stream, request, reads).await?
+        exchange(Box::new(stream), request, reads).await?
     } else {
-        exchange(stream, request, reads).await?
+        exchange(Box::new(stream), request, reads).await?
     };
     answer.text = without(&call.secret, &answer.text);
     Ok(answer)
@@ -219,14 +227,11 @@ fn request(call: &HttpCall, url: &UrlParts<'_>) -> Result<Request<Full<Bytes>>, 
     })
 }
 
-async fn exchange<S>(
-    stream: S,
+async fn exchange(
+    stream: Box<dyn ByteStream>,
     request: Request<Full<Bytes>>,
     reads: BodyFilter,
-) -> Result<HttpReply, HttpError>
-where
-    S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-{
+) -> Result<HttpReply, HttpError> {
     let lost = |error: hyper::Error| HttpError::Later(msg!(http_closed, error = error.to_string()));
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(lost)?;
     let connection = tokio::spawn(connection);

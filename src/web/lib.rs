@@ -40,6 +40,7 @@ mod tls;
 mod trust;
 mod view;
 mod watches;
+pub mod witness;
 
 pub use ddns::{ASKED_AGAIN, NameReport, names_told};
 pub use login::hash;

@@ -1,6 +1,7 @@
 //! Metrics in the Prometheus format. docs/metrics.md lists them all.
 mod balance;
 mod services;
+pub(super) mod witness;
 
 use super::state::WebState;
 use latido_api::health::HealthState;

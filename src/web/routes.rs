@@ -77,7 +77,7 @@ pub(super) struct HttpPeer {
     pub(super) secure: bool,
 }
 
-type WebResponse = Response<ResponseBody>;
+pub(super) type WebResponse = Response<ResponseBody>;
 type FormFields = BTreeMap<String, String>;
 
 /// A request that was read.
@@ -434,7 +434,7 @@ fn event(text: &str) -> String {
     format!("event: page\n{lines}\n")
 }
 
-fn plain(status: StatusCode, kind: &str, text: impl Into<Bytes>) -> WebResponse {
+pub(super) fn plain(status: StatusCode, kind: &str, text: impl Into<Bytes>) -> WebResponse {
     let mut answer = Response::new(ResponseBody::Whole(Some(text.into())));
     *answer.status_mut() = status;
     for (name, value) in [

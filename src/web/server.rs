@@ -1,7 +1,10 @@
 //! The HTTP server for browsers, Prometheus and the other nodes' web companions.
-use super::routes::{self, HttpPeer, RouteScope};
+use super::http::ByteStream;
+use super::routes::{self, HttpPeer, RouteScope, WebResponse};
 use super::state::WebState;
 use super::{own_addresses, tls};
+use hyper::Request;
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -13,9 +16,9 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 use tokio::time::{sleep, timeout};
@@ -31,6 +34,8 @@ const AGAIN: Duration = Duration::from_secs(3);
 const HEAD_MAX: usize = 16 << 10;
 /// The first byte of a TLS connection.
 const HANDSHAKE: u8 = 22;
+
+pub(super) type BoxedFuture<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
 /// What the listeners share.
 #[derive(Clone)]
@@ -121,7 +126,7 @@ async fn listen(house: ServerState, address: SocketAddr, scope: RouteScope, only
     }
 }
 
-fn bind(address: SocketAddr, only_v6: bool) -> io::Result<TcpListener> {
+pub(super) fn bind(address: SocketAddr, only_v6: bool) -> io::Result<TcpListener> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
     if address.is_ipv6() {
         socket.set_only_v6(only_v6)?;
@@ -134,6 +139,19 @@ fn bind(address: SocketAddr, only_v6: bool) -> io::Result<TcpListener> {
 }
 
 async fn serve(house: ServerState, listener: TcpListener, scope: RouteScope) {
+    let guests = house.guests.clone();
+    let attend = move |stream, permit, from| -> BoxedFuture<()> {
+        Box::pin(attend(house.clone(), stream, (permit, from), scope))
+    };
+    accept(listener, guests, &attend).await;
+}
+
+/// Accepts connections within the limits of `guests`, and runs `attend` for each.
+pub(super) async fn accept(
+    listener: TcpListener,
+    guests: ConnLimiter,
+    attend: &(dyn Fn(TcpStream, ConnPermit, IpAddr) -> BoxedFuture<()> + Sync),
+) {
     loop {
         match listener.accept().await {
             Ok((stream, from)) => {
@@ -141,8 +159,14 @@ async fn serve(house: ServerState, listener: TcpListener, scope: RouteScope) {
                 let evict = evicted.clone();
                 let evict = Box::new(move || evict.notify_one());
                 // No room: it is closed at once.
-                if let Some(permit) = house.guests.admit(Some(from), Some(evict)) {
-                    tokio::spawn(attend(house.clone(), stream, (permit, from), evicted, scope));
+                if let Some(permit) = guests.admit(Some(from), Some(evict)) {
+                    let work = attend(stream, permit, from);
+                    tokio::spawn(async move {
+                        tokio::select! {
+                            () = work => {}
+                            () = evicted.notified() => {}
+                        }
+                    });
                 }
             }
             // No descriptor is left: some of the guests leave soon.
@@ -155,52 +179,58 @@ async fn attend(
     house: ServerState,
     stream: TcpStream,
     (permit, from): (ConnPermit, IpAddr),
-    evicted: Arc<Notify>,
     scope: RouteScope,
 ) {
-    let work = async {
-        let _ = stream.set_nodelay(true);
-        let mut first = [0];
-        let came = timeout(PATIENCE, stream.peek(&mut first)).await;
-        if !matches!(came, Ok(Ok(1))) {
-            return;
-        }
-        let desk = house.desk;
-        let by_tls = desk.known.desk.page.as_ref().is_some_and(|page| page.tls.is_some());
-        // Without its certificate the page would expose passwords; everything else goes on.
-        let usable = !by_tls || desk.certificate.is_usable();
-        let scope = RouteScope { page: scope.page && usable, ..scope };
-        let port = stream.local_addr().map_or(PAGE_PORT, |own| own.port());
-        let peer = HttpPeer { from, port, scope, secure: false };
-        match desk.certificate.acceptor().filter(|_| scope.health || scope.metrics) {
-            Some(tls) if first[0] == HANDSHAKE => {
-                if let Ok(Ok(stream)) = timeout(PATIENCE, tls.accept(stream)).await {
-                    answer(desk, stream, permit, HttpPeer { secure: true, ..peer }).await;
-                }
+    let _ = stream.set_nodelay(true);
+    let mut first = [0];
+    let came = timeout(PATIENCE, stream.peek(&mut first)).await;
+    if !matches!(came, Ok(Ok(1))) {
+        return;
+    }
+    let desk = house.desk;
+    let by_tls = desk.known.desk.page.as_ref().is_some_and(|page| page.tls.is_some());
+    // Without its certificate the page would expose passwords; everything else goes on.
+    let usable = !by_tls || desk.certificate.is_usable();
+    let scope = RouteScope { page: scope.page && usable, ..scope };
+    let port = stream.local_addr().map_or(PAGE_PORT, |own| own.port());
+    let peer = HttpPeer { from, port, scope, secure: false };
+    match desk.certificate.acceptor().filter(|_| scope.health || scope.metrics) {
+        Some(tls) if first[0] == HANDSHAKE => {
+            if let Ok(Ok(stream)) = timeout(PATIENCE, tls.accept(stream)).await {
+                answer(desk, stream, permit, HttpPeer { secure: true, ..peer }).await;
             }
-            // The other desks seal what they say by themselves.
-            _ if by_tls && scope.page => {
-                answer(desk, stream, permit, HttpPeer { scope: scope.without_tls(), ..peer }).await;
-            }
-            _ => answer(desk, stream, permit, peer).await,
         }
-    };
-    tokio::select! {
-        () = work => {}
-        () = evicted.notified() => {}
+        // The other desks seal what they say by themselves.
+        _ if by_tls && scope.page => {
+            answer(desk, stream, permit, HttpPeer { scope: scope.without_tls(), ..peer }).await;
+        }
+        _ => answer(desk, stream, permit, peer).await,
     }
 }
 
 async fn answer(
     desk: Arc<WebState>,
-    stream: impl AsyncRead + AsyncWrite + Unpin,
+    stream: impl ByteStream + 'static,
     permit: ConnPermit,
     visitor: HttpPeer,
 ) {
+    let route = move |request| -> BoxedFuture<WebResponse> {
+        let desk = desk.clone();
+        Box::pin(async move { routes::answer(&desk, visitor, request).await })
+    };
+    serve_connection(Box::new(stream), permit, &route).await;
+}
+
+/// Answers the requests of one connection. It is not generic, because hyper's code is large.
+pub(super) async fn serve_connection(
+    stream: Box<dyn ByteStream>,
+    permit: ConnPermit,
+    route: &(dyn Fn(Request<Incoming>) -> BoxedFuture<WebResponse> + Sync),
+) {
     let service = service_fn(move |request| {
         permit.mark_busy();
-        let desk = desk.clone();
-        async move { Ok::<_, Infallible>(routes::answer(&desk, visitor, request).await) }
+        let response = route(request);
+        async { Ok::<_, Infallible>(response.await) }
     });
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(PATIENCE).max_buf_size(HEAD_MAX);

@@ -7,19 +7,34 @@ use latido_messages::msg;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme,
 };
 use std::error::Error;
 use std::sync::Arc;
 
-/// Trusts the authorities that this machine trusts, and these.
+/// Trusts the authorities that this machine trusts, and these. `identity` is a client certificate
+/// and its key.
 ///
 /// # Errors
-/// There are none in the file.
-pub(super) fn client(ca: &Option<InlinedFile>) -> Result<Arc<ClientConfig>, HttpError> {
-    Ok(Arc::new(config(roots(ca)?)?))
+/// One of the files cannot be used.
+pub(super) fn client(
+    ca: &Option<InlinedFile>,
+    identity: Option<&(InlinedFile, InlinedFile)>,
+) -> Result<Arc<ClientConfig>, HttpError> {
+    let mut config = config(roots(ca)?)?;
+    if let Some((certificate, key)) = identity {
+        let refuse = |error: &dyn Error| {
+            HttpError::Refused(msg!(labelled, label = key.file, text = error.to_string()))
+        };
+        let chain = CertificateDer::pem_slice_iter(certificate.text.as_bytes()).flatten().collect();
+        let key = PrivateKeyDer::from_pem_slice(key.text.as_bytes()).map_err(|it| refuse(&it))?;
+        let both = CertifiedKey::from_der(chain, key, &provider()).map_err(|it| refuse(&it))?;
+        config.client_auth_cert_resolver = Arc::new(SingleCertAndKey::from(both));
+    }
+    Ok(Arc::new(config))
 }
 
 /// As [`client`], for a library that is given a server's address: the certificate must be for

@@ -9,6 +9,7 @@ mod comparing;
 mod direct;
 mod fencing;
 mod fixtures;
+mod fleet;
 mod hardware;
 mod heartbeat;
 mod keepalived;

@@ -3,7 +3,7 @@
 use super::*;
 
 /// Together they say everything that [`MANUAL`] names.
-const SAMPLES: [&str; 5] = [
+const SAMPLES: [&str; 6] = [
     r#"realtime = 7
 [cluster]
 name = "all"
@@ -107,6 +107,26 @@ serial = "/dev/ttyS0"
 mode = "rs485"
 direction = "rts"
 slot = "9ms"
+[[group]]
+name = "ip"
+resources = [{ address = "10.0.0.20/24" }]
+"#,
+    r#"[cluster]
+name = "shop"
+nodes = ["a", "b"]
+[[witness]]
+name = "dc"
+[quorum]
+rule = "majority"
+[keys]
+file = "keys"
+[[link]]
+ethernet = "eth1"
+[[link]]
+udp = "unicast"
+interface = "eth0"
+peers = ["192.0.2.1"]
+witness = "dc"
 [[group]]
 name = "ip"
 resources = [{ address = "10.0.0.20/24" }]

@@ -1,19 +1,27 @@
 //! `latido check --config witness.toml`: the check of a witness's configuration.
 use super::verdict;
-use latido_config::{Diagnostic, WitnessConfig, colours};
+use latido_config::{Diagnostic, Severity, WitnessConfig, colours};
 use std::path::Path;
 use std::process::ExitCode;
 
 /// Whether a file is a witness's: it has a list of clusters, where a node has one, and no groups.
 pub(super) fn is_one(path: &Path) -> bool {
     let text = std::fs::read_to_string(path).unwrap_or_default();
-    let has = |word: &str| text.lines().any(|line| line.trim_start().starts_with(word));
-    has("[[cluster]]") && !has("[[group]]") && !has("nodes")
+    let has = |word: &str| {
+        text.lines().any(|line| line.trim_start_matches(['\u{feff}', ' ', '\t']).starts_with(word))
+    };
+    (has("[[cluster]]") || has("cluster_dir") || has("[etcd]"))
+        && !has("[[group]]")
+        && !has("nodes")
 }
 
 /// The same outcome as for a node's file.
 pub(super) fn run(path: &Path, json: bool) -> ExitCode {
-    let (config, diagnostics) = WitnessConfig::diagnose(path);
+    let (mut config, mut diagnostics) = WitnessConfig::diagnose(path);
+    if let Some(why) = config.as_ref().and_then(crate::cli::witness::unsupported) {
+        diagnostics.push(Diagnostic::whole(Severity::Error, path, &why, ""));
+        config = None;
+    }
     let text = if json {
         let found: Vec<_> = diagnostics.iter().map(Diagnostic::json).collect();
         let checked = serde_json::json!({
@@ -41,10 +49,13 @@ fn written(path: &Path, config: Option<&WitnessConfig>, found: &[Diagnostic]) ->
     let mut text: String =
         found.iter().map(|found| format!("{}\n\n", found.render(styled))).collect();
     if let Some(config) = config {
-        let clusters: Vec<&str> = config.clusters.iter().map(|ward| &*ward.cluster).collect();
-        let links: Vec<&str> = config.links.iter().map(|link| &*link.name).collect();
-        text += &format!("witness   {}\nclusters  {}\n", config.name, clusters.join(", "));
-        text += &format!("links     {}\n", links.join(", "));
+        let (name, clusters, links) =
+            (&config.name, config.cluster_summary(), config.link_summary());
+        text += &format!("witness   {name}\nclusters  {clusters}\nlinks     {links}\n");
+        text.extend(config.metrics.iter().map(|at| format!("metrics   http://{at}/metrics\n")));
+        if let Some(etcd) = &config.etcd {
+            text += &format!("seat      {} at {}\n", etcd.seat, etcd.endpoints.join(", "));
+        }
     }
     text + &verdict(path, found)
 }

@@ -12,12 +12,15 @@ pub(super) fn cables(drill: &Drill, report: &Report) -> DrillOutcome {
     if !drill.args.hands {
         return DrillOutcome::LeftOut(HANDS.into());
     }
-    if report.links.len() < 2 {
+    // Not the links that lead only to a witness.
+    let peer = report.nodes.iter().find(|node| !node.me);
+    let links = peer.map_or(&[][..], |peer| &peer.links);
+    if links.len() < 2 {
         return DrillOutcome::LeftOut(
             "pulling the only link would cause a network partition".into(),
         );
     }
-    for link in &report.links {
+    for link in links {
         // Pulling a cable may move a group, so restore the initial state each time.
         let tried = drill
             .settled()
@@ -27,7 +30,7 @@ pub(super) fn cables(drill: &Drill, report: &Report) -> DrillOutcome {
             return DrillOutcome::failed(why, "check the cable's label; see docs/link-test.md");
         }
     }
-    let names: Vec<&str> = report.links.iter().map(|link| link.name.as_str()).collect();
+    let names: Vec<&str> = links.iter().map(|link| link.name.as_str()).collect();
     DrillOutcome::Passed(format!("each link went down and recovered: {}", names.join(", ")))
 }
 

@@ -278,10 +278,11 @@ impl<'a> PairPlan<'a> {
     fn add_witness(&mut self, survey: &Survey, key: &FileContents) -> Result<(), String> {
         let (machine, summary) = (self.machines[2].machine, &self.summaries[0]);
         let link = summary.links.iter().find_map(|link| link.udp_table.as_ref());
+        let link = link.filter(|_| !summary.vote_only.contains(&machine.name));
         let Some(link) = link.filter(|_| summary.witnesses.contains(&machine.name)) else {
             return Err(machine.error(
-                "the existing configuration has no witness of this name, or no UDP link. To add a \
-                 witness to a pair, see docs/witness.md",
+                "the existing configuration has no witness of this name, gives it a vote-only key, \
+                 or has no UDP link. To add a witness to a pair, see docs/witness.md",
             ));
         };
         let status = self.machines[self.source.unwrap_or(0)].machine.status()?.unwrap_or_default();

@@ -23,6 +23,10 @@ pub(in crate::cli) struct ConfigSummary {
     /// The name of the draft's node in `nodes`.
     pub(in crate::cli) node: String,
     pub(in crate::cli) witnesses: Vec<String>,
+    /// Those of them that must not get the cluster's key.
+    #[serde(default)]
+    pub(in crate::cli) vote_only: Vec<String>,
+    /// The links between the nodes.
     pub(in crate::cli) links: Vec<LinkEnd>,
     /// The floating addresses, without prefix lengths.
     pub(in crate::cli) addresses: Vec<String>,
@@ -134,12 +138,13 @@ pub(super) fn summarise(draft: &ConfigDraft) -> Result<ConfigSummary, String> {
     let directory = latido_config::directory(Path::new(&draft.path));
     Ok(ConfigSummary {
         node: config.nodes[node].clone(),
-        links: config.links.iter().map(link_end).collect(),
+        links: config.links.iter().filter(|link| link.witness.is_none()).map(link_end).collect(),
         key_file: key_file.map(|file| directory.join(file).display().to_string()),
         synced: config.syncs.iter().map(|sync| sync.group.clone()).collect(),
         cluster: config.cluster.clone(),
         nodes: config.nodes.clone(),
         witnesses: config.witnesses.clone(),
+        vote_only: config.links.iter().filter_map(|link| link.witness.clone()).collect(),
         addresses,
         checks,
         page_url,

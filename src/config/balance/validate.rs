@@ -71,6 +71,7 @@ pub(crate) fn complete(raw: &mut Raw, report: &mut Diagnostics) -> BalanceConfig
 fn sync_interface(raw: &Raw) -> Option<String> {
     let has_ip = |it: &Medium| !matches!(it, Medium::Ethernet { .. } | Medium::Serial { .. });
     let udp = raw.links.iter().filter(|link| has_ip(&link.value));
+    let udp = udp.filter(|link| raw.to_witnesses.iter().all(|(at, _)| *at != link.at));
     let best = udp.min_by_key(|link| !raw.direct.contains(&link.at));
     best.and_then(|link| link.value.interface()).map(str::to_owned).or_else(|| {
         let mut resources = raw.groups.iter().flat_map(|group| &group.resources);

@@ -20,11 +20,11 @@ pub struct LinkMismatch {
 
 /// The links over which nodes with these two configurations cannot communicate.
 pub fn deaf_links(a: &NodeConfig, b: &NodeConfig) -> Vec<LinkMismatch> {
-    let mut theirs: Vec<&Link> = b.links.iter().collect();
+    let mut theirs: Vec<&Link> = b.links.iter().filter(|link| link.witness.is_none()).collect();
     let (mut unheard, mut pairs, mut connected) = (Vec::new(), Vec::new(), false);
     // With witnesses, the single peer that both list may be a witness.
     let lonely = a.witnesses.is_empty() && b.witnesses.is_empty();
-    for ours in &a.links {
+    for ours in a.links.iter().filter(|link| link.witness.is_none()) {
         match take(&mut theirs, |link| ends(&link.medium) == ends(&ours.medium), ours) {
             Some(other) if lonely && one_peer(&ours.medium, &other.medium) => {
                 pairs.push((ours, other));

@@ -101,6 +101,7 @@ pub(super) fn read(
         witnesses: Vec::new(),
         links: hacf.media,
         direct: Vec::new(),
+        to_witnesses: Vec::new(),
         links_unread: hacf.media_unread,
         groups,
         log: hacf.log,

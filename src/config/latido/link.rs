@@ -23,6 +23,8 @@ pub(super) struct Links {
     pub(super) media: Vec<Located<Medium>>,
     /// The source locations of the links that are direct cables.
     pub(super) direct: Vec<At>,
+    /// The source locations of the links that lead to one witness, each with its name.
+    pub(super) to_witnesses: Vec<(At, Located<String>)>,
     /// Heartbeat wires: pairs of pins.
     pub(super) wires: Vec<Located<Wire>>,
 }
@@ -61,6 +63,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Links {
         if !table.has("serial") && table.boolean("direct", report) == Some(true) {
             links.direct.push(table.at);
         }
+        links.to_witnesses.extend(table.string("witness", report).map(|name| (table.at, name)));
     }
     links
 }
@@ -69,7 +72,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Links {
 fn read_wire(table: &TomlTable, report: &mut Diagnostics) -> Option<Located<Wire>> {
     let others = ["udp", "ethernet", "serial", "interface", "port", "group", "ttl", "peers"];
     refuse(table, &others, "gpio", report);
-    refuse(table, &["vlan", "ethertype", "direct"], "gpio", report);
+    refuse(table, &["vlan", "ethertype", "direct", "witness"], "gpio", report);
     refuse(table, &SERIAL_ONLY, "gpio", report);
     if !table.has("watch") {
         let cure = "add `watch = \"…\"`, the pin that is wired to the other node's `gpio` pin";
@@ -240,7 +243,7 @@ fn read_peers(table: &TomlTable, report: &mut Diagnostics) -> Vec<String> {
     let peers = table.strings("peers", report).unwrap_or_default();
     if peers.is_empty() {
         let cure = "add `peers = [\"192.168.0.21\", \"192.168.0.22\"]`: addresses of all nodes; \
-                    a node skips its own";
+                    a node skips its own. A witness can use `listen` instead (docs/fleet.md)";
         report.error(table.at("peers"), "a unicast link requires `peers`", cure);
     }
     let mut names: Vec<String> = Vec::new();

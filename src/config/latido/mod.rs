@@ -133,6 +133,7 @@ fn read(document: TomlTable, path: &Path, ring: KeyRing<'_>, report: &mut Diagno
         keys: read_keys(&document, path, ring, report),
         links: links.media,
         direct: links.direct,
+        to_witnesses: links.to_witnesses,
         links_unread,
         groups,
         log: read_log(&document, report),

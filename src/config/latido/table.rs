@@ -29,6 +29,7 @@ const KEYS: [(&str, &[&str]); 25] = [
             "vlan",
             "ethertype",
             "direct",
+            "witness",
             "baud",
             "flow",
             "mode",

@@ -30,7 +30,7 @@ pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> WebConfig 
     let page = page(document, report);
     let metrics = document.table("metrics", "[metrics]", report).map(|table| {
         table.only(keys_of("[metrics]"), report);
-        Metrics { listen: listen(&table, report).unwrap_or_default() }
+        Metrics { listen: listen(&table, PAGE_PORT, report).unwrap_or_default() }
     });
     let tables = document.tables("notify", "[[notify]]", report);
     let notify = tables.into_iter().filter_map(|table| notify(&table, document, report)).collect();
@@ -52,7 +52,7 @@ fn page(document: &TomlTable, report: &mut Diagnostics) -> Option<Page> {
     };
     let nodes = table.strings("nodes", report).unwrap_or_default();
     Some(Page {
-        listen: listen(&table, report).unwrap_or_else(Page::usual_listen),
+        listen: listen(&table, PAGE_PORT, report).unwrap_or_else(Page::usual_listen),
         login: table.boolean("login", report).unwrap_or(false),
         users: path(&table, "users", report).unwrap_or_else(|| Page::USERS.into()),
         tls,
@@ -61,7 +61,11 @@ fn page(document: &TomlTable, report: &mut Diagnostics) -> Option<Page> {
 }
 
 /// One address, or a list of them; the port may be left out.
-fn listen(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<SocketAddr>> {
+pub(super) fn listen(
+    table: &TomlTable,
+    port: u16,
+    report: &mut Diagnostics,
+) -> Option<Vec<SocketAddr>> {
     let written = match table.value("listen")?.value {
         DeValue::String(_) => table.string("listen", report).into_iter().collect(),
         _ => table.strings("listen", report)?,
@@ -71,14 +75,17 @@ fn listen(table: &TomlTable, report: &mut Diagnostics) -> Option<Vec<SocketAddr>
         let address = value.parse().ok();
         let address = address.or_else(|| {
             let host = value.trim_start_matches('[').trim_end_matches(']');
-            Some(SocketAddr::new(host.parse::<IpAddr>().ok()?, PAGE_PORT))
+            Some(SocketAddr::new(host.parse::<IpAddr>().ok()?, port))
         });
         match address {
             Some(address) => addresses.push(address),
             None => report.error(
                 at,
                 format!("`{value}` is not a valid listen address"),
-                "\"0.0.0.0:7694\" for all interfaces, \"127.0.0.1:7694\" for this machine only",
+                format!(
+                    "\"0.0.0.0:{port}\" for all interfaces, \"127.0.0.1:{port}\" for this machine \
+                     only"
+                ),
             ),
         }
     }
@@ -220,7 +227,7 @@ fn quiet(table: &TomlTable, report: &mut Diagnostics) -> Option<(u16, u16)> {
     hours
 }
 
-fn login(table: &TomlTable, report: &mut Diagnostics) -> Option<Login> {
+pub(super) fn login(table: &TomlTable, report: &mut Diagnostics) -> Option<Login> {
     let (user, password) = (table.string("user", report), path(table, "password_file", report));
     match (user, password) {
         (Some(user), Some(password_file)) => {

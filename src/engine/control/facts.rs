@@ -11,6 +11,8 @@ use latido_api::states::{ResourceKind, StateWord};
 use latido_config::lease::Silencer;
 use latido_config::{NodeConfig, ResourceSpec, rule_name};
 use latido_core::Rule;
+use latido_core::id::NodeId;
+use latido_core::limits::LINKS_MAX;
 use latido_core::time::Instant;
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::{fence as devices, reachability, resource};
@@ -25,6 +27,8 @@ pub struct Facts {
     pub names: Names,
     /// For each link: its interface, and what it needs of it.
     pub cards: Vec<Option<own_links::LinkInterface>>,
+    /// For each link with a vote-only key, its witness.
+    pub link_witnesses: [Option<NodeId>; LINKS_MAX],
     /// Where the configuration was read.
     pub source: String,
     /// Digest of what must be the same on all nodes, in hexadecimal.
@@ -100,6 +104,13 @@ pub struct Facts {
     pub balancer: Option<std::sync::Arc<latido_node::balance::Balancer>>,
     /// The messages of the texts in `gate` and `realtime`.
     pub messages: MessageTable,
+}
+
+fn link_witnesses(config: &NodeConfig) -> [Option<NodeId>; LINKS_MAX] {
+    std::array::from_fn(|link| {
+        let name = config.links.get(link)?.witness.as_ref()?;
+        latido_core::Config::witness(config.witnesses.iter().position(|known| known == name)?)
+    })
 }
 
 /// What is known of the lease gate.
@@ -204,6 +215,7 @@ impl Facts {
         };
         Facts {
             names: Names::of(config),
+            link_witnesses: link_witnesses(config),
             cards: config.links.iter().map(own_links::LinkInterface::of).collect(),
             source,
             digest: format!("{:08x}", config.digest()),

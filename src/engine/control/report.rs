@@ -179,6 +179,7 @@ fn node_report(
     let is_me = node == me;
     let heard = !is_me && known.state != NodeState::Unknown;
     let links = (0..facts.names.links.len()).filter_map(LinkId::new).filter(|_| !is_me);
+    let links = links.filter(|link| facts.link_witnesses[link.index()].is_none_or(|to| to == node));
     let differences =
         if known.differs { facts.files.report(node, &facts.file) } else { Vec::new() };
     NodeReport {

@@ -3,6 +3,7 @@ use super::Engine;
 use crate::control::LinkProblem;
 use latido_core::id::{LinkId, LinkSet};
 use latido_core::io::Input;
+use latido_core::limits::FRAME_MAX;
 use latido_node::link::OpenError;
 use latido_node::link::{LossCause, Received};
 use latido_node::logging::Notice;
@@ -33,7 +34,11 @@ impl Engine {
     }
 
     fn take_frame(&mut self, link: LinkId, len: usize, memory: &mut MemoryFile) {
-        let Some(bytes) = self.received.get(..len) else { return };
+        let len = match self.parts.link_witnesses[link.index()] {
+            Some(from) => self.parts.cluster.admit_from_witness(from, &mut self.received, len),
+            None => Some(len),
+        };
+        let Some(bytes) = len.and_then(|len| self.received.get(..len)) else { return };
         let port = self.parts.ports.get(link);
         let address = port.and_then(|port| port.source());
         let origin = Origin { address, mac: port.and_then(|port| port.source_mac()) };
@@ -76,8 +81,17 @@ impl Engine {
     pub(super) fn transmit(&mut self, links: LinkSet, len: usize) {
         self.parts.wires.beat();
         self.leave.sent = self.now;
-        if let Some(frame) = self.frame.get(..len) {
-            self.parts.ports.send(links, frame);
+        let Some(frame) = self.frame.get(..len) else { return };
+        for link in links.iter() {
+            let only = LinkSet::EMPTY.with(link);
+            let Some(to) = self.parts.link_witnesses[link.index()] else {
+                self.parts.ports.send(only, frame);
+                continue;
+            };
+            if let Some(frame) = self.parts.cluster.seal_for_witness(to, frame, &mut [0; FRAME_MAX])
+            {
+                self.parts.ports.send(only, frame);
+            }
         }
     }
 

@@ -254,7 +254,9 @@ impl DiagnosisWorker {
             let Some(interface) = link.medium.interface() else { continue };
             // A peer that was never heard: where a pair's unicast link sends to.
             let named = match &link.medium {
-                Medium::Unicast { peers, .. } if self.names.nodes.len() == 2 => {
+                Medium::Unicast { peers, .. }
+                    if self.names.nodes.len() == 2 && link.witness.is_none() =>
+                {
                     let peers = peers.iter().filter_map(|peer| peer.parse::<IpAddr>().ok());
                     peers.map(|peer| SocketAddr::new(peer, 0)).collect()
                 }

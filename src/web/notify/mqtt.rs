@@ -38,7 +38,7 @@ async fn options(mqtt: &Mqtt, id: &str) -> Result<MqttOptions, HttpError> {
     if mqtt.tls {
         let config = TlsConfiguration::Rustls(match address {
             Some(_) => trust::client_of(host, &mqtt.ca)?,
-            None => trust::client(&mqtt.ca)?,
+            None => trust::client(&mqtt.ca, None)?,
         });
         options.set_transport(Transport::tls_with_config(config));
     }

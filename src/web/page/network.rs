@@ -78,7 +78,8 @@ fn contact(view: &View, status: &Report, node: &NodeReport, link: usize, far: bo
     if said.and_then(|report| report.links.get(link)).is_some_and(|link| !link.up) {
         return LinkContact::Silent;
     }
-    let Some(known) = node.links.get(link).filter(|known| own.up && !known.fresh) else {
+    let known = node.links.iter().find(|known| known.name == own.name);
+    let Some(known) = known.filter(|known| own.up && !known.fresh) else {
         return LinkContact::Unknown;
     };
     match known.state.known() {

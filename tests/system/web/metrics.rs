@@ -12,7 +12,7 @@ const DASHBOARD: &str = include_str!("../../../packaging/grafana/latido.json");
 const ALERTS: &str = "packaging/prometheus/latido-alerts.yml";
 
 /// Runs `promtool`, and fails with what it finds.
-pub(super) fn promtool(args: &[&str], text: &str) {
+pub(crate) fn promtool(args: &[&str], text: &str) {
     let mut command = Command::new("promtool");
     command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut tool = command.spawn().expect("promtool (Debian's package prometheus) runs");

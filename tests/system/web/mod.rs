@@ -3,7 +3,7 @@
 mod balance;
 mod certificate;
 mod history;
-mod metrics;
+pub(crate) mod metrics;
 mod page;
 pub(crate) mod scene;
 mod sessions;

@@ -41,7 +41,8 @@ fn one_witness_serves_two_clusters() {
     }
     scene.write(WITNESS, "witness.toml", &file);
     let path = scene.lab.node(WITNESS).dir().join("witness.toml").display().to_string();
-    let command = [PROGRAM, "witness", "-v", "--config", &path];
+    let runtime = scene.runtime_dir(WITNESS);
+    let command = [PROGRAM, "witness", "-v", "--config", &path, "--runtime-dir", &runtime];
     scene.lab.node(WITNESS).spawn("daemon", command).unwrap();
     for (_, nodes) in CLUSTERS {
         nodes.iter().for_each(|node| scene.start(node));

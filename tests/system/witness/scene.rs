@@ -168,6 +168,7 @@ impl Trio {
         let mut command = vec![PROGRAM.to_owned(), "witness".into(), "--name".into()];
         command.extend([WITNESS.to_owned(), "-v".into(), "--cluster".into()]);
         command.push(format!("test={}", dir.join("keys").display()));
+        command.extend(["--runtime-dir".to_owned(), self.runtime_dir(WITNESS)]);
         for number in 0..2 {
             command.extend(match self.way {
                 Way::Udp => ["--udp".to_owned(), format!("eth{}", number + 1)],

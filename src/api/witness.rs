@@ -1,0 +1,180 @@
+//! The control socket of `latido witness`: its requests, its reports and a client.
+//!
+//! A request is one line, and so is its reply, which is JSON. Commands connect to the socket.
+//! Companions inherit a connection that accepts only their own requests.
+use latido_core::witness::seat::SeatPermit;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::io::{self, BufRead, BufReader, Write};
+use std::os::unix::net::UnixStream;
+use std::time::Duration;
+
+/// The socket's name in the runtime directory.
+pub const SOCKET: &str = "witness.sock";
+/// The request for a [`WitnessReport`].
+pub const STATUS: &str = "status";
+/// The request to reload the configuration; the reply is a [`WitnessReloaded`].
+pub const RELOAD: &str = "reload";
+/// The metrics companion's sign of life; the reply lists its addresses.
+pub const PING: &str = "ping";
+
+/// The output of `latido witness status --json`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WitnessReport {
+    /// Changes only when the meaning of a field does.
+    pub schema: u32,
+    /// The witness's name.
+    pub name: String,
+    /// It answers nodes: it holds its seat, or needs none.
+    pub active: bool,
+    /// Its seat in etcd.
+    pub seat: Option<SeatReport>,
+    /// Why the last reload was refused.
+    pub reload_error: Option<String>,
+    /// Why `/metrics` is not served.
+    pub metrics_error: Option<String>,
+    /// The links that are not open.
+    pub links_down: Vec<String>,
+    /// Frames received since the start.
+    pub received: u64,
+    /// Frames sent.
+    pub sent: u64,
+    /// Recent senders of frames for clusters that are not served; at most eight.
+    pub unknown_senders: Vec<String>,
+    /// Senders whose frames are read at a limited rate.
+    pub throttled: Vec<String>,
+    /// The clusters, ordered by state and name.
+    pub clusters: Vec<SiteReport>,
+}
+
+/// A candidate's view of its seat.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SeatReport {
+    /// The seat's name.
+    pub name: String,
+    /// This candidate has taken it.
+    pub held: bool,
+    /// The host name of the candidate that last wrote it.
+    pub holder: Option<String>,
+    /// Why etcd cannot be used.
+    pub error: Option<String>,
+}
+
+/// One cluster of a witness.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SiteReport {
+    /// The cluster's name.
+    pub name: String,
+    /// Its worst problem.
+    pub state: SiteState,
+    /// What is wrong with its key file.
+    pub error: Option<String>,
+    /// The witness has the cluster's own key, not a vote-only one.
+    pub full_key: bool,
+    /// Its nodes.
+    pub nodes: Vec<SiteNodeReport>,
+    /// Its groups.
+    pub votes: Vec<VoteReport>,
+}
+
+/// A node, as a witness sees it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SiteNodeReport {
+    /// Its name, or its number from 1 if the key file does not name it.
+    pub name: String,
+    /// Frames pass in both directions.
+    pub heard: bool,
+    /// The age of its last frame; `None`: it has not been heard.
+    pub silent_seconds: Option<u64>,
+    /// The source address of that frame.
+    pub address: Option<String>,
+}
+
+/// A witness's vote for one group.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VoteReport {
+    /// The group's name, or its hash if the key file does not name it.
+    pub group: String,
+    /// The node that holds the vote.
+    pub node: Option<String>,
+    /// For how long it has held it without interruption.
+    pub held_seconds: Option<u64>,
+}
+
+/// The state of a cluster at a witness, worst first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum SiteState {
+    /// Two machines use the name of one node, or of this witness.
+    Duplicate,
+    /// Its key file cannot be used.
+    #[default]
+    Refused,
+    /// Frames arrive that its keys do not decrypt.
+    WrongKey,
+    /// A node's configuration does not list this witness.
+    NotListed,
+    /// A node's frames arrive, but do not acknowledge the answers.
+    OneWay,
+    /// No node is heard.
+    Silent,
+    /// No node claims one of its groups.
+    NoOwner,
+    /// A node is not heard.
+    NodeMissing,
+    /// It sends too many frames.
+    Flooding,
+    /// Its key file cannot be used any more; the keys that were loaded earlier are.
+    StaleKeys,
+    /// The witness waits for earlier votes to expire.
+    Starting,
+    /// This candidate is not active.
+    Standby,
+    /// All nodes are heard, and every group has the vote.
+    Ok,
+}
+
+impl SiteState {
+    /// Its name in JSON, metrics and tables.
+    pub fn word(self) -> String {
+        serde_json::to_string(&self).unwrap_or_default().replace('"', "")
+    }
+
+    /// Whether it needs attention.
+    pub fn is_problem(self) -> bool {
+        self < SiteState::Starting
+    }
+}
+
+/// The result of a reload.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WitnessReloaded {
+    /// What has changed.
+    pub summary: String,
+    /// What was refused, and why.
+    pub errors: Vec<String>,
+}
+
+/// The request of the etcd companion. The reply is the current `EtcdConfig`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SeatUpdate {
+    /// The permission to vote.
+    pub permit: Option<SeatPermit>,
+    /// The state to show.
+    pub report: SeatReport,
+}
+
+/// Sends a request, and returns its reply.
+///
+/// # Errors
+/// The witness closes the connection, or does not reply within 30 s.
+pub fn request<T: DeserializeOwned>(mut witness: &UnixStream, request: &str) -> io::Result<T> {
+    witness.set_read_timeout(Some(Duration::from_secs(30)))?;
+    witness.write_all(format!("{request}\n").as_bytes())?;
+    let mut line = String::new();
+    BufReader::new(witness).read_line(&mut line).map_err(|error| match error.kind() {
+        io::ErrorKind::WouldBlock => io::ErrorKind::TimedOut.into(),
+        _ => error,
+    })?;
+    Ok(serde_json::from_slice(line.as_bytes())?)
+}

@@ -1,0 +1,218 @@
+//! A witness's status and reloads. The slow parts run in the caller's thread.
+use super::WitnessLoader;
+use super::event_loop::FleetJob;
+use super::fleet::Fleet;
+use super::network::WitnessNetwork;
+use latido_api::witness::{
+    SeatReport, SeatUpdate, SiteReport, SiteState, WitnessReloaded, WitnessReport,
+};
+use latido_config::{RefusedCluster, ServedCluster, WitnessConfig, log_all};
+use latido_platform::channel::channel;
+use latido_platform::mailbox::Sender;
+use latido_platform::sort::SharedSort;
+use latido_platform::thread::lock;
+use log::{error, info};
+use std::sync::{Arc, Mutex};
+
+/// Clusters in one job for the event loop.
+const CHUNK: usize = 32;
+/// Refused files that a reload reports one by one.
+const ERRORS_MAX: usize = 20;
+
+pub(super) struct WitnessControl {
+    load: WitnessLoader,
+    jobs: Sender<FleetJob>,
+    /// The configuration without its clusters.
+    pub(super) settings: Mutex<WitnessConfig>,
+    /// Held while the event loop's clusters are read or changed.
+    loaded: Mutex<LoadedClusters>,
+    pub(super) seat: Mutex<SeatReport>,
+    pub(super) metrics_error: Mutex<Option<String>>,
+}
+
+/// Both lists are ordered by name.
+struct LoadedClusters {
+    served: Vec<Arc<ServedCluster>>,
+    refused: Vec<RefusedCluster>,
+    reload_error: Option<String>,
+}
+
+impl LoadedClusters {
+    fn take_from(config: &mut WitnessConfig) -> LoadedClusters {
+        let mut served: Vec<_> =
+            std::mem::take(&mut config.clusters).into_iter().map(Arc::new).collect();
+        served.shared_sort_by(|one, other| one.cluster.cmp(&other.cluster));
+        let mut refused = std::mem::take(&mut config.refused);
+        refused.shared_sort_by(|one, other| one.cluster.cmp(&other.cluster));
+        LoadedClusters { served, refused, reload_error: None }
+    }
+
+    fn place(&self, name: &str) -> Result<usize, usize> {
+        self.served.binary_search_by(|known| known.cluster.as_str().cmp(name))
+    }
+
+    fn refusal(&self, name: &str) -> Option<String> {
+        let place = self.refused.binary_search_by(|known| known.cluster.as_str().cmp(name));
+        Some(self.refused[place.ok()?].why.to_string())
+    }
+
+    /// Logs and returns the errors of the refused files.
+    fn errors(&self) -> Vec<String> {
+        let line = |RefusedCluster { cluster, why }: &RefusedCluster| match self.place(cluster) {
+            Ok(_) => format!("cluster {cluster} keeps its previous keys: {why}"),
+            Err(_) => format!("cluster {cluster} is not served: {why}"),
+        };
+        let mut errors: Vec<String> = self.refused.iter().take(ERRORS_MAX).map(line).collect();
+        if let more @ 1.. = self.refused.len() - errors.len() {
+            errors.push(format!("{more} more files are refused: see `latido witness status`"));
+        }
+        errors.iter().for_each(|line| error!("{line}"));
+        errors
+    }
+}
+
+impl WitnessControl {
+    /// Also gives `fleet` its clusters.
+    pub(super) fn new(
+        mut config: WitnessConfig,
+        load: WitnessLoader,
+        jobs: Sender<FleetJob>,
+        fleet: &mut Fleet,
+    ) -> WitnessControl {
+        let loaded = LoadedClusters::take_from(&mut config);
+        loaded.errors();
+        loaded.served.iter().for_each(|cluster| fleet.put(cluster.clone()));
+        let (seat, metrics_error) = Default::default();
+        let (settings, loaded) = (Mutex::new(config), Mutex::new(loaded));
+        WitnessControl { load, jobs, settings, loaded, seat, metrics_error }
+    }
+
+    /// Runs `job` in the event loop and waits for it. The result is empty if the loop has ended.
+    fn in_loop<T: Default + Send + 'static>(
+        &self,
+        job: impl FnOnce(&mut Fleet, &WitnessNetwork) -> T + Send + 'static,
+    ) -> T {
+        let (sender, result) = channel();
+        self.jobs.put(Box::new(move |fleet, network| _ = sender.send(job(fleet, network))));
+        result.recv().unwrap_or_default()
+    }
+
+    pub(super) fn update_seat(&self, SeatUpdate { permit, report }: SeatUpdate) {
+        self.in_loop(move |fleet, _| fleet.permit(permit));
+        *lock(&self.seat) = report;
+    }
+
+    pub(super) fn status(&self) -> WitnessReport {
+        let loaded = lock(&self.loaded);
+        let mut clusters = Vec::with_capacity(loaded.served.len());
+        for first in (0..loaded.served.len()).step_by(CHUNK) {
+            clusters.extend(self.in_loop(move |fleet, _| fleet.site_reports(first..first + CHUNK)));
+        }
+        for refused in loaded.refused.iter().filter(|it| loaded.place(&it.cluster).is_err()) {
+            let (name, state) = (refused.cluster.clone(), SiteState::Refused);
+            clusters.push(SiteReport { name, state, ..SiteReport::default() });
+        }
+        for site in &mut clusters {
+            site.error = loaded.refusal(&site.name);
+            if site.error.is_some() {
+                site.state = site.state.min(SiteState::StaleKeys);
+            }
+        }
+        clusters.shared_sort_by(|a, b| (a.state, &a.name).cmp(&(b.state, &b.name)));
+        let report = self.in_loop(|fleet, network| fleet.report(network));
+        let (settings, seat) = (lock(&self.settings), lock(&self.seat).clone());
+        WitnessReport {
+            schema: 1,
+            name: settings.name.clone(),
+            seat: settings.etcd.as_ref().map(|it| SeatReport { name: it.seat.clone(), ..seat }),
+            reload_error: loaded.reload_error.clone(),
+            metrics_error: lock(&self.metrics_error).clone(),
+            clusters,
+            ..report
+        }
+    }
+
+    pub(super) fn reload(&self) -> WitnessReloaded {
+        let mut config = match self.read() {
+            Ok(config) => config,
+            Err(why) => {
+                error!("reload refused, nothing was changed: {why}");
+                lock(&self.loaded).reload_error = Some(why.clone());
+                let summary = "nothing was changed".to_owned();
+                return WitnessReloaded { summary, errors: vec![why] };
+            }
+        };
+        let mut new = LoadedClusters::take_from(&mut config);
+        *lock(&self.settings) = config;
+        let mut old = lock(&self.loaded);
+        let (mut changed, mut removed) = (Vec::new(), Vec::new());
+        for cluster in &old.served {
+            match new.place(&cluster.cluster) {
+                Ok(place) if new.served[place] == *cluster => new.served[place] = cluster.clone(),
+                Ok(place) => changed.push(new.served[place].clone()),
+                Err(place) if new.refusal(&cluster.cluster).is_some() => {
+                    new.served.insert(place, cluster.clone());
+                }
+                Err(_) => removed.push(cluster.clone()),
+            }
+        }
+        let added = new.served.iter().filter(|it| old.place(&it.cluster).is_err());
+        let added: Vec<_> = added.cloned().collect();
+        let summary = format!(
+            "reloaded: {} added, {} changed, {} removed; clusters served: {}",
+            self.apply(&added, Fleet::put),
+            self.apply(&changed, Fleet::put),
+            self.apply(&removed, |fleet, cluster| fleet.remove(&cluster.cluster)),
+            new.served.len()
+        );
+        info!("{summary}");
+        *old = new;
+        WitnessReloaded { summary, errors: old.errors() }
+    }
+
+    /// Returns the number of `clusters`, with their names if they are few.
+    fn apply(
+        &self,
+        clusters: &[Arc<ServedCluster>],
+        change: fn(&mut Fleet, Arc<ServedCluster>),
+    ) -> String {
+        for chunk in clusters.chunks(CHUNK).map(<[_]>::to_vec) {
+            self.in_loop(move |fleet, _| chunk.into_iter().for_each(|it| change(fleet, it)));
+        }
+        let names: Vec<&str> = clusters.iter().map(|served| &*served.cluster).collect();
+        match names.len() {
+            count @ 1..=5 => format!("{count} ({})", names.join(", ")),
+            count => count.to_string(),
+        }
+    }
+
+    /// Reads the configuration, and refuses it if it cannot be applied.
+    fn read(&self) -> Result<WitnessConfig, String> {
+        let (config, diagnostics) = (self.load)();
+        if let Some(first) = diagnostics.iter().find(|found| found.is_error()) {
+            return Err(first.to_string());
+        }
+        log_all(&diagnostics);
+        let new = config?;
+        let is_empty = new.clusters.is_empty() && new.refused.is_empty();
+        if is_empty && lock(&self.loaded).served.len() > 1 {
+            let why = "all key files are gone: restore them, or restart the witness to confirm it";
+            return Err(why.to_owned());
+        }
+        let old = lock(&self.settings);
+        let seat = |config: &WitnessConfig| config.etcd.as_ref().map(|etcd| etcd.seat.clone());
+        let fixed = [
+            ("`name`", old.name != new.name),
+            ("[[link]]", old.links != new.links),
+            ("`listen`", old.listen != new.listen),
+            ("[metrics]", old.metrics != new.metrics),
+            ("the seat in [etcd]", seat(&old) != seat(&new)),
+        ];
+        match fixed.iter().find(|(_, changed)| *changed) {
+            Some((what, _)) => {
+                Err(format!("{what} has changed: restart the witness, or undo that"))
+            }
+            None => Ok(new),
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! The witness's real-time loop. It never waits for another thread.
+use super::fleet::Fleet;
+use super::network::{FrameSource, WitnessNetwork};
+use latido_core::limits::{FRAME_MAX, LINKS_MAX};
+use latido_core::time::{Duration, Instant};
+use latido_node::logging::systemd::SdNotify;
+use latido_platform::clock;
+use latido_platform::mailbox::Mailbox;
+use latido_platform::process::Wake;
+use latido_platform::signal::{self, Signals};
+use rustix::event::epoll::{Event, EventData, EventFlags};
+use rustix::fd::{AsFd, OwnedFd};
+use rustix::time::{
+    Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, timerfd_create,
+    timerfd_settime,
+};
+use std::io;
+use std::sync::Arc;
+
+/// Frames taken from one source before the others and the timers get their turn.
+const FRAMES_PER_TURN: usize = 64;
+/// Interval between turns of the overflow queues. This limits the CPU time that floods can use.
+const OVERFLOW: Duration = Duration::from_millis(10);
+/// Interval between checks of the links and floods, and between feeds of systemd's watchdog.
+const UPKEEP: Duration = Duration::from_millis(2_000);
+
+/// Tokens of descriptors in the epoll set; `network` has the others.
+const OPENER: u64 = 100;
+const SIGNALS: u64 = 101;
+const TIMER: u64 = 102;
+const JOBS: u64 = 103;
+
+/// Work for another thread. It must be short, because frames wait meanwhile.
+pub(super) type FleetJob = Box<dyn FnOnce(&mut Fleet, &WitnessNetwork) + Send>;
+
+/// The loop's state.
+pub(super) struct WitnessLoop {
+    pub(super) fleet: Fleet,
+    pub(super) network: WitnessNetwork,
+    pub(super) signals: Signals,
+    pub(super) jobs: Mailbox<FleetJob>,
+    /// Set at SIGHUP.
+    pub(super) reload: Arc<Wake>,
+}
+
+/// Runs until SIGTERM or SIGINT.
+// Not inlined: packaging/link looks for it by its name.
+#[inline(never)]
+pub(super) fn run(mut engine: WitnessLoop) -> io::Result<()> {
+    let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
+    let timer = timerfd_create(TimerfdClockId::Boottime, flags)?;
+    let ports = &engine.network.ports;
+    ports.watch(OPENER, ports.opener_fd())?;
+    ports.watch(SIGNALS, engine.signals.as_fd())?;
+    ports.watch(TIMER, timer.as_fd())?;
+    ports.watch(JOBS, engine.jobs.as_fd())?;
+    let notify = SdNotify::from_env();
+    let feed = notify.watchdog_interval().and_then(|every| u64::try_from(every.as_micros()).ok());
+    let upkeep = feed.map_or(UPKEEP, |micros| UPKEEP.min(Duration::from_micros(micros / 2)));
+    let (mut upkeep_at, mut overflow_at, mut armed) = (clock::now(), Instant::NEVER, None);
+    let mut events =
+        [Event { flags: EventFlags::empty(), data: EventData::new_u64(0) }; 2 * LINKS_MAX];
+    notify.ready();
+    loop {
+        let due = engine.fleet.deadline().min(upkeep_at).min(overflow_at);
+        if armed.replace(due) != Some(due) {
+            arm(&timer, due)?;
+        }
+        let count = match engine.network.ports.wait(&mut events[..]) {
+            Err(rustix::io::Errno::INTR) => continue,
+            count => count?,
+        };
+        // Read the frames before any timer is evaluated.
+        for event in events.iter().take(count) {
+            match event.data.u64() {
+                OPENER => engine.network.take_opened(),
+                SIGNALS if engine.must_stop() => {
+                    notify.stopping();
+                    return Ok(());
+                }
+                SIGNALS | TIMER => {}
+                JOBS => engine.run_jobs(),
+                token => engine.read(FrameSource::of(token))?,
+            }
+        }
+        engine.fleet.tick(&mut engine.network)?;
+        let now = clock::now();
+        if now >= upkeep_at {
+            upkeep_at = now + upkeep;
+            engine.network.upkeep(now);
+            if feed.is_some() {
+                notify.watchdog();
+            }
+        }
+        if now >= overflow_at {
+            overflow_at = Instant::NEVER;
+            engine.network.overflow_queues().try_for_each(|queue| engine.read(queue))?;
+        }
+        if engine.network.is_throttling() {
+            overflow_at = overflow_at.min(now + OVERFLOW);
+        }
+        engine.network.drop_lost();
+    }
+}
+
+impl WitnessLoop {
+    fn read(&mut self, source: FrameSource) -> io::Result<()> {
+        let mut buffer = [0; FRAME_MAX];
+        for _ in 0..FRAMES_PER_TURN {
+            let Some((len, origin)) = self.network.receive(source, &mut buffer) else { break };
+            // Read after the frame: a vote must not start before its claim was sent (rule 3).
+            let now = clock::now();
+            let frame = buffer.get_mut(..len).unwrap_or_default();
+            let worth = self.fleet.take(now, frame, &origin, &mut self.network)?;
+            self.network.account(now, &origin, worth);
+        }
+        Ok(())
+    }
+
+    fn must_stop(&self) -> bool {
+        while let Some(signal) = self.signals.take() {
+            if signal != signal::HANGUP {
+                return true;
+            }
+            self.reload.set();
+        }
+        false
+    }
+
+    fn run_jobs(&mut self) {
+        self.jobs.hush();
+        // Only those that are waiting now: their senders follow up at once.
+        let jobs: Vec<FleetJob> = std::iter::from_fn(|| self.jobs.take()).collect();
+        for job in jobs {
+            job(&mut self.fleet, &self.network);
+        }
+    }
+}
+
+/// Rearming the timer also clears its readiness.
+fn arm(timer: &OwnedFd, at: Instant) -> io::Result<()> {
+    let at = std::time::Duration::from_micros(at.micros().max(1));
+    let it_value = Timespec::try_from(at).map_err(io::Error::other)?;
+    let spec = Itimerspec { it_interval: Timespec::default(), it_value };
+    timerfd_settime(timer, TimerfdTimerFlags::ABSTIME, &spec)?;
+    Ok(())
+}

@@ -1,0 +1,179 @@
+//! All clusters of a witness. The cost of a frame or a timer is logarithmic in their number.
+use super::floods::FrameWorth;
+use super::messages::WitnessLog;
+use super::network::{FrameOrigin, WitnessNetwork};
+use super::site::{Site, SiteContext};
+use latido_api::witness::{SiteReport, WitnessReport};
+use latido_config::{ServedCluster, WitnessConfig, name_hash, tag_of};
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::{Header, NameHash};
+use latido_core::witness::seat::{SeatGate, SeatPermit};
+use latido_node::logging::Logger;
+use latido_platform::clock;
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// Timers handled before frames get their turn.
+const TIMERS_PER_TURN: usize = 64;
+/// Senders of unknown clusters that are remembered, and for how long.
+const STRANGERS_MAX: usize = 8;
+const STRANGERS_KEPT: Duration = Duration::from_millis(30_000);
+
+pub(super) struct Fleet {
+    name: NameHash,
+    /// `None`: it needs no seat.
+    gate: Option<SeatGate>,
+    /// Ordered by tag; tags may collide.
+    sites: Vec<(u32, Box<Site>)>,
+    /// May contain entries that their site no longer needs.
+    timers: BinaryHeap<Reverse<(Instant, u32)>>,
+    strangers: Vec<(FrameOrigin, Instant)>,
+    log: WitnessLog,
+}
+
+impl Fleet {
+    /// A witness without clusters.
+    pub(super) fn new(config: &WitnessConfig, logger: Logger, verbose: bool) -> Fleet {
+        Fleet {
+            name: NameHash(name_hash(&config.name)),
+            gate: config.etcd.as_ref().map(|_| SeatGate::default()),
+            sites: Vec::new(),
+            timers: BinaryHeap::new(),
+            strangers: Vec::new(),
+            log: WitnessLog::new(config, logger, verbose),
+        }
+    }
+
+    /// Adds a cluster, or changes the one of that name.
+    pub(super) fn put(&mut self, cluster: Arc<ServedCluster>) {
+        let (tag, now) = (tag_of(&cluster.cluster), clock::now());
+        match self.place_of(&cluster.cluster) {
+            Some(place) => self.sites[place].1.change(cluster, now),
+            None => {
+                let site = Box::new(Site::new(cluster, now));
+                self.sites.insert(self.with_tag(tag).end, (tag, site));
+            }
+        }
+    }
+
+    pub(super) fn remove(&mut self, cluster: &str) {
+        if let Some(place) = self.place_of(cluster) {
+            self.sites.remove(place);
+        }
+    }
+
+    pub(super) fn permit(&mut self, permit: Option<SeatPermit>) {
+        if let Some(gate) = &mut self.gate {
+            gate.update(clock::now(), permit);
+        }
+    }
+
+    fn active_since(&self, now: Instant) -> Option<Instant> {
+        self.gate.map_or(Some(Instant::default()), |gate| gate.open_since(now))
+    }
+
+    fn with_tag(&self, tag: u32) -> Range<usize> {
+        let first = self.sites.partition_point(|site| site.0 < tag);
+        first..first + self.sites[first..].iter().take_while(|site| site.0 == tag).count()
+    }
+
+    fn place_of(&self, cluster: &str) -> Option<usize> {
+        self.with_tag(tag_of(cluster)).find(|place| self.sites[*place].1.name() == cluster)
+    }
+
+    /// Handles a frame that arrived before `now`.
+    pub(super) fn take(
+        &mut self,
+        now: Instant,
+        frame: &mut [u8],
+        origin: &FrameOrigin,
+        network: &mut WitnessNetwork,
+    ) -> io::Result<FrameWorth> {
+        let Ok(header) = Header::decode(frame) else { return Ok(FrameWorth::Wasted) };
+        let places = self.with_tag(header.tag);
+        if places.is_empty() {
+            self.note_stranger(now, origin, network);
+        }
+        let opens = |place: &usize| places.len() > 1 && self.sites[*place].1.opens(&header, frame);
+        // If no key fits, any of the clusters with this tag may have the wrong one.
+        let places = places.clone().find(opens).map_or(places.clone(), |place| place..place + 1);
+        let mut worth = FrameWorth::Wasted;
+        for place in places {
+            self.run(place, now, network, &mut |site, context| {
+                worth = site.take(context, &header, frame, origin)?;
+                Ok(())
+            })?;
+        }
+        Ok(worth)
+    }
+
+    /// When [`tick`](Self::tick) is due.
+    pub(super) fn deadline(&self) -> Instant {
+        self.timers.peek().map_or(Instant::NEVER, |timer| timer.0.0)
+    }
+
+    pub(super) fn tick(&mut self, network: &mut WitnessNetwork) -> io::Result<()> {
+        for _ in 0..TIMERS_PER_TURN {
+            let now = clock::now();
+            let due = if self.deadline() <= now { self.timers.pop() } else { None };
+            let Some(Reverse((_, tag))) = due else { break };
+            for place in self.with_tag(tag) {
+                self.run(place, now, network, &mut Site::tick)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets a site work, then sets its timer.
+    fn run(
+        &mut self,
+        place: usize,
+        now: Instant,
+        network: &mut WitnessNetwork,
+        work: &mut dyn FnMut(&mut Site, &mut SiteContext<'_>) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let active_since = self.active_since(now);
+        let (tag, site) = &mut self.sites[place];
+        let log = &mut self.log;
+        work(site, &mut SiteContext { now, name: self.name, active_since, network, log })?;
+        if let Some(at) = site.new_timer(now) {
+            self.timers.push(Reverse((at, *tag)));
+        }
+        Ok(())
+    }
+
+    fn note_stranger(&mut self, now: Instant, origin: &FrameOrigin, network: &WitnessNetwork) {
+        self.strangers.retain(|(_, at)| now.since(*at) < STRANGERS_KEPT);
+        if let Some((_, at)) = self.strangers.iter_mut().find(|known| known.0 == *origin) {
+            *at = now;
+        } else if self.strangers.len() < STRANGERS_MAX {
+            self.strangers.push((*origin, now));
+            log::warn!(
+                "{} sends frames from a cluster for which this witness has no keys; to serve it, \
+                 add its key file and check the cluster name",
+                network.name_of(origin)
+            );
+        }
+    }
+
+    /// The status without the clusters.
+    pub(super) fn report(&self, network: &WitnessNetwork) -> WitnessReport {
+        let now = clock::now();
+        let recent = self.strangers.iter().filter(|(_, at)| now.since(*at) < STRANGERS_KEPT);
+        WitnessReport {
+            active: self.active_since(now).is_some(),
+            unknown_senders: recent.map(|(origin, _)| network.name_of(origin)).collect(),
+            ..network.report()
+        }
+    }
+
+    /// The status of the clusters in these places.
+    pub(super) fn site_reports(&self, places: Range<usize>) -> Vec<SiteReport> {
+        let now = clock::now();
+        let sites = self.sites.iter().skip(places.start).take(places.len());
+        sites.map(|(_, site)| site.report(now, self.active_since(now))).collect()
+    }
+}

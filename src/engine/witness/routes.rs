@@ -1,0 +1,79 @@
+//! The ways back to the nodes of one cluster, learned from their authentic frames.
+use super::network::{FrameOrigin, WitnessNetwork};
+use latido_core::id::Incarnation;
+use latido_core::limits::VOTERS_MAX;
+use latido_core::wire::Header;
+use latido_platform::udp_server::ReturnPath;
+
+/// Addresses of one node, which may have several uplinks.
+const PATHS_MAX: usize = 3;
+/// An address is forgotten when so many of the node's frames in a row came only from others.
+const MISSED_MAX: u8 = 4;
+
+#[derive(Default)]
+pub(super) struct ReturnRoutes {
+    /// A node has used a `[[link]]`. Those cannot address one node, so all get every frame.
+    shared: bool,
+    /// The node heard last is at the end.
+    nodes: Vec<NodeRoute>,
+}
+
+struct NodeRoute {
+    incarnation: Incarnation,
+    /// That of its newest frame.
+    sequence: u64,
+    sent: u16,
+    /// Each with the number of frames that it has missed.
+    paths: Vec<((usize, ReturnPath), u8)>,
+}
+
+impl ReturnRoutes {
+    /// Notes the sender of an authentic frame. A replay cannot displace the node's own address.
+    pub(super) fn learn(&mut self, header: &Header, origin: &FrameOrigin) {
+        let FrameOrigin::Server(server, path) = *origin else {
+            self.shared = true;
+            return;
+        };
+        let (incarnation, path) = (header.incarnation, (server, path));
+        let mut node = match self.nodes.iter().position(|it| it.incarnation == incarnation) {
+            Some(place) => self.nodes.remove(place),
+            None => NodeRoute { incarnation, sequence: 0, sent: 0, paths: Vec::new() },
+        };
+        if header.sequence > node.sequence {
+            node.sequence = header.sequence;
+            node.paths.iter_mut().for_each(|(_, missed)| *missed += 1);
+            node.paths.retain(|(known, missed)| *known != path && *missed <= MISSED_MAX);
+            node.paths.truncate(PATHS_MAX - 1);
+            node.paths.insert(0, (path, 0));
+        } else if let Some((_, missed)) = node.paths.iter_mut().find(|known| known.0 == path) {
+            *missed = 0;
+        } else if header.sequence == node.sequence && node.paths.len() < PATHS_MAX {
+            node.paths.push((path, 0));
+        }
+        if self.nodes.len() == VOTERS_MAX {
+            self.nodes.remove(0);
+        }
+        self.nodes.push(node);
+    }
+
+    /// Counts a frame for `node`, and returns that count if no other node gets the frame.
+    pub(super) fn count(&mut self, node: Incarnation) -> Option<u16> {
+        let node = self.nodes.iter_mut().find(|known| known.incarnation == node)?;
+        node.sent = node.sent.wrapping_add(1);
+        (!self.shared).then_some(node.sent)
+    }
+
+    /// Sends a frame to `only`, or else to all nodes.
+    pub(super) fn send(
+        &self,
+        only: Option<Incarnation>,
+        frame: &[u8],
+        network: &mut WitnessNetwork,
+    ) {
+        if self.shared {
+            network.send_on_links(frame);
+        }
+        let nodes = self.nodes.iter().filter(|it| only.is_none_or(|only| it.incarnation == only));
+        nodes.flat_map(|node| &node.paths).for_each(|(path, _)| network.reply(path, frame));
+    }
+}

@@ -1,0 +1,222 @@
+//! One cluster of a witness. Each has its own [`Witness`], so none can restart or block another.
+mod report;
+
+use super::floods::{FrameWorth, PeriodCounter};
+use super::messages::WitnessLog;
+use super::network::{FrameOrigin, WitnessNetwork};
+use super::routes::ReturnRoutes;
+use latido_config::{ServedCluster, tag_of};
+use latido_core::id::{LinkId, NodeId};
+use latido_core::limits::FRAME_MAX;
+use latido_core::seal::Keys;
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::{Header, NameHash};
+use latido_core::witness::{Key, Witness, WitnessEvent, WitnessInput, WitnessOutput};
+use latido_node::run_dir::draw_incarnation;
+use report::SiteHistory;
+use std::io;
+use std::sync::Arc;
+
+/// More frames per second are a flood. A pair with `interval = "10ms"` sends 200.
+const RATE_MAX: u32 = 1_000;
+/// Log lines per minute.
+const LINES_MAX: u32 = 30;
+/// Timers are set at most so far ahead, so that needless ones cannot pile up.
+const HORIZON: Duration = Duration::from_millis(20_000);
+/// The core sees one link; [`ReturnRoutes`] chooses the real ones.
+const LINK: LinkId = LinkId::new(0).unwrap();
+
+/// What a site needs of the rest of the witness.
+pub(super) struct SiteContext<'a> {
+    pub(super) now: Instant,
+    pub(super) name: NameHash,
+    /// Since when the witness may answer; `None`: not at `now` (rule 18).
+    pub(super) active_since: Option<Instant>,
+    pub(super) network: &'a mut WitnessNetwork,
+    pub(super) log: &'a mut WitnessLog,
+}
+
+pub(super) struct Site {
+    cluster: Arc<ServedCluster>,
+    /// Votes given before then are unknown (rule 4).
+    since: Instant,
+    /// Created at the first frame.
+    voter: Option<Witness<1>>,
+    routes: ReturnRoutes,
+    history: SiteHistory,
+    timer: Instant,
+    frames: PeriodCounter<1_000>,
+    lines: PeriodCounter<60_000>,
+}
+
+impl Site {
+    pub(super) fn new(cluster: Arc<ServedCluster>, since: Instant) -> Site {
+        Site {
+            cluster,
+            since,
+            voter: None,
+            routes: ReturnRoutes::default(),
+            history: SiteHistory::default(),
+            timer: Instant::NEVER,
+            frames: PeriodCounter::default(),
+            lines: PeriodCounter::default(),
+        }
+    }
+
+    pub(super) fn name(&self) -> &str {
+        &self.cluster.cluster
+    }
+
+    /// Takes a new key file. The votes are kept if a key shows that the nodes are the same.
+    pub(super) fn change(&mut self, cluster: Arc<ServedCluster>, now: Instant) {
+        let same = self.cluster.shares_a_key(&cluster);
+        self.cluster = cluster;
+        let keys = self.keys();
+        if !same || self.voter.as_mut().is_some_and(|voter| voter.rekey(&keys).is_err()) {
+            self.forget(now);
+        }
+    }
+
+    /// Whether one of the cluster's keys decrypts the frame.
+    pub(super) fn opens(&self, header: &Header, frame: &[u8]) -> bool {
+        let keys = Keys::new(header.key, &self.cluster.keys.keys);
+        keys.is_some_and(|keys| keys.open(header, frame, &mut [0; FRAME_MAX]).is_ok())
+    }
+
+    fn keys(&self) -> Vec<Key> {
+        let tag = tag_of(self.name());
+        self.cluster.keys.keys.iter().map(|&(number, key)| Key { tag, number, key }).collect()
+    }
+
+    fn forget(&mut self, since: Instant) {
+        (self.since, self.voter) = (since, None);
+        (self.routes, self.history) = Default::default();
+    }
+
+    /// The voter, if the witness is active. It never survives a time without the seat.
+    fn voter(&mut self, context: &SiteContext<'_>) -> io::Result<Option<&mut Witness<1>>> {
+        let Some(active_since) = context.active_since else {
+            self.forget(context.now);
+            return Ok(None);
+        };
+        if self.since < active_since {
+            self.forget(active_since);
+        }
+        if self.voter.is_none() {
+            let voter = Witness::new(context.name, &self.keys(), draw_incarnation()?, self.since);
+            // The configuration check has the same limits.
+            let voter = voter.map_err(|error| io::Error::other(format!("bad keys: {error:?}")))?;
+            let up = WitnessInput::Link { link: LINK, up: true };
+            self.voter.insert(voter).handle(context.now, up);
+        }
+        Ok(self.voter.as_mut())
+    }
+
+    /// Handles and answers a frame. It is decrypted in place if it is authentic.
+    pub(super) fn take(
+        &mut self,
+        context: &mut SiteContext<'_>,
+        header: &Header,
+        frame: &mut [u8],
+        origin: &FrameOrigin,
+    ) -> io::Result<FrameWorth> {
+        let now = context.now;
+        let floods = self.frames.add(now, 1) > RATE_MAX;
+        let worth = if floods { FrameWorth::Wasted } else { FrameWorth::Useful };
+        let Some(voter) = self.voter(context)? else { return Ok(worth) };
+        let before = *voter.counters();
+        voter.handle_in_place(now, LINK, frame);
+        let after = *voter.counters();
+        self.history.note_frame(now, (header.node, origin.address()), [&before, &after], floods);
+        let [accepted_before, accepted] =
+            [before, after].map(|frames| frames.fresh + frames.doubled + frames.unproven);
+        if accepted > accepted_before {
+            self.routes.learn(header, origin);
+        }
+        self.drain(context, Some(origin));
+        Ok(if accepted > accepted_before { worth } else { FrameWorth::Wasted })
+    }
+
+    pub(super) fn tick(&mut self, context: &mut SiteContext<'_>) -> io::Result<()> {
+        if self.timer <= context.now {
+            self.timer = Instant::NEVER;
+            if let Some(voter) = self.voter(context)? {
+                voter.handle(context.now, WitnessInput::Tick);
+            }
+            self.drain(context, None);
+        }
+        Ok(())
+    }
+
+    /// When [`tick`](Self::tick) is due, if that is earlier than the time returned before.
+    pub(super) fn new_timer(&mut self, now: Instant) -> Option<Instant> {
+        let due = self.voter.as_ref()?.deadline();
+        (due < self.timer).then(|| {
+            self.timer = due.min(now + HORIZON);
+            self.timer
+        })
+    }
+
+    fn drain(&mut self, context: &mut SiteContext<'_>, origin: Option<&FrameOrigin>) {
+        let (now, mut frame, mut only) = (context.now, [0; FRAME_MAX], None);
+        while let Some(voter) = &mut self.voter
+            && let Some(output) = voter.poll_addressed(&mut frame, |node| {
+                let count = self.routes.count(node);
+                only = count.map(|_| node);
+                count
+            })
+        {
+            match output {
+                WitnessOutput::Transmit { len, .. } => {
+                    self.routes.send(only, &frame[..len.into()], context.network);
+                }
+                WitnessOutput::Event(note) => {
+                    self.history.note_event(now, voter, note.event);
+                    self.log(context, note.event, origin);
+                }
+                WitnessOutput::Restart => {
+                    self.forget(now);
+                    if self.lines.add(now, 1) <= LINES_MAX {
+                        context.log.not_alone(self.name());
+                    }
+                }
+            }
+        }
+    }
+
+    fn log(
+        &mut self,
+        context: &mut SiteContext<'_>,
+        event: WitnessEvent,
+        by: Option<&FrameOrigin>,
+    ) {
+        let Some(level) = context.log.level_of(context.now, event) else { return };
+        if context.log.verbose || self.lines.add(context.now, 1) <= LINES_MAX {
+            let sender = by.map(|origin| context.network.name_of(origin)).unwrap_or_default();
+            context.log.event(level, context.now, self, event, &sender);
+        }
+    }
+
+    /// A node's name in the key file, unless the nodes have another list of voters now.
+    pub(super) fn node_name(&self, node: NodeId) -> String {
+        let name = self.node_names().get(node.index());
+        name.cloned().unwrap_or_else(|| (node.index() + 1).to_string())
+    }
+
+    fn node_names(&self) -> &[String] {
+        let labels = &self.cluster.labels;
+        let outdated = labels.voters.zip(self.voters()).is_some_and(|(then, now)| then != now);
+        if outdated { &[] } else { &labels.nodes }
+    }
+
+    /// The digest of the list of voters that was heard last.
+    fn voters(&self) -> Option<u32> {
+        Some(self.voter.as_ref()?.nodes().max_by_key(|node| node.heard_at)?.voters)
+    }
+
+    pub(super) fn group_name(&self, group: NameHash) -> String {
+        let mut names = self.cluster.labels.groups.iter();
+        let name = names.find(|name| latido_config::name_hash(name) == group.0);
+        name.cloned().unwrap_or_else(|| format!("{:08x}", group.0))
+    }
+}

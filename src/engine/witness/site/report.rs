@@ -1,0 +1,136 @@
+//! The status of one cluster of a witness. No vote depends on anything here.
+use super::Site;
+use latido_api::witness::{SiteNodeReport, SiteReport, SiteState, VoteReport};
+use latido_core::id::NodeId;
+use latido_core::limits::VOTERS_MAX;
+use latido_core::time::{Duration, Instant};
+use latido_core::wire::NameHash;
+use latido_core::witness::{Witness, WitnessCounters, WitnessEvent};
+use std::net::SocketAddr;
+
+/// A symptom has ended, or a new cluster is overdue, after so long without a frame.
+const QUIET: Duration = Duration::from_millis(10_000);
+/// Shorter symptoms are normal during restarts.
+const PERSISTENT: Duration = Duration::from_millis(3_000);
+
+/// The first and the last frame of a series that indicates a problem.
+#[derive(Clone, Copy, Default)]
+struct Symptom(Option<(Instant, Instant)>);
+
+impl Symptom {
+    fn note(&mut self, now: Instant, seen: bool) {
+        if seen {
+            let ongoing = self.0.filter(|(_, last)| now.since(*last) <= QUIET);
+            self.0 = Some((ongoing.map_or(now, |(first, _)| first), now));
+        }
+    }
+
+    fn persists(self, now: Instant) -> bool {
+        let Some((first, last)) = self.0 else { return false };
+        now.since(last) <= QUIET && last.since(first) >= PERSISTENT
+    }
+}
+
+/// What the voter does not keep itself.
+#[derive(Default)]
+pub(super) struct SiteHistory {
+    duplicate: Symptom,
+    wrong_key: Symptom,
+    not_listed: Symptom,
+    one_way: Symptom,
+    flooding: Symptom,
+    addresses: [Option<SocketAddr>; VOTERS_MAX],
+    /// When each vote was given.
+    granted: Vec<((NameHash, Option<NodeId>), Instant)>,
+}
+
+impl SiteHistory {
+    /// Notes a frame, by the voter's counters before and after it.
+    pub(super) fn note_frame(
+        &mut self,
+        now: Instant,
+        (node, address): (NodeId, Option<SocketAddr>),
+        [old, new]: [&WitnessCounters; 2],
+        floods: bool,
+    ) {
+        self.duplicate.note(now, new.replaced > old.replaced || new.namesakes > old.namesakes);
+        self.wrong_key.note(now, new.unsealed > old.unsealed);
+        // Witnesses are numbered from the end, and their frames list no witnesses.
+        self.not_listed.note(now, new.unlisted > old.unlisted && node.index() < VOTERS_MAX / 2);
+        self.one_way.note(now, new.unproven > old.unproven);
+        self.flooding.note(now, floods);
+        if new.fresh > old.fresh {
+            self.addresses[node.index()] = address;
+        }
+    }
+
+    pub(super) fn note_event(&mut self, now: Instant, voter: &Witness<1>, event: WitnessEvent) {
+        match event {
+            WitnessEvent::Granted(_, group, _) => self.granted.retain(|(vote, _)| vote.0 != group),
+            WitnessEvent::Lost(_) => {}
+            _ => return,
+        }
+        let since = |vote| (vote, self.granted_at(vote).unwrap_or(now));
+        self.granted = voter.votes(now).map(since).collect();
+    }
+
+    fn granted_at(&self, vote: (NameHash, Option<NodeId>)) -> Option<Instant> {
+        self.granted.iter().find(|known| known.0 == vote).map(|known| known.1)
+    }
+}
+
+impl Site {
+    pub(in super::super) fn report(&self, now: Instant, active: Option<Instant>) -> SiteReport {
+        let mut report = SiteReport {
+            name: self.name().to_owned(),
+            state: SiteState::Standby,
+            full_key: self.cluster.labels.witness.is_none(),
+            ..SiteReport::default()
+        };
+        let Some(active_since) = active else { return report };
+        let voter = self.voter.as_ref().filter(|_| self.since >= active_since);
+        let age = |at: Instant| now.since(at).millis() / 1_000;
+        let (voters, expected) = (self.voters(), self.node_names().len().max(2));
+        for node in NodeId::all() {
+            let mut known = voter.into_iter().flat_map(Witness::nodes);
+            let known = known.find(|known| known.node == node && Some(known.voters) == voters);
+            if known.is_some() || node.index() < expected {
+                let address = known.and(self.history.addresses[node.index()]);
+                report.nodes.push(SiteNodeReport {
+                    name: self.node_name(node),
+                    heard: known.is_some_and(|known| known.alive),
+                    silent_seconds: known.map(|known| age(known.heard_at)),
+                    address: address.map(|address| address.to_string()),
+                });
+            }
+        }
+        for (group, node) in voter.into_iter().flat_map(|voter| voter.votes(now)) {
+            report.votes.push(VoteReport {
+                group: self.group_name(group),
+                node: node.map(|node| self.node_name(node)),
+                held_seconds: node.and(self.history.granted_at((group, node))).map(age),
+            });
+        }
+        let is_new = now.since(self.since.max(active_since)) < QUIET;
+        report.state = self.state(now, &report, is_new || voter.is_some_and(|it| it.is_blind(now)));
+        report
+    }
+
+    fn state(&self, now: Instant, report: &SiteReport, is_starting: bool) -> SiteState {
+        let (seen, nodes) = (&self.history, &report.nodes);
+        // Anybody can send frames that do not decrypt, or replay old ones.
+        let is_missing = nodes.iter().any(|node| !node.heard);
+        let states = [
+            (SiteState::Duplicate, seen.duplicate.persists(now)),
+            (SiteState::WrongKey, is_missing && seen.wrong_key.persists(now)),
+            (SiteState::NotListed, is_missing && seen.not_listed.persists(now)),
+            (SiteState::OneWay, is_missing && seen.one_way.persists(now)),
+            (SiteState::Starting, is_starting),
+            (SiteState::Silent, nodes.iter().all(|node| !node.heard)),
+            (SiteState::NoOwner, report.votes.iter().any(|vote| vote.node.is_none())),
+            (SiteState::NodeMissing, is_missing),
+            (SiteState::Flooding, seen.flooding.persists(now)),
+        ];
+        states.into_iter().find(|(_, applies)| *applies).map_or(SiteState::Ok, |(state, _)| state)
+    }
+}

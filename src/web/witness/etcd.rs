@@ -1,0 +1,154 @@
+//! The client for a seat's key, through etcd's JSON gateway (etcd 3.4 and later).
+//!
+//! The value is `INCARNATION COUNTER HOST`. In the gateway's JSON, keys and values are base64, and
+//! fields that are false or empty are omitted.
+use crate::http::{self, HttpCall};
+use crate::notify::clean;
+use domain::utils::base64::{decode, encode_string};
+use latido_config::{EtcdConfig, name_hash};
+use latido_core::id::Incarnation;
+use latido_core::witness::seat::{REQUEST_TIMEOUT, SeatReply, SeatRequest, SeatValue};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+const PREFIX: &str = "/latido/seats/";
+
+pub(super) struct EtcdClient {
+    host: String,
+    /// Selects the endpoint; each failure advances it.
+    turn: usize,
+    token: Option<String>,
+    /// The value read or written last, as it is stored.
+    stored: Option<Vec<u8>>,
+    /// The errors since the last success, at most one for each endpoint.
+    errors: Vec<String>,
+}
+
+impl EtcdClient {
+    pub(super) fn new() -> EtcdClient {
+        let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
+        EtcdClient { host, turn: 0, token: None, stored: None, errors: Vec::new() }
+    }
+
+    /// The host that wrote the last known value.
+    pub(super) fn holder(&self) -> Option<String> {
+        let text = String::from_utf8_lossy(self.stored.as_ref()?);
+        Some(clean(text.splitn(3, ' ').nth(2)?).chars().take(64).collect())
+    }
+
+    /// Why etcd cannot be used, once every endpoint has failed.
+    pub(super) fn error(&self, config: &EtcdConfig) -> Option<String> {
+        let latest = &self.errors[self.errors.len().saturating_sub(3)..];
+        (self.errors.len() >= config.endpoints.len()).then(|| latest.join("; "))
+    }
+
+    /// Sends a request to one endpoint.
+    pub(super) async fn send(&mut self, config: &EtcdConfig, request: SeatRequest) -> SeatReply {
+        let place = self.turn.checked_rem(config.endpoints.len());
+        let Some(url) = place.map(|place| &config.endpoints[place]) else {
+            return SeatReply::Unknown;
+        };
+        let limit = Duration::from_micros(REQUEST_TIMEOUT.micros());
+        let why = match tokio::time::timeout(limit, self.transact(config, url, request)).await {
+            Ok(Ok(reply)) => {
+                self.errors.clear();
+                return reply;
+            }
+            Ok(Err(why)) => why,
+            Err(_) => format!("no reply within {limit:?} (unreachable, or without a leader)"),
+        };
+        // Tokens expire, and do not survive a restore.
+        (self.turn, self.token) = (self.turn.wrapping_add(1), None);
+        self.errors.push(format!("{url}: {why}"));
+        self.errors.drain(..self.errors.len().saturating_sub(config.endpoints.len()));
+        SeatReply::Unknown
+    }
+
+    async fn transact(
+        &mut self,
+        config: &EtcdConfig,
+        url: &str,
+        request: SeatRequest,
+    ) -> Result<SeatReply, String> {
+        if let (None, Some(login)) = (&self.token, &config.login) {
+            let login = json!({ "name": login.user, "password": login.password });
+            let reply = self.post(config, url, "auth/authenticate", login).await?;
+            self.token = reply["token"].as_str().map(str::to_owned);
+        }
+        let key = encode_string(&format!("{PREFIX}{}", config.seat));
+        let SeatRequest::Swap { old, new } = request else {
+            let reply = self.post(config, url, "kv/range", json!({ "key": key })).await?;
+            return self.found(&reply);
+        };
+        // By value, because revisions repeat after a restore.
+        let compare = match old.map(|old| encode_string(&self.bytes_of(old))) {
+            Some(old) => json!({ "key": key, "target": "VALUE", "value": old }),
+            None => json!({ "key": key, "target": "CREATE", "create_revision": "0" }),
+        };
+        let new = self.bytes_of(new);
+        let swap = json!({
+            "compare": [compare],
+            "success": [{ "request_put": { "key": key, "value": encode_string(&new) } }],
+            "failure": [{ "request_range": { "key": key } }],
+        });
+        let reply = self.post(config, url, "kv/txn", swap).await?;
+        if reply["succeeded"] == true {
+            self.stored = Some(new);
+            return Ok(SeatReply::Swapped);
+        }
+        self.found(&reply["responses"][0]["response_range"])
+    }
+
+    fn bytes_of(&self, value: SeatValue) -> Vec<u8> {
+        let own = || format!("{:016x} {} {}", value.holder.0, value.counter, self.host).into();
+        self.stored.clone().filter(|stored| parse(stored) == value).unwrap_or_else(own)
+    }
+
+    fn found(&mut self, range: &Value) -> Result<SeatReply, String> {
+        let entry = range["kvs"].get(0);
+        let value = entry.map(|entry| decode(entry["value"].as_str().unwrap_or_default()));
+        let value = value.transpose().ok().filter(|_| range["header"].is_object());
+        self.stored = value.ok_or("this is not a reply of etcd: check `endpoints`")?;
+        Ok(SeatReply::Found(self.stored.as_deref().map(parse)))
+    }
+
+    async fn post(
+        &self,
+        config: &EtcdConfig,
+        url: &str,
+        path: &str,
+        body: Value,
+    ) -> Result<Value, String> {
+        let call = HttpCall {
+            url: format!("{url}/v3/{path}"),
+            head: self.token.iter().map(|it| ("authorization".to_owned(), it.clone())).collect(),
+            body: Some(body.to_string()),
+            identity: config.identity.clone(),
+            ..HttpCall::default()
+        };
+        let reply = http::fetch(&call, &config.ca).await.map_err(|it| it.why().to_string())?;
+        let json: Value = serde_json::from_slice(reply.text.as_bytes()).unwrap_or_default();
+        if reply.status == 200 {
+            return Ok(json);
+        }
+        // gRPC status codes.
+        let fix = match (json["code"].as_u64(), reply.status) {
+            (Some(7), _) => format!("give the user read and write permission for {PREFIX}"),
+            (Some(3 | 9 | 16), _) => "check `user` and `password_file`".to_owned(),
+            (Some(8), _) => "compact etcd, and clear its alarm".to_owned(),
+            (None, 404) => "use a client URL of etcd, with its gRPC gateway enabled".to_owned(),
+            _ => "see etcd's log".to_owned(),
+        };
+        let text = clean(json["message"].as_str().unwrap_or(&reply.text).trim());
+        Err(format!("{}: {:.200} ({fix})", reply.said, text))
+    }
+}
+
+/// A value that no candidate wrote counts as that of a dead holder.
+fn parse(stored: &[u8]) -> SeatValue {
+    let text = String::from_utf8_lossy(stored);
+    let mut words = text.split(' ');
+    let mut number = |radix| u64::from_str_radix(words.next()?, radix).ok();
+    let (holder, counter) = number(16).zip(number(10)).unwrap_or((0, name_hash(&text).into()));
+    SeatValue { holder: Incarnation(holder), counter }
+}

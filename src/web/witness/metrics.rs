@@ -1,0 +1,66 @@
+//! The companion that serves a witness's `/metrics`.
+use crate::routes::{WebResponse, plain};
+use crate::server::{BoxedFuture, accept, bind, serve_connection};
+use hyper::body::{Bytes, Incoming};
+use hyper::{Request, StatusCode};
+use latido_api::witness::{PING, STATUS, request};
+use latido_messages::msg;
+use latido_platform::connection_limit::ConnLimiter;
+use latido_platform::thread::lock;
+use std::convert::Infallible;
+use std::io;
+use std::net::SocketAddr;
+use std::os::unix::net::UnixStream;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+/// How long a text is reused, so that requests cannot keep the witness busy.
+const CACHED: Duration = Duration::from_secs(2);
+const TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
+
+/// Requests to the witness block the only thread, so they cannot overlap.
+struct MetricsSource {
+    witness: UnixStream,
+    cache: Mutex<Option<(Instant, Bytes)>>,
+}
+
+pub(super) async fn run(witness: UnixStream) -> io::Result<Infallible> {
+    let addresses: Vec<SocketAddr> = request(&witness, PING)?;
+    let source = Arc::new(MetricsSource { witness, cache: Mutex::default() });
+    // Each connection may keep a text of several megabytes alive.
+    let guests = ConnLimiter::new(16, 4);
+    for &address in &addresses {
+        let listener = bind(address, addresses.iter().any(SocketAddr::is_ipv4))
+            .map_err(|error| io::Error::other(msg!(witness_cannot_listen, address, error)))?;
+        let (source, guests) = (source.clone(), guests.clone());
+        let attend = move |stream, permit, _| -> BoxedFuture<()> {
+            let source = source.clone();
+            let route = move |request| -> BoxedFuture<WebResponse> {
+                Box::pin(std::future::ready(source.answer(&request)))
+            };
+            Box::pin(async move { serve_connection(Box::new(stream), permit, &route).await })
+        };
+        tokio::spawn(async move { accept(listener, guests, &attend).await });
+    }
+    loop {
+        request::<Vec<SocketAddr>>(&source.witness, PING)?;
+        tokio::time::sleep(crate::ALIVE).await;
+    }
+}
+
+impl MetricsSource {
+    fn answer(&self, asked: &Request<Incoming>) -> WebResponse {
+        if asked.uri().path() != "/metrics" {
+            return plain(StatusCode::NOT_FOUND, TEXT, "a witness serves only /metrics\n");
+        }
+        let mut cache = lock(&self.cache);
+        if cache.as_ref().is_none_or(|(at, _)| at.elapsed() >= CACHED) {
+            let text = request(&self.witness, STATUS).map(|it| crate::metrics::witness::text(&it));
+            *cache = text.ok().map(|text| (Instant::now(), text.into()));
+        }
+        match &*cache {
+            Some((_, text)) => plain(StatusCode::OK, TEXT, text.clone()),
+            None => plain(StatusCode::SERVICE_UNAVAILABLE, TEXT, "the witness does not respond\n"),
+        }
+    }
+}

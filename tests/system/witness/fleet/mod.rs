@@ -1,0 +1,235 @@
+//! A witness for many sites (docs/fleet.md): two real pairs behind NAT, and a data centre.
+//!
+//! ```text
+//!  shop:   pi, laptop ─┐                      ┌─ w1, w2      witnesses
+//!  school: east, west ─┴─[lan]─ router ─[wan]─┼─ e1, e2, e3  etcd
+//!                                             └─ crowd       simulated pairs, floods
+//! ```
+//!
+//! The witness has a vote-only key of `shop`, and the full key of `school`.
+mod crowd;
+mod etcd;
+mod figures;
+mod monitoring;
+mod seats;
+mod sites;
+
+use super::scene::{network, udp};
+use crate::world::{PROGRAM, SOON, Scene, machine, port};
+use latido_lab::{Exit, LabPlan, wait};
+use serde_json::Value;
+use std::fs;
+use std::net::IpAddr;
+use std::os::unix::fs::PermissionsExt;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+/// Each cluster with its nodes and the last byte of its address.
+const PAIRS: [(&str, [&str; 2], u8); 2] =
+    [("shop", ["pi", "laptop"], 100), ("school", ["east", "west"], 200)];
+const WITNESSES: [&str; 2] = ["w1", "w2"];
+/// Their addresses are 10.99.0.11 and up.
+const DATA_CENTRE: [&str; 6] = ["w1", "w2", "e1", "e2", "e3", "crowd"];
+const QUICK: &str = "interval = \"200ms\"\ndead = \"2s\"";
+
+fn wan_address(name: &str) -> String {
+    format!("10.99.0.{}", 11 + DATA_CENTRE.iter().position(|known| *known == name).unwrap())
+}
+
+struct Chain {
+    scene: Scene,
+    /// The number of takeovers that the test has caused.
+    takeovers: std::cell::Cell<usize>,
+}
+
+impl std::ops::Deref for Chain {
+    type Target = Scene;
+
+    fn deref(&self) -> &Scene {
+        &self.scene
+    }
+}
+
+impl Chain {
+    /// The pairs run with this `timing`, and the witnesses have their keys but do not run yet.
+    fn new(timing: &str) -> Chain {
+        let lan = |last| port("lan", "eth0", [10, 77, 0, last]);
+        let wan = |last| port("wan", "eth1", [10, 99, 0, last]);
+        let mut nodes = vec![machine("router", vec![lan(254), wan(1)])];
+        let paired = PAIRS.iter().flat_map(|pair| pair.1);
+        nodes.extend(paired.zip(1..).map(|(name, last)| machine(name, vec![lan(last)])));
+        nodes.extend(DATA_CENTRE.iter().zip(11..).map(|(it, last)| machine(it, vec![wan(last)])));
+        let scene = Scene::new(&LabPlan {
+            program: PROGRAM.into(),
+            networks: vec![network("lan"), network("wan")],
+            trunks: Vec::new(),
+            nodes,
+            clients: Vec::new(),
+            cables: Vec::new(),
+        });
+        let chain = Chain { scene, takeovers: 0.into() };
+        chain.sh(
+            "router",
+            "echo 1 > /proc/sys/net/ipv4/ip_forward && nft 'add table nat; add chain nat out { type \
+             nat hook postrouting priority 100; }; add rule nat out oifname eth1 masquerade random'",
+        );
+        for (cluster, nodes, last) in PAIRS {
+            let keys = format!("use 1\n1 {}\n", format!("{last:02x}").repeat(32));
+            let (mut peers, mut vote_only) = (WITNESSES.map(wan_address).to_vec(), "");
+            match cluster {
+                "shop" => vote_only = "witness = \"dc\"",
+                _ => peers.extend(["10.77.0.3".to_owned(), "10.77.0.4".to_owned()]),
+            }
+            let text = format!(
+                "[cluster]\nname = \"{cluster}\"\nnodes = {nodes:?}\n[[witness]]\nname = \"dc\"\n\
+                 [timing]\n{timing}\n[quorum]\nrule = \"majority\"\n[keys]\nfile = \"keys\"\n{}\
+                 [[link]]\nudp = \"unicast\"\ninterface = \"eth0\"\npeers = {:?}\n{vote_only}\n\
+                 [[group]]\nname = \"till\"\nprefer = {nodes:?}\nfailback = \"manual\"\n\
+                 resources = [{{ address = \"10.77.0.{last}/24\", interface = \"eth0\" }}]\n",
+                udp("eth0"),
+                peers
+            );
+            for node in nodes {
+                chain.write(node, "latido.toml", &text);
+                chain.write(node, "keys", &keys);
+                chain.start_node(node);
+            }
+            chain.install(cluster, &if cluster == "shop" { chain.vote_key() } else { keys });
+        }
+        chain
+    }
+
+    /// Runs a shell command, which must succeed, and returns its output.
+    fn sh(&self, node: &str, script: &str) -> String {
+        match self.node(node).run(["/bin/sh", "-c", script], SOON) {
+            Ok((Exit::Code(0), output)) => output,
+            other => panic!("{script} on {node}: {other:?}"),
+        }
+    }
+
+    fn start_node(&self, node: &str) {
+        self.sh(node, "ip route replace default via 10.77.0.254");
+        // Set it to see that a released pair can use this witness.
+        match std::env::var("LATIDO_PREVIOUS") {
+            Ok(previous) if PAIRS[1].1.contains(&node) => self.start_program(node, &previous),
+            _ => self.start(node),
+        }
+    }
+
+    /// Runs a `latido` command, which must succeed, and returns its output.
+    fn done(&self, node: &str, args: &[&str]) -> String {
+        let (code, text) = self.latido(node, args);
+        assert_eq!(code, 0, "{args:?} on {node}: {text}");
+        text
+    }
+
+    fn vote_key(&self) -> String {
+        self.done("pi", &["key", "witness", "--config", &self.config_args("pi")[1]])
+    }
+
+    /// Both witnesses read the same directory.
+    fn key_path(&self, cluster: &str) -> PathBuf {
+        self.lab.dir().join(format!("clusters/{cluster}.keys"))
+    }
+
+    fn install(&self, cluster: &str, keys: &str) {
+        let path = self.key_path(cluster);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(&path, keys).unwrap();
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).unwrap();
+    }
+
+    fn configure(&self, witness: &str, tables: &str) {
+        let dir = self.lab.dir().join("clusters");
+        let text = format!("name = \"dc\"\nlisten = \"0.0.0.0\"\ncluster_dir = {dir:?}\n{tables}");
+        self.write(witness, "witness.toml", &text);
+    }
+
+    fn start_witness(&self, witness: &str, tables: &str) {
+        self.configure(witness, tables);
+        let file = self.node(witness).dir().join("witness.toml").display().to_string();
+        let program = std::env::var("LATIDO_PROGRAM").unwrap_or_else(|_| PROGRAM.to_owned());
+        let runtime = self.runtime_dir(witness);
+        let command = [&program, "witness", "--config", &file, "--runtime-dir", &runtime];
+        self.node(witness).spawn("daemon", command).unwrap();
+    }
+
+    /// The process on `machine` that has this argument.
+    fn pid(&self, machine: &str, argument: &str) -> i32 {
+        let mut all = self.node(machine).processes().into_iter();
+        all.find(|one| one.command.iter().any(|word| word == argument)).expect(argument).pid
+    }
+
+    /// The witness's status; null if it does not run.
+    fn report(&self, witness: &str) -> Value {
+        serde_json::from_str(&self.latido(witness, &["witness", "status", "--json"]).1)
+            .unwrap_or_default()
+    }
+
+    /// Waits for longer than a seat takes to change hands.
+    fn eventually<T>(&self, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+        let found = wait::until(SOON * 3, what, || {
+            std::thread::sleep(Duration::from_millis(250));
+            look()
+        });
+        found.unwrap_or_else(|why| panic!("{why}"))
+    }
+
+    fn report_when(&self, witness: &str, what: &str, fits: impl Fn(&Value) -> bool) -> Value {
+        self.eventually(what, || Some(self.report(witness)).filter(&fits))
+    }
+
+    /// Waits until one of `witnesses` votes for both pairs, and returns it.
+    fn voting(&self, witnesses: &[&'static str]) -> &'static str {
+        self.eventually("a witness to vote", || {
+            witnesses.iter().copied().find(|witness| {
+                let report = self.report(witness);
+                PAIRS.iter().all(|pair| site(&report, pair.0)["state"] == "ok")
+            })
+        })
+    }
+
+    /// Cuts the power of both owners, and returns how long the takeover at `shop` took. Also checks
+    /// that no address has ever moved or been lost otherwise, or had two owners.
+    fn take_over(&self) -> Duration {
+        let before = self.takeovers.replace(self.takeovers.get() + 1);
+        let address = |last| IpAddr::from([10, 77, 0, last]);
+        let cuts = PAIRS.map(|(_, nodes, last)| {
+            self.held_alone(address(last), nodes[before % 2]);
+            self.cut_power(nodes[before % 2])
+        });
+        let taken = PAIRS.map(|(cluster, nodes, last)| {
+            let taken = self.held_alone(address(last), nodes[1 - before % 2]);
+            let held = self.lab.ownership().held(address(last), self.begun, Instant::now());
+            assert_eq!(
+                (held.both, held.arrivals),
+                (Duration::ZERO, before + 2),
+                "{cluster}: {held:?}"
+            );
+            taken
+        });
+        taken[0] - cuts[0]
+    }
+
+    /// Boots the nodes that are off, and waits until they vote again.
+    fn repair(&self) {
+        let off = PAIRS.iter().flat_map(|pair| pair.1).filter(|node| !self.node(node).is_on());
+        let off: Vec<&str> = off.collect();
+        for node in &off {
+            self.node(node).power_on().unwrap();
+            self.start_node(node);
+        }
+        for node in off {
+            self.wait_status(node, "it votes", |status| {
+                let group = status["groups"].get(0)?;
+                (status["ready"] == true && group["blind_left_ms"].is_null()).then_some(())
+            });
+        }
+    }
+}
+
+/// One cluster of a witness's status; null if it has none of this name.
+fn site<'a>(report: &'a Value, name: &str) -> &'a Value {
+    let mut all = report["clusters"].as_array().into_iter().flatten();
+    all.find(|site| site["name"] == name).unwrap_or(&Value::Null)
+}

@@ -1,0 +1,102 @@
+//! Two candidates for one seat in a real etcd. `take_over` also checks that nothing else has moved.
+use super::etcd::{Etcd, EtcdAccess, MEMBERS};
+use super::{Chain, QUICK, WITNESSES};
+use rustix::process::Signal;
+use std::time::Instant;
+
+/// Starts the candidates, which both use etcd's leader. Then `w1` votes.
+fn start_candidates(chain: &Chain, etcd: &Etcd<'_>) {
+    let table = etcd.table(etcd.leader());
+    for witness in WITNESSES {
+        chain.start_witness(witness, &table);
+        chain.report_when(witness, "w1 to take the seat", |it| it["seat"]["holder"] == "w1");
+    }
+    assert_eq!(chain.voting(&WITNESSES), "w1");
+    let standby = chain.report("w2");
+    assert!(standby["sent"] == 0 && standby["received"] != 0, "{standby}");
+}
+
+#[test]
+fn a_killed_holder_is_replaced() {
+    let chain = Chain::new(QUICK);
+    let etcd = Etcd::new(&chain, EtcdAccess::Password);
+    start_candidates(&chain, &etcd);
+    etcd.set_password("wrong");
+    chain.node("w1").signal(chain.pid("w1", "--config"), Signal::KILL).unwrap();
+    let killed = Instant::now();
+    chain
+        .wait("the end of its companion", || chain.node("w1").processes().is_empty().then_some(()));
+    chain.start_witness("w1", &etcd.table("e1"));
+    chain.logged("w1", 0, &["cannot use etcd", "check `user` and `password_file`"]);
+    assert_eq!(chain.voting(&WITNESSES), "w2");
+    println!("a killed holder was replaced after {:.1?}", killed.elapsed());
+    etcd.set_password("s3\"cret");
+    chain.done("w1", &["witness", "reload"]);
+    chain.logged("w1", 0, &["last renewed by w2"]);
+    chain.take_over();
+}
+
+#[test]
+fn a_frozen_holder_is_replaced_and_stays_silent_when_it_wakes() {
+    let chain = Chain::new(QUICK);
+    let etcd = Etcd::new(&chain, EtcdAccess::Certificate);
+    start_candidates(&chain, &etcd);
+    let before = chain.report("w1")["received"].as_u64().unwrap();
+    chain.node("w1").freeze();
+    chain.voting(&["w2"]);
+    // Only the witness wakes up. It finds hundreds of claims in its queue, and no news of its seat.
+    let sent = || chain.sh("w1", "awk '/^Udp: [0-9]/ { printf $5 }' /proc/net/snmp").parse::<u64>();
+    let frozen = sent().unwrap();
+    chain.node("w1").signal(chain.pid("w1", "--config"), Signal::CONT).unwrap();
+    chain.report_when("w1", "the queue", |it| it["received"].as_u64() > Some(before + 500));
+    chain.node("w1").thaw();
+    chain.logged("w1", 0, &["last renewed by w2"]);
+    chain.take_over();
+    // It may have been stopped in the middle of one answer, which has expired since.
+    assert!(sent().unwrap() <= frozen + 1, "two witnesses have answered");
+}
+
+#[test]
+fn etcd_loses_its_leader_and_then_its_majority() {
+    let chain = Chain::new(QUICK);
+    let etcd = Etcd::new(&chain, EtcdAccess::Password);
+    start_candidates(&chain, &etcd);
+    chain.cut_power(etcd.leader());
+    etcd.wait_for_writes(1);
+    chain.take_over();
+    chain.repair();
+    assert!(!chain.log("w1").contains("is lost"));
+
+    // The member that is left believes for a moment that it still leads.
+    let leader = etcd.leader();
+    let follower = MEMBERS.into_iter().find(|it| *it != leader && chain.node(it).is_on()).unwrap();
+    chain.cut_power(follower);
+    for witness in WITNESSES {
+        chain.report_when(witness, "no vote", |it| {
+            it["active"] == false && it["seat"]["error"].is_string()
+        });
+    }
+    etcd.start(follower);
+    chain.voting(&WITNESSES);
+    chain.take_over();
+}
+
+#[test]
+fn etcd_is_restored_from_snapshots() {
+    let chain = Chain::new(QUICK);
+    let etcd = Etcd::new(&chain, EtcdAccess::Password);
+    etcd.save("free.db");
+    start_candidates(&chain, &etcd);
+    etcd.save("held.db");
+    let is_active = |witness| chain.report(witness)["active"] == true;
+    // w2 finds the seat free, while w1 cannot learn that and continues to vote.
+    chain.node("w1").signal(chain.pid("w1", "etcd"), Signal::STOP).unwrap();
+    etcd.restore("free.db");
+    chain.eventually("w2 to start", || is_active("w2").then(|| assert!(!is_active("w1"))));
+    // The seat shows w1 again, whose process has long lost it.
+    etcd.restore("held.db");
+    chain.logged("w2", 0, &["is lost"]);
+    let holder = chain.voting(&WITNESSES);
+    assert_eq!(WITNESSES.map(is_active), WITNESSES.map(|witness| witness == holder));
+    chain.take_over();
+}
