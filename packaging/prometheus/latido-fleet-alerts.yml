@@ -35,7 +35,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has refused a key file or a reload"
+          summary: "{{ $labels.instance }} has an unusable key file or has refused a reload"
           description: "Run `latido witness status` there, and correct the file before the next restart."
       - alert: LatidoCandidatesDiffer
         expr: stddev by (seat) (latido_witness_clusters{seat!=""}) > 0
@@ -79,6 +79,13 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.cluster }} is not heard"
           description: "If it is down, the site stops when it loses the witness."
+      - alert: LatidoSitePartitioned
+        expr: max by (cluster) (latido_witness_cluster_state{state="partitioned"})
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The nodes of {{ $labels.cluster }} do not hear each other"
+          description: "The site stops when it loses the witness. Check the links between its nodes."
       - alert: LatidoSiteMisconfigured
         expr: max by (cluster, state) (latido_witness_cluster_state{state=~"duplicate|refused|wrong-key|not-listed|one-way"})
         for: 2m

@@ -122,6 +122,8 @@ pub enum SiteState {
     NoOwner,
     /// A node is not heard.
     NodeMissing,
+    /// All nodes are heard, but one of them hears no other.
+    Partitioned,
     /// It sends too many frames.
     Flooding,
     /// Its key file cannot be used any more; the keys that were loaded earlier are.
@@ -155,11 +157,14 @@ pub struct WitnessReloaded {
     pub errors: Vec<String>,
 }
 
-/// The request of the etcd companion. The reply is the current `EtcdConfig`.
+/// The request of the etcd companion. The reply is the current `EtcdConfig`, and the number of
+/// clusters that the witness hears.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeatUpdate {
     /// The permission to vote.
     pub permit: Option<SeatPermit>,
+    /// It is about to take the seat from a living holder.
+    pub displaces: bool,
     /// The state to show.
     pub report: SeatReport,
 }

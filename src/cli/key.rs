@@ -126,8 +126,9 @@ pub(super) fn run(args: &KeyArgs) -> ExitCode {
     };
     let (text, code) = match done {
         Ok(text) => {
-            super::show(&text);
-            return ExitCode::from(super::DONE);
+            // The other commands have done their work, even if their report is lost.
+            let done = super::show(&text) || !matches!(args.deed, KeyCommand::Witness(_));
+            return ExitCode::from(if done { super::DONE } else { super::FAILED });
         }
         Err(CommandError::Client(error @ ClientError::NotRunning(_))) => {
             (error.to_string(), super::NOT_RUNNING)
@@ -380,8 +381,11 @@ fn retire(number: u8, apart: &SkipArgs, place: &KeySourceArgs) -> Result<String,
             *report = client.status()?;
         }
     }
+    let last = witness::update_advice(&target, &|_| true);
     let note = target.carry_out(|file| file.retire(number))?;
-    Ok(format!("{note}\nNext, run `latido key retire {number}` on {others}, if not done yet\n"))
+    Ok(format!(
+        "{note}\nNext, run `latido key retire {number}` on {others}, if not done yet\n{last}"
+    ))
 }
 
 /// Fails if removing this key could lock out a peer.

@@ -133,7 +133,8 @@ pub(super) fn digest<'a>(parts: impl Iterator<Item = &'a str>) -> u32 {
 
 /// The ID of a group or witness in frames and in the saved state: the CRC-32C of its name.
 pub fn name_hash(name: &str) -> u32 {
-    crc::Crc::<u32>::new(&crc::CRC_32_ISCSI).checksum(name.as_bytes())
+    const CRC: &crc::Crc<u32> = &crc::Crc::<u32>::new(&crc::CRC_32_ISCSI);
+    CRC.checksum(name.as_bytes())
 }
 
 /// The tag for a cluster name.

@@ -16,7 +16,8 @@ pub const UNAUTHENTICATED_ID: u8 = 0;
 pub const UNAUTHENTICATED_KEY: [u8; 32] = *b"latido: unauthenticated, no key!";
 
 const FORM: &str = "each line is `use N`, or `N` followed by 64 hexadecimal digits; `latido \
-                    keygen` creates such a file";
+                    keygen` creates such a file for a new cluster, `latido key witness` for a \
+                    witness";
 
 /// The frame key of a Heartbeat secret:
 /// HKDF-SHA256 (RFC 5869, no salt, info = `latido frame key v1` followed by the cluster's name).

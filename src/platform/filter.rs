@@ -174,7 +174,7 @@ impl HeaderFilter {
 pub(super) const LD: u16 = 0x00;
 pub(super) const WORD: u16 = 0x00;
 pub(super) const HALF: u16 = 0x08;
-const BYTE: u16 = 0x10;
+pub(super) const BYTE: u16 = 0x10;
 pub(super) const ABS: u16 = 0x20;
 const LEN: u16 = 0x80;
 const ALU_AND: u16 = 0x54;

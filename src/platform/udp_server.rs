@@ -2,7 +2,7 @@
 //!
 //! The port has two sockets (`SO_REUSEPORT`, socket(7)). A classic BPF program steers selected
 //! senders to the second one, so that they can overflow only its queue. It needs no privileges.
-use super::filter::{ABS, Cast, HALF, HeaderFilter, JEQ, LD, NETWORK_OFF, RET, WORD};
+use super::filter::{ABS, BYTE, Cast, HALF, HeaderFilter, JEQ, LD, NETWORK_OFF, RET, WORD};
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd};
 use rustix::net::sockopt;
 use socket2::{Domain, MaybeUninitSlice, MsgHdr, MsgHdrMut, SockAddr, Socket, Type};
@@ -122,6 +122,12 @@ impl UdpServer {
     pub fn steer(&self, senders: &[SteeredSender]) -> io::Result<()> {
         let step = |code, jf, k| libc::sock_filter { code, jt: 0, jf, k };
         let mut code = Vec::new();
+        if !senders.is_empty() {
+            // IP options and extension headers would hide the port, and nodes send none.
+            let (at, plain) = if self.ipv6 { (6, 17) } else { (0, 0x45) };
+            let skip = libc::sock_filter { code: JEQ, jt: 1, jf: 0, k: plain };
+            code.extend([step(LD | BYTE | ABS, 0, NETWORK_OFF + at), skip, step(RET, 0, 1)]);
+        }
         for sender in senders {
             let Some(fields) = header_fields(*sender, self.ipv6) else { continue };
             for (place, (size, at, value)) in fields.iter().enumerate() {
@@ -139,7 +145,7 @@ impl UdpServer {
 }
 
 /// Size, offset and value of the fields in the IP and UDP headers that identify `sender`; `None` if
-/// it has the other address family. A port does not match behind IP options.
+/// it has the other address family.
 fn header_fields(sender: SteeredSender, ipv6: bool) -> Option<Vec<(u16, u32, u32)>> {
     let (address, port) = match sender {
         SteeredSender::Port(address) => (address.ip(), Some(address.port())),
@@ -235,6 +241,16 @@ mod tests {
         let (server, address) = server("0.0.0.0:0");
         let client = UdpSocket::bind("127.0.0.1:0").unwrap();
         round_trip(&server, &client, ([127, 0, 0, 9], address.port()).into());
+    }
+
+    #[test]
+    fn ip_options_do_not_hide_a_steered_port() {
+        let (server, address) = server("127.0.0.1:0");
+        let client = UdpSocket::bind("127.0.0.1:0").unwrap();
+        let (socket, no_operations) = (socket2::SockRef::from(&client), [1_u8; 4]);
+        set_option(&socket, libc::IPPROTO_IP, libc::IP_OPTIONS, &no_operations).unwrap();
+        server.steer(&[SteeredSender::Port(client.local_addr().unwrap())]).unwrap();
+        assert_eq!(round_trip(&server, &client, address), UdpQueue::Overflow);
     }
 
     #[test]

@@ -37,6 +37,8 @@ pub enum SeatFault {
     LoseReplies(usize),
     /// Its reads return any earlier value.
     StaleReads(usize),
+    /// It takes the seat from a living holder.
+    Displace(usize),
     /// Each request and reply takes up to so many µs.
     Slow(u64),
     /// etcd executes requests only afterwards.
@@ -124,6 +126,10 @@ impl SeatWorld {
             SeatFault::Partition(one) => all[one].partitioned = end,
             SeatFault::LoseReplies(one) => all[one].loses_replies = end,
             SeatFault::StaleReads(one) => all[one].reads_stale = end,
+            SeatFault::Displace(one) => {
+                let now = all[one].clock.local(self.now);
+                all[one].seat.displace(now);
+            }
             SeatFault::Slow(delay) => self.slow = (end, delay),
             SeatFault::NoLeader => self.leaderless = end,
             SeatFault::Restore(age) => {
@@ -233,7 +239,7 @@ impl SeatWorld {
     fn random_fault(&mut self) -> SeatFault {
         let any = self.random.index(self.candidates.len());
         let one = self.active().filter(|_| self.random.chance(500_000)).unwrap_or(any);
-        match self.random.below(14) {
+        match self.random.below(15) {
             0 => SeatFault::PowerOff(one),
             1 => SeatFault::KillCompanion(one),
             2 => SeatFault::FreezeCompanion(one),
@@ -245,6 +251,7 @@ impl SeatWorld {
             9 => SeatFault::Slow([SECOND, 3 * SECOND, T][self.random.index(3)]),
             10 => SeatFault::NoLeader,
             11 => SeatFault::Restore(usize::MAX),
+            12 => SeatFault::Displace(any),
             _ => SeatFault::Restore(self.random.index(8)),
         }
     }

@@ -9,6 +9,7 @@ use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use latido_config::{InlinedFile, UrlParts};
 use latido_messages::{Message, msg};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -58,8 +59,6 @@ pub(super) struct HttpCall {
     pub(super) by_ipv6: Option<bool>,
     /// Taken out of the answer: some servers quote the request, and people are shown what they say.
     pub(super) secret: String,
-    /// A client certificate and its key.
-    pub(super) identity: Option<(InlinedFile, InlinedFile)>,
 }
 
 /// What a server has answered.
@@ -95,7 +94,7 @@ pub(super) async fn ping(url: &str) -> Result<(), HttpError> {
 /// It does not: why, and what to do.
 pub(super) async fn send(call: &HttpCall, ca: &Option<InlinedFile>) -> Result<(), HttpError> {
     // What it says besides that all is well, nobody reads, or waits for.
-    judge(&ask(call, ca, |status| !status.is_success()).await?)
+    judge(&ask(call, &mut || trust::client(ca, None), |status| !status.is_success()).await?)
 }
 
 /// Sends a request; what the server answers.
@@ -106,15 +105,16 @@ pub(super) async fn fetch(
     call: &HttpCall,
     ca: &Option<InlinedFile>,
 ) -> Result<HttpReply, HttpError> {
-    ask(call, ca, |_| true).await
+    ask(call, &mut || trust::client(ca, None), |_| true).await
 }
 
 /// Whether the rest of an answer is read.
 type BodyFilter = fn(StatusCode) -> bool;
 
-async fn ask(
+/// Sends a request. `tls` is called only for https.
+pub(super) async fn ask(
     call: &HttpCall,
-    ca: &Option<InlinedFile>,
+    tls: &mut (dyn FnMut() -> Result<Arc<rustls::ClientConfig>, HttpError> + Send),
     reads: BodyFilter,
 ) -> Result<HttpReply, HttpError> {
     let url = UrlParts::of(&call.url);
@@ -122,8 +122,7 @@ async fn ask(
     let request = request(call, &url)?;
     let stream = connect(host, port, call.by_ipv6).await?;
     let mut answer = if url.scheme == "https" {
-        let connector =
-            tokio_rustls::TlsConnector::from(trust::client(ca, call.identity.as_ref())?);
+        let connector = tokio_rustls::TlsConnector::from(tls()?);
         let stream =
             connector.connect(trust::server_name(host)?, stream).await.map_err(|error| {
                 trust::refusal(&error)

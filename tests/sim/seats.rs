@@ -45,6 +45,7 @@ fn a_short_fault_does_not_cost_the_seat() {
         for (fault, seconds) in [
             (SeatFault::NoLeader, 8),
             (SeatFault::LoseReplies(holder), 6),
+            (SeatFault::Partition(holder), 6),
             (SeatFault::Freeze(holder), 8),
             (SeatFault::Slow(1_400_000), 60),
         ] {

@@ -80,7 +80,7 @@ pub(super) fn update_advice(target: &KeyTarget, wanted: &dyn Fn(&String) -> bool
             true => format!("the output of `latido key witness {name}`"),
             false => target.file.path().display().to_string(),
         };
-        format!("Copy {file} to witness {name} and run `latido witness reload` there\n")
+        format!("Copy {file} to witness {name} (each candidate) and run `latido witness reload`\n")
     };
     config.witnesses.iter().filter(|name| wanted(name)).map(line).collect()
 }

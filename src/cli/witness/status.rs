@@ -75,9 +75,10 @@ fn headlines(report: &WitnessReport) -> Vec<Message> {
         false => msg!(witness_inactive, name, count),
     }];
     if let Some(seat) = &report.seat {
+        let holder = seat.holder.as_ref().filter(|_| seat.error.is_none());
         lines.push(match seat.held {
             true => msg!(witness_seat_held, seat = seat.name, active = report.active),
-            false => msg!(witness_seat_other, seat = seat.name, holder = seat.holder),
+            false => msg!(witness_seat_other, seat = seat.name, holder),
         });
         lines.extend(seat.error.iter().map(|why| msg!(witness_etcd_error, why)));
     }

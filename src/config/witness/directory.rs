@@ -12,6 +12,10 @@ pub(super) fn list(dir: &Path, report: &mut Diagnostics) -> Vec<(String, PathBuf
         for entry in std::fs::read_dir(dir)? {
             let path = entry?.path();
             let name = path.file_name().unwrap_or_default().to_string_lossy();
+            if name.ends_with(".KEYS") || name.ends_with(".keys.txt") {
+                let at = At::file(report.file(&path, ""));
+                report.warning(at, "this file is ignored", "make its name end in `.keys`");
+            }
             // Editors and rsync hide their temporary files.
             let name = name.strip_suffix(".keys").filter(|_| !name.starts_with('.'));
             files.extend(name.map(|name| (name.to_owned(), path.clone())));

@@ -153,6 +153,13 @@ impl Seat {
         }
     }
 
+    /// Takes the seat with the next request, although its holder renews it.
+    pub fn displace(&mut self, now: Instant) {
+        if let SeatPhase::Watching { free_at, .. } = &mut self.phase {
+            (*free_at, self.due) = (now, now);
+        }
+    }
+
     /// Whether this candidate has taken the seat, even if it may not vote yet.
     pub fn is_held(&self) -> bool {
         matches!(self.phase, SeatPhase::Holding(_))

@@ -1,4 +1,4 @@
-//! The state of a witness of one cluster, for status reports, and changes of its keys.
+//! The state of a witness of one cluster, and changes to it that a board does not need.
 use super::{Key, KeyError, Witness};
 use crate::id::NodeId;
 use crate::time::Instant;
@@ -11,20 +11,27 @@ pub struct WitnessedNode {
     pub node: NodeId,
     /// The digest of that list.
     pub voters: u32,
+    /// The number of the key that it uses.
+    pub key: u8,
     /// When its newest frame arrived.
     pub heard_at: Instant,
     /// It has neither gone silent nor shut down.
     pub alive: bool,
+    /// Its frames have long stopped acknowledging the witness's.
+    pub deaf: bool,
 }
 
 impl Witness<1> {
     /// All nodes heard since the start.
     pub fn nodes(&self) -> impl Iterator<Item = WitnessedNode> {
-        self.tables.iter().flat_map(|table| &table.voters).map(|voter| WitnessedNode {
+        let kept = self.tables.first().map(|table| table.kept());
+        self.tables.iter().flat_map(|table| &table.voters).map(move |voter| WitnessedNode {
             node: voter.node,
             voters: voter.address.voters,
+            key: voter.address.key,
             heard_at: voter.heard_at,
             alive: voter.told,
+            deaf: Some(voter.heard_at.since(Instant::from_micros(voter.echoed))) > kept,
         })
     }
 
@@ -40,6 +47,18 @@ impl Witness<1> {
     /// Whether it still waits for the votes of its predecessor to expire (rule 4).
     pub fn is_blind(&self, now: Instant) -> bool {
         self.tables.iter().any(|table| now < table.blind_until(self.started))
+    }
+
+    /// Lets replaced incarnations prove themselves again, where their replacement has been silent
+    /// for longer than any lease. It may have been a clone that only this witness has seen. A
+    /// replay cannot give that proof (rule 7).
+    pub fn readmit(&mut self, now: Instant) {
+        for table in &mut self.tables {
+            let kept = table.kept();
+            for voter in table.voters.iter_mut().filter(|it| now.since(it.heard_at) > kept) {
+                voter.replaced.fill(None);
+            }
+        }
     }
 
     /// Replaces the keys and keeps the votes.

@@ -43,14 +43,12 @@ pub(super) fn start(control: &Arc<WitnessControl>) -> io::Result<()> {
 
 fn etcd(control: &WitnessControl) {
     let mut last = SeatUpdate::default();
-    let mut take = |update: SeatUpdate| {
+    let error = supervise("etcd", &mut |request| {
+        let update: SeatUpdate = serde_json::from_slice(request.as_bytes())?;
         log_seat(&last, &update);
         last = update.clone();
-        control.update_seat(update);
-    };
-    let error = supervise("etcd", &mut |request| {
-        take(serde_json::from_slice(request.as_bytes())?);
-        Ok(serde_json::to_string(&lock(&control.settings).etcd)?)
+        let heard = control.update_seat(update);
+        Ok(serde_json::to_string(&(&lock(&control.settings).etcd, heard))?)
     });
     // The last permit stays valid until it expires.
     *lock(&control.seat) = SeatReport { error: Some(error), ..SeatReport::default() };
@@ -66,7 +64,8 @@ fn log_seat(old: &SeatUpdate, new: &SeatUpdate) {
     if before.held && !held {
         warn!("seat {name} is lost: this witness no longer votes");
     } else if *held && !before.held {
-        info!("seat {name} is taken: waiting 15 s until any previous holder is silent");
+        let why = if old.displaces { ", because its holder hears far fewer clusters" } else { "" };
+        info!("seat {name} is taken{why}: waiting 15 s until any previous holder is silent");
     } else if new.permit.is_some() && old.permit.is_none() {
         info!("seat {name}: this witness is active, and votes once earlier votes have expired");
     }

@@ -6,7 +6,7 @@ use super::network::WitnessNetwork;
 use latido_api::witness::{
     SeatReport, SeatUpdate, SiteReport, SiteState, WitnessReloaded, WitnessReport,
 };
-use latido_config::{RefusedCluster, ServedCluster, WitnessConfig, log_all};
+use latido_config::{Diagnostic, RefusedCluster, ServedCluster, Severity, WitnessConfig, log_all};
 use latido_platform::channel::channel;
 use latido_platform::mailbox::Sender;
 use latido_platform::sort::SharedSort;
@@ -97,9 +97,13 @@ impl WitnessControl {
         result.recv().unwrap_or_default()
     }
 
-    pub(super) fn update_seat(&self, SeatUpdate { permit, report }: SeatUpdate) {
-        self.in_loop(move |fleet, _| fleet.permit(permit));
+    /// Returns the number of clusters that are heard.
+    pub(super) fn update_seat(&self, SeatUpdate { permit, report, .. }: SeatUpdate) -> usize {
         *lock(&self.seat) = report;
+        self.in_loop(move |fleet, _| {
+            fleet.permit(permit);
+            fleet.heard()
+        })
     }
 
     pub(super) fn status(&self) -> WitnessReport {
@@ -149,7 +153,14 @@ impl WitnessControl {
         for cluster in &old.served {
             match new.place(&cluster.cluster) {
                 Ok(place) if new.served[place] == *cluster => new.served[place] = cluster.clone(),
-                Ok(place) => changed.push(new.served[place].clone()),
+                Ok(place) => match self.locks_out(&new.served[place]) {
+                    None => changed.push(new.served[place].clone()),
+                    Some(refused) => {
+                        new.served[place] = cluster.clone();
+                        let at = new.refused.partition_point(|it| it.cluster < refused.cluster);
+                        new.refused.insert(at, refused);
+                    }
+                },
                 Err(place) if new.refusal(&cluster.cluster).is_some() => {
                     new.served.insert(place, cluster.clone());
                 }
@@ -168,6 +179,17 @@ impl WitnessControl {
         info!("{summary}");
         *old = new;
         WitnessReloaded { summary, errors: old.errors() }
+    }
+
+    /// Refuses a changed key file that would lock out a node.
+    fn locks_out(&self, new: &Arc<ServedCluster>) -> Option<RefusedCluster> {
+        let asked = new.clone();
+        let number = self.in_loop(move |fleet, _| fleet.needed_key(&asked))?;
+        let message = format!("a node is using key {number}, which is missing or different here");
+        let cure = "install the right file, or change the nodes first and reload 10 s later; to \
+                    revoke the key, remove the cluster and add it again";
+        let why = Diagnostic::whole(Severity::Error, &new.file, &message, cure);
+        Some(RefusedCluster { cluster: new.cluster.clone(), why })
     }
 
     /// Returns the number of `clusters`, with their names if they are few.

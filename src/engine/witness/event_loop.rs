@@ -1,5 +1,6 @@
 //! The witness's real-time loop. It never waits for another thread.
 use super::fleet::Fleet;
+use super::floods::PeriodCounter;
 use super::network::{FrameSource, WitnessNetwork};
 use latido_core::limits::{FRAME_MAX, LINKS_MAX};
 use latido_core::time::{Duration, Instant};
@@ -18,11 +19,15 @@ use std::io;
 use std::sync::Arc;
 
 /// Frames taken from one source before the others and the timers get their turn.
-const FRAMES_PER_TURN: usize = 64;
+const FRAMES_PER_TURN: u32 = 64;
 /// Interval between turns of the overflow queues. This limits the CPU time that floods can use.
 const OVERFLOW: Duration = Duration::from_millis(10);
 /// Interval between checks of the links and floods, and between feeds of systemd's watchdog.
 const UPKEEP: Duration = Duration::from_millis(2_000);
+/// Waking up costs more than answering a frame. From so many frames in 100 ms, the loop pauses
+/// after emptying its queues, and answers several at once.
+const BUSY_FRAMES: u32 = 400;
+const BUSY_PAUSE: std::time::Duration = std::time::Duration::from_micros(500);
 
 /// Tokens of descriptors in the epoll set; `network` has the others.
 const OPENER: u64 = 100;
@@ -60,6 +65,7 @@ pub(super) fn run(mut engine: WitnessLoop) -> io::Result<()> {
     let (mut upkeep_at, mut overflow_at, mut armed) = (clock::now(), Instant::NEVER, None);
     let mut events =
         [Event { flags: EventFlags::empty(), data: EventData::new_u64(0) }; 2 * LINKS_MAX];
+    let (mut load, mut busy_until) = (PeriodCounter::<100>::default(), Instant::default());
     notify.ready();
     loop {
         let due = engine.fleet.deadline().min(upkeep_at).min(overflow_at);
@@ -70,6 +76,7 @@ pub(super) fn run(mut engine: WitnessLoop) -> io::Result<()> {
             Err(rustix::io::Errno::INTR) => continue,
             count => count?,
         };
+        let mut frames = 0;
         // Read the frames before any timer is evaluated.
         for event in events.iter().take(count) {
             match event.data.u64() {
@@ -80,7 +87,7 @@ pub(super) fn run(mut engine: WitnessLoop) -> io::Result<()> {
                 }
                 SIGNALS | TIMER => {}
                 JOBS => engine.run_jobs(),
-                token => engine.read(FrameSource::of(token))?,
+                token => frames += engine.read(FrameSource::of(token))?,
             }
         }
         engine.fleet.tick(&mut engine.network)?;
@@ -94,27 +101,36 @@ pub(super) fn run(mut engine: WitnessLoop) -> io::Result<()> {
         }
         if now >= overflow_at {
             overflow_at = Instant::NEVER;
-            engine.network.overflow_queues().try_for_each(|queue| engine.read(queue))?;
+            engine.network.overflow_queues().try_for_each(|queue| engine.read(queue).map(drop))?;
         }
         if engine.network.is_throttling() {
             overflow_at = overflow_at.min(now + OVERFLOW);
         }
         engine.network.drop_lost();
+        if load.add(now, frames) >= BUSY_FRAMES {
+            busy_until = now + Duration::from_millis(100);
+        }
+        if now < busy_until && (1..FRAMES_PER_TURN).contains(&frames) {
+            std::thread::sleep(BUSY_PAUSE);
+        }
     }
 }
 
 impl WitnessLoop {
-    fn read(&mut self, source: FrameSource) -> io::Result<()> {
+    /// Returns the number of frames.
+    fn read(&mut self, source: FrameSource) -> io::Result<u32> {
         let mut buffer = [0; FRAME_MAX];
-        for _ in 0..FRAMES_PER_TURN {
-            let Some((len, origin)) = self.network.receive(source, &mut buffer) else { break };
+        for count in 0..FRAMES_PER_TURN {
+            let Some((len, origin)) = self.network.receive(source, &mut buffer) else {
+                return Ok(count);
+            };
             // Read after the frame: a vote must not start before its claim was sent (rule 3).
             let now = clock::now();
             let frame = buffer.get_mut(..len).unwrap_or_default();
             let worth = self.fleet.take(now, frame, &origin, &mut self.network)?;
             self.network.account(now, &origin, worth);
         }
-        Ok(())
+        Ok(FRAMES_PER_TURN)
     }
 
     fn must_stop(&self) -> bool {

@@ -59,6 +59,11 @@ impl Fleet {
         }
     }
 
+    /// As [`Site::needed_key`], for the cluster of that name.
+    pub(super) fn needed_key(&self, new: &ServedCluster) -> Option<u8> {
+        self.sites[self.place_of(&new.cluster)?].1.needed_key(new)
+    }
+
     pub(super) fn remove(&mut self, cluster: &str) {
         if let Some(place) = self.place_of(cluster) {
             self.sites.remove(place);
@@ -69,6 +74,12 @@ impl Fleet {
         if let Some(gate) = &mut self.gate {
             gate.update(clock::now(), permit);
         }
+    }
+
+    /// The number of clusters whose authentic frames arrive.
+    pub(super) fn heard(&self) -> usize {
+        let now = clock::now();
+        self.sites.iter().filter(|(_, site)| site.is_heard(now)).count()
     }
 
     fn active_since(&self, now: Instant) -> Option<Instant> {
@@ -104,6 +115,9 @@ impl Fleet {
         for place in places {
             self.run(place, now, network, &mut |site, context| {
                 worth = site.take(context, &header, frame, origin)?;
+                if worth == FrameWorth::Useful {
+                    site.heard_at = Some(now);
+                }
                 Ok(())
             })?;
         }

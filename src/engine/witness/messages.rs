@@ -65,7 +65,9 @@ impl WitnessLog {
             WitnessEvent::Alive(who) => format!("node {} is alive", node(who)),
             WitnessEvent::Silent(who) => format!("node {} is not responding", node(who)),
             WitnessEvent::Left(who) => format!("node {} has shut down", node(who)),
-            WitnessEvent::Restarted(who) => format!("node {}: its daemon was restarted", node(who)),
+            WitnessEvent::Restarted(who) => {
+                format!("node {} has started again, at {sender}", node(who))
+            }
             WitnessEvent::Granted(who, group, until) => format!(
                 "node {} has the vote for group {} for {}, unless it renews it",
                 node(who),

@@ -45,6 +45,8 @@ pub(super) struct Site {
     routes: ReturnRoutes,
     history: SiteHistory,
     timer: Instant,
+    /// When its last useful frame arrived, whether or not the witness was active.
+    pub(super) heard_at: Option<Instant>,
     frames: PeriodCounter<1_000>,
     lines: PeriodCounter<60_000>,
 }
@@ -58,6 +60,7 @@ impl Site {
             routes: ReturnRoutes::default(),
             history: SiteHistory::default(),
             timer: Instant::NEVER,
+            heard_at: None,
             frames: PeriodCounter::default(),
             lines: PeriodCounter::default(),
         }
@@ -75,6 +78,13 @@ impl Site {
         if !same || self.voter.as_mut().is_some_and(|voter| voter.rekey(&keys).is_err()) {
             self.forget(now);
         }
+    }
+
+    /// The number of a key that a node is using, and that `new` lacks.
+    pub(super) fn needed_key(&self, new: &ServedCluster) -> Option<u8> {
+        let voter = self.voter.as_ref()?;
+        let dropped = self.cluster.keys.keys.iter().filter(|key| !new.keys.keys.contains(key));
+        dropped.map(|key| key.0).find(|key| voter.nodes().any(|it| it.alive && it.key == *key))
     }
 
     /// Whether one of the cluster's keys decrypts the frame.
@@ -96,7 +106,9 @@ impl Site {
     /// The voter, if the witness is active. It never survives a time without the seat.
     fn voter(&mut self, context: &SiteContext<'_>) -> io::Result<Option<&mut Witness<1>>> {
         let Some(active_since) = context.active_since else {
-            self.forget(context.now);
+            if self.voter.is_some() {
+                self.forget(context.now);
+            }
             return Ok(None);
         };
         if self.since < active_since {
@@ -123,11 +135,22 @@ impl Site {
         let now = context.now;
         let floods = self.frames.add(now, 1) > RATE_MAX;
         let worth = if floods { FrameWorth::Wasted } else { FrameWorth::Useful };
-        let Some(voter) = self.voter(context)? else { return Ok(worth) };
+        let Some(voter) = self.voter(context)? else {
+            let is_authentic = self.opens(header, frame);
+            self.history.note_on_standby(now, is_authentic);
+            return Ok(if is_authentic { worth } else { FrameWorth::Wasted });
+        };
+        voter.readmit(now);
         let before = *voter.counters();
         voter.handle_in_place(now, LINK, frame);
         let after = *voter.counters();
-        self.history.note_frame(now, (header.node, origin.address()), [&before, &after], floods);
+        self.history.note_frame(
+            context,
+            (header.node, origin.address()),
+            frame,
+            [&before, &after],
+            floods,
+        );
         let [accepted_before, accepted] =
             [before, after].map(|frames| frames.fresh + frames.doubled + frames.unproven);
         if accepted > accepted_before {

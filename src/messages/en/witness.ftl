@@ -34,6 +34,8 @@ witness-state = { $state ->
         [no-owner] no node that is heard claims one of the groups. It is down or stopped, or its
             owner is not heard: run `latido status` at the site.
         [node-missing] a node is not heard. If it is down, the site depends on this witness.
+        [partitioned] the nodes do not hear each other, so the site depends on this witness. Check
+            the links between them.
         [flooding] more than 1,000 frames per second arrive. Check the site's `interval` and network.
         [stale-keys] the key file cannot be used; the previous keys work until the next restart.
             Correct it and run `latido witness reload`.

@@ -34,6 +34,8 @@ witness-state = { $state ->
         [no-owner] ningún nodo que se oye reclama uno de los grupos. Está caído o detenido, o no se
             oye a su propietario: ejecute `latido status` en la sede.
         [node-missing] no se oye un nodo. Si está caído, la sede depende de este testigo.
+        [partitioned] los nodos no se oyen entre sí, así que la sede depende de este testigo. Revise
+            los enlaces entre ellos.
         [flooding] llegan más de 1000 tramas por segundo. Revise `interval` y la red de la sede.
         [stale-keys] el archivo de claves no sirve; las claves anteriores valen hasta el próximo
             reinicio. Corríjalo y ejecute `latido witness reload`.

@@ -1,7 +1,7 @@
 //! The metrics of a witness. docs/fleet.md lists them.
 use super::MetricKind::{Counter, Gauge};
 use super::{MetricsWriter, truth};
-use latido_api::witness::{SiteState, WitnessReport};
+use latido_api::witness::{SiteReport, SiteState, WitnessReport};
 
 /// All metrics, in the Prometheus format.
 pub(crate) fn text(report: &WitnessReport) -> String {
@@ -44,10 +44,13 @@ fn of_process(out: &mut MetricsWriter, report: &WitnessReport) {
         out.put(&name, &labels, value);
     };
     let served = report.clusters.iter().filter(|site| site.state != SiteState::Refused);
-    let errors = report.clusters.iter().map(|site| &site.error).chain([&report.reload_error]);
+    // An active witness reports a wrong key in the cluster's state.
+    let is_bad =
+        |site: &&SiteReport| site.error.is_some() || !report.active && site.state.is_problem();
+    let errors = report.clusters.iter().filter(is_bad).count() + report.reload_error.iter().len();
     put("active", truth(report.active), "Whether this process answers nodes.");
     put("clusters", served.count() as f64, "Clusters whose keys are loaded.");
-    put("config_errors", errors.flatten().count() as f64, "Refused key files and reloads.");
+    put("config_errors", errors as f64, "Unusable key files, and a refused reload.");
     put("frames_received_total", report.received as f64, "Frames received.");
     put("frames_sent_total", report.sent as f64, "Frames sent.");
     put("throttled_senders", report.throttled.len() as f64, "Senders that flood the witness.");

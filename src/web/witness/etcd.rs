@@ -1,23 +1,29 @@
 //! The client for a seat's key, through etcd's JSON gateway (etcd 3.4 and later).
 //!
-//! The value is `INCARNATION COUNTER HOST`. In the gateway's JSON, keys and values are base64, and
-//! fields that are false or empty are omitted.
-use crate::http::{self, HttpCall};
+//! The value is `INCARNATION COUNTER HEARD HOST`. In the gateway's JSON, keys and values are
+//! base64, and fields that are false or empty are omitted.
+use crate::http::{self, HttpCall, HttpError};
 use crate::notify::clean;
+use crate::trust;
 use domain::utils::base64::{decode, encode_string};
 use latido_config::{EtcdConfig, name_hash};
 use latido_core::id::Incarnation;
 use latido_core::witness::seat::{REQUEST_TIMEOUT, SeatReply, SeatRequest, SeatValue};
+use rustls::ClientConfig;
 use serde_json::{Value, json};
+use std::sync::Arc;
 use std::time::Duration;
 
 const PREFIX: &str = "/latido/seats/";
 
 pub(super) struct EtcdClient {
     host: String,
+    /// The number of clusters that this candidate hears.
+    pub(super) heard: usize,
     /// Selects the endpoint; each failure advances it.
     turn: usize,
     token: Option<String>,
+    tls: Option<Arc<ClientConfig>>,
     /// The value read or written last, as it is stored.
     stored: Option<Vec<u8>>,
     /// The errors since the last success, at most one for each endpoint.
@@ -27,13 +33,31 @@ pub(super) struct EtcdClient {
 impl EtcdClient {
     pub(super) fn new() -> EtcdClient {
         let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
-        EtcdClient { host, turn: 0, token: None, stored: None, errors: Vec::new() }
+        EtcdClient {
+            host,
+            heard: 0,
+            turn: 0,
+            token: None,
+            tls: None,
+            stored: None,
+            errors: Vec::new(),
+        }
     }
 
     /// The host that wrote the last known value.
     pub(super) fn holder(&self) -> Option<String> {
         let text = String::from_utf8_lossy(self.stored.as_ref()?);
-        Some(clean(text.splitn(3, ' ').nth(2)?).chars().take(64).collect())
+        Some(clean(text.splitn(4, ' ').nth(3)?).chars().take(64).collect())
+    }
+
+    /// The number of clusters that it heard.
+    pub(super) fn heard_by_holder(&self) -> Option<usize> {
+        String::from_utf8_lossy(self.stored.as_ref()?).split(' ').nth(2)?.parse().ok()
+    }
+
+    /// Makes the next request log in again, so that a wrong setting shows at once.
+    pub(super) fn forget_credentials(&mut self) {
+        (self.token, self.tls) = (None, None);
     }
 
     /// Why etcd cannot be used, once every endpoint has failed.
@@ -100,7 +124,9 @@ impl EtcdClient {
     }
 
     fn bytes_of(&self, value: SeatValue) -> Vec<u8> {
-        let own = || format!("{:016x} {} {}", value.holder.0, value.counter, self.host).into();
+        let own = || {
+            format!("{:016x} {} {} {}", value.holder.0, value.counter, self.heard, self.host).into()
+        };
         self.stored.clone().filter(|stored| parse(stored) == value).unwrap_or_else(own)
     }
 
@@ -112,8 +138,14 @@ impl EtcdClient {
         Ok(SeatReply::Found(self.stored.as_deref().map(parse)))
     }
 
+    /// The TLS settings. They are kept, because loading the system's authorities is slow.
+    fn tls(&mut self, config: &EtcdConfig) -> Result<Arc<ClientConfig>, HttpError> {
+        let new = || trust::client(&config.ca, config.identity.as_ref());
+        Ok(self.tls.insert(self.tls.clone().map_or_else(new, Ok)?).clone())
+    }
+
     async fn post(
-        &self,
+        &mut self,
         config: &EtcdConfig,
         url: &str,
         path: &str,
@@ -123,10 +155,10 @@ impl EtcdClient {
             url: format!("{url}/v3/{path}"),
             head: self.token.iter().map(|it| ("authorization".to_owned(), it.clone())).collect(),
             body: Some(body.to_string()),
-            identity: config.identity.clone(),
             ..HttpCall::default()
         };
-        let reply = http::fetch(&call, &config.ca).await.map_err(|it| it.why().to_string())?;
+        let reply = http::ask(&call, &mut || self.tls(config), |_| true).await;
+        let reply = reply.map_err(|it| it.why().to_string())?;
         let json: Value = serde_json::from_slice(reply.text.as_bytes()).unwrap_or_default();
         if reply.status == 200 {
             return Ok(json);

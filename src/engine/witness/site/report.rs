@@ -1,10 +1,11 @@
 //! The status of one cluster of a witness. No vote depends on anything here.
-use super::Site;
+use super::{Site, SiteContext};
 use latido_api::witness::{SiteNodeReport, SiteReport, SiteState, VoteReport};
+use latido_core::Config;
 use latido_core::id::NodeId;
 use latido_core::limits::VOTERS_MAX;
 use latido_core::time::{Duration, Instant};
-use latido_core::wire::NameHash;
+use latido_core::wire::{Body, HEADER_LEN, Heard, NameHash};
 use latido_core::witness::{Witness, WitnessCounters, WitnessEvent};
 use std::net::SocketAddr;
 
@@ -39,35 +40,49 @@ pub(super) struct SiteHistory {
     not_listed: Symptom,
     one_way: Symptom,
     flooding: Symptom,
+    partitioned: Symptom,
     addresses: [Option<SocketAddr>; VOTERS_MAX],
     /// When each vote was given.
     granted: Vec<((NameHash, Option<NodeId>), Instant)>,
 }
 
 impl SiteHistory {
-    /// Notes a frame, by the voter's counters before and after it.
+    /// Notes a frame that the voter has handled, and its counters before and after that.
     pub(super) fn note_frame(
         &mut self,
-        now: Instant,
+        &SiteContext { now, name, .. }: &SiteContext<'_>,
         (node, address): (NodeId, Option<SocketAddr>),
+        frame: &[u8],
         [old, new]: [&WitnessCounters; 2],
         floods: bool,
     ) {
-        self.duplicate.note(now, new.replaced > old.replaced || new.namesakes > old.namesakes);
         self.wrong_key.note(now, new.unsealed > old.unsealed);
-        // Witnesses are numbered from the end, and their frames list no witnesses.
-        self.not_listed.note(now, new.unlisted > old.unlisted && node.index() < VOTERS_MAX / 2);
+        let body = || Body::decode(frame.get(HEADER_LEN..)?).ok();
+        let is_node = || body().is_some_and(|body| !body.flags.witness());
+        self.not_listed.note(now, new.unlisted > old.unlisted && is_node());
         self.one_way.note(now, new.unproven > old.unproven);
+        // A node that hears a witness of our name, but does not acknowledge us, hears another one.
+        let other =
+            new.unproven > old.unproven && body().is_some_and(|it| hears_witness(&it, name));
+        let twice = other || new.replaced > old.replaced || new.namesakes > old.namesakes;
+        self.duplicate.note(now, twice);
         self.flooding.note(now, floods);
         if new.fresh > old.fresh {
             self.addresses[node.index()] = address;
+            self.partitioned.note(now, body().is_some_and(|body| !hears_a_node(&body)));
         }
+    }
+
+    pub(super) fn note_on_standby(&mut self, now: Instant, is_authentic: bool) {
+        self.wrong_key.note(now, !is_authentic);
     }
 
     pub(super) fn note_event(&mut self, now: Instant, voter: &Witness<1>, event: WitnessEvent) {
         match event {
             WitnessEvent::Granted(_, group, _) => self.granted.retain(|(vote, _)| vote.0 != group),
             WitnessEvent::Lost(_) => {}
+            // Its peer did not hear it because it was down.
+            WitnessEvent::Alive(_) => self.partitioned = Symptom::default(),
             _ => return,
         }
         let since = |vote| (vote, self.granted_at(vote).unwrap_or(now));
@@ -79,7 +94,24 @@ impl SiteHistory {
     }
 }
 
+fn hears_witness(body: &Body, name: NameHash) -> bool {
+    let number = body.witnesses.iter().position(|it| *it == name).and_then(Config::witness);
+    body.heard.iter().any(|heard| Some(heard.node) == number && heard.age < PERSISTENT.micros() / 2)
+}
+
+fn hears_a_node(body: &Body) -> bool {
+    // Witnesses are numbered from the end.
+    let is_node = |heard: &&Heard| heard.node.index() + body.witnesses.len() < VOTERS_MAX;
+    let limit = QUIET.max(Duration::from_millis(body.longest.into()));
+    body.heard.iter().filter(is_node).any(|heard| heard.age <= limit.micros())
+}
+
 impl Site {
+    /// Whether authentic frames arrive.
+    pub(in super::super) fn is_heard(&self, now: Instant) -> bool {
+        self.heard_at.is_some_and(|at| now.since(at) <= QUIET)
+    }
+
     pub(in super::super) fn report(&self, now: Instant, active: Option<Instant>) -> SiteReport {
         let mut report = SiteReport {
             name: self.name().to_owned(),
@@ -87,7 +119,12 @@ impl Site {
             full_key: self.cluster.labels.witness.is_none(),
             ..SiteReport::default()
         };
-        let Some(active_since) = active else { return report };
+        let Some(active_since) = active else {
+            if self.history.wrong_key.persists(now) && !self.is_heard(now) {
+                report.state = SiteState::WrongKey;
+            }
+            return report;
+        };
         let voter = self.voter.as_ref().filter(|_| self.since >= active_since);
         let age = |at: Instant| now.since(at).millis() / 1_000;
         let (voters, expected) = (self.voters(), self.node_names().len().max(2));
@@ -98,7 +135,7 @@ impl Site {
                 let address = known.and(self.history.addresses[node.index()]);
                 report.nodes.push(SiteNodeReport {
                     name: self.node_name(node),
-                    heard: known.is_some_and(|known| known.alive),
+                    heard: known.is_some_and(|known| known.alive && !known.deaf),
                     silent_seconds: known.map(|known| age(known.heard_at)),
                     address: address.map(|address| address.to_string()),
                 });
@@ -120,15 +157,17 @@ impl Site {
         let (seen, nodes) = (&self.history, &report.nodes);
         // Anybody can send frames that do not decrypt, or replay old ones.
         let is_missing = nodes.iter().any(|node| !node.heard);
+        let is_deaf = self.voter.iter().flat_map(Witness::nodes).any(|it| it.alive && it.deaf);
         let states = [
             (SiteState::Duplicate, seen.duplicate.persists(now)),
             (SiteState::WrongKey, is_missing && seen.wrong_key.persists(now)),
             (SiteState::NotListed, is_missing && seen.not_listed.persists(now)),
-            (SiteState::OneWay, is_missing && seen.one_way.persists(now)),
+            (SiteState::OneWay, is_deaf || is_missing && seen.one_way.persists(now)),
             (SiteState::Starting, is_starting),
             (SiteState::Silent, nodes.iter().all(|node| !node.heard)),
             (SiteState::NoOwner, report.votes.iter().any(|vote| vote.node.is_none())),
             (SiteState::NodeMissing, is_missing),
+            (SiteState::Partitioned, seen.partitioned.persists(now)),
             (SiteState::Flooding, seen.flooding.persists(now)),
         ];
         states.into_iter().find(|(_, applies)| *applies).map_or(SiteState::Ok, |(state, _)| state)

@@ -31,6 +31,7 @@ pub(super) struct Crowd(Arc<Mutex<CrowdTally>>);
 /// Node 0 owns the only group.
 struct CrowdPair {
     tag: u32,
+    witness: NameHash,
     keys: Keys,
     /// For each node, the witness's last frame and its arrival.
     echoes: [Option<(Header, u64)>; 2],
@@ -62,7 +63,7 @@ fn socket(chain: &Chain, machine: &str) -> UdpSocket {
 impl CrowdPair {
     fn new(name: &str) -> CrowdPair {
         let keys = Keys::new(1, &[(1, key_of(name))]).unwrap();
-        CrowdPair { tag: tag_of(name), keys, echoes: [None; 2] }
+        CrowdPair { tag: tag_of(name), witness: NameHash(name_hash("dc")), keys, echoes: [None; 2] }
     }
 
     fn frame(&self, node: usize) -> Vec<u8> {
@@ -72,7 +73,7 @@ impl CrowdPair {
             Header { key: 1, tag: self.tag, node, incarnation, sequence: now }
         };
         let mut body = Body { longest: 7_000, ..Body::default() };
-        body.witnesses.extend([NameHash(name_hash("dc"))]);
+        body.witnesses.extend([self.witness]);
         for (of, at) in [(header(1 - node), now)].into_iter().chain(self.echoes[node]) {
             let Header { node, incarnation, sequence, .. } = of;
             let heard = Heard { node, incarnation, sequence, age: now - at, links: LinkSet(1) };
@@ -118,17 +119,18 @@ impl Crowd {
         (0..pairs.len()).for_each(|place| by_tag.entry(pairs[place].tag).or_default().push(place));
         let (begun, mut turns, mut buffer) = (clock::now(), 0, [0; FRAME_MAX]);
         Crowd::repeat(move |tally| {
-            let due = (turns * 1_000_000 / pairs.len()) as u64;
-            let early = due.saturating_sub(clock::now().since(begun).micros());
-            if early > 0 {
+            let elapsed = clock::now().since(begun).micros() as usize;
+            let due = turns..(elapsed * pairs.len() / 1_000_000).min(turns + 16);
+            if due.is_empty() {
+                let early = ((turns + 1) * 1_000_000).div_ceil(pairs.len()) - elapsed;
                 let fds = sockets.each_ref().map(|socket| Some(socket.as_fd()));
-                wait_readable(&fds, Some(Duration::from_micros(early)));
+                wait_readable(&fds, Some(Duration::from_micros(early as u64)));
             }
             let mut tally = tally.lock().unwrap();
             for (node, socket) in sockets.iter().enumerate() {
-                if early == 0 {
+                for turn in due.clone() {
                     // It fails while the witness is not running.
-                    let _ = socket.send(&pairs[turns % pairs.len()].frame(node));
+                    let _ = socket.send(&pairs[turn % pairs.len()].frame(node));
                     tally.sent += 1;
                 }
                 while let Ok(len) = socket.recv(&mut buffer) {
@@ -137,7 +139,7 @@ impl Crowd {
                     }
                 }
             }
-            turns += usize::from(early == 0);
+            turns = due.end;
         })
     }
 

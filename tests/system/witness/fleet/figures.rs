@@ -1,6 +1,7 @@
 //! The measurements of `benches/figures fleet`.
 use super::Chain;
 use super::crowd::{self, Crowd};
+use rustix::thread::{CpuSet, Pid, sched_setaffinity};
 use std::time::{Duration, Instant};
 
 /// The CPU time and the PSS in KiB of the witness and its companions.
@@ -16,6 +17,13 @@ fn usage(chain: &Chain) -> (Duration, u64) {
         }
     }
     (Duration::from_nanos(nanos), pss)
+}
+
+/// Restricts a thread, and those that it starts, to these cores.
+fn pin(thread: Option<Pid>, cores: &[usize]) {
+    let mut set = CpuSet::new();
+    cores.iter().for_each(|core| set.set(*core));
+    sched_setaffinity(thread, &set).expect("two cores");
 }
 
 /// Measures 30 s with two scrapes of the metrics, a reload and a takeover.
@@ -62,9 +70,16 @@ fn figures() {
         let chain = Chain::new("interval = \"1s\"\ndead = \"5s\"");
         let names = crowd::install(&chain, pairs - super::PAIRS.len());
         chain.start_witness("w1", "[metrics]");
+        chain.report_when("w1", "the witness", serde_json::Value::is_object);
+        // On one core, the witness would preempt the load generator.
+        pin(Pid::from_raw(chain.pid("w1", "--config")), &[0]);
+        pin(None, &[1]);
         let crowd = Crowd::start(&chain, &names);
+        pin(None, &[0]);
         crowd.settle(&chain, names.len());
         chain.voting(&["w1"]);
-        measure(&chain, &crowd, pairs, flooded.then(|| Crowd::flood(&chain, "site-1")));
+        let flood = flooded.then(|| Crowd::flood(&chain, "site-1"));
+        pin(None, &[0, 1]);
+        measure(&chain, &crowd, pairs, flood);
     }
 }

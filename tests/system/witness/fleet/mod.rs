@@ -107,6 +107,16 @@ impl Chain {
         }
     }
 
+    /// Drops the incoming packets that match this nftables expression.
+    fn block(&self, machine: &str, packets: &str) {
+        let chain = "add table test; add chain test in { type filter hook input priority 0; }";
+        self.sh(machine, &format!("nft '{chain}; add rule test in {packets} drop'"));
+    }
+
+    fn unblock(&self, machine: &str) {
+        self.sh(machine, "nft delete table test");
+    }
+
     fn start_node(&self, node: &str) {
         self.sh(node, "ip route replace default via 10.77.0.254");
         // Set it to see that a released pair can use this witness.

@@ -90,13 +90,33 @@ fn etcd_is_restored_from_snapshots() {
     etcd.save("held.db");
     let is_active = |witness| chain.report(witness)["active"] == true;
     // w2 finds the seat free, while w1 cannot learn that and continues to vote.
-    chain.node("w1").signal(chain.pid("w1", "etcd"), Signal::STOP).unwrap();
+    etcd.wait_for_writes(1);
+    chain.block("w1", "tcp sport 2379");
     etcd.restore("free.db");
     chain.eventually("w2 to start", || is_active("w2").then(|| assert!(!is_active("w1"))));
     // The seat shows w1 again, whose process has long lost it.
+    chain.unblock("w1");
     etcd.restore("held.db");
     chain.logged("w2", 0, &["is lost"]);
     let holder = chain.voting(&WITNESSES);
     assert_eq!(WITNESSES.map(is_active), WITNESSES.map(|witness| witness == holder));
+    chain.take_over();
+}
+
+#[test]
+fn a_holder_that_hears_no_site_is_replaced() {
+    let chain = Chain::new(QUICK);
+    let etcd = Etcd::new(&chain, EtcdAccess::Certificate);
+    start_candidates(&chain, &etcd);
+    chain.block("w1", "udp dport 694");
+    // Meanwhile: a standby notices an outdated key, and replaces a killed companion.
+    chain.node("w2").signal(chain.pid("w2", "etcd"), Signal::KILL).unwrap();
+    for (keys, state) in [(super::crowd::key_file("old"), "wrong-key"), (chain.vote_key(), "ok")] {
+        chain.install("shop", &keys);
+        chain.done("w2", &["witness", "reload"]);
+        let report = chain.report_when("w2", state, |it| super::site(it, "shop")["state"] == state);
+        assert_eq!(report["active"], state == "ok");
+    }
+    assert_eq!(chain.report("w1")["active"], false);
     chain.take_over();
 }

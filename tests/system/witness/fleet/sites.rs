@@ -29,9 +29,15 @@ fn reloads_and_bad_files_do_not_disturb_the_other_clusters() {
     chain.install("new", &crowd::key_file("new"));
     chain.install("wrong", &crowd::key_file("another"));
     chain.install("site-7", "");
+    chain.install("site-8", &crowd::key_file("another"));
     let (code, text) = chain.latido("w1", &["witness", "reload"]);
     assert_eq!(code, 1, "{text}");
-    for said in ["2 (new, wrong) added", "site-7 keeps its previous keys", "broken is not served"] {
+    for said in [
+        "2 (new, wrong) added",
+        "site-7 keeps its previous keys",
+        "broken is not served",
+        "site-8.keys: a node is using key 1",
+    ] {
         assert!(text.contains(said), "{text}");
     }
     // Another witness may have served it until now.
@@ -43,7 +49,10 @@ fn reloads_and_bad_files_do_not_disturb_the_other_clusters() {
     }
     let report = chain.report_when("w1", "a vote for new", |it| site(it, "new")["state"] == "ok");
     let states = report["clusters"].as_array().unwrap().iter().map(|site| &site["state"]);
-    assert_eq!(states.take(4).collect::<Vec<_>>(), ["refused", "wrong-key", "stale-keys", "ok"]);
+    assert_eq!(
+        states.take(5).collect::<Vec<_>>(),
+        ["refused", "wrong-key", "stale-keys", "stale-keys", "ok"]
+    );
     assert!(site(&report, "shop")["votes"][0]["held_seconds"].as_u64() >= Some(5), "{report}");
     assert_eq!(crowd.tally().without_vote, 0);
 
@@ -116,4 +125,31 @@ fn a_flood_of_forged_frames_costs_the_other_sites_no_answer() {
     assert!(drops().starts_with("0 "), "the other sites' frames were dropped: {}", drops());
     assert_eq!(crowd.tally_of(&chain, 400).without_vote, 0);
     chain.report_when("w1", "the flooding site", |it| site(it, "site-1")["state"] == "flooding");
+}
+
+#[test]
+fn a_clone_a_firewall_and_a_partition_are_reported_and_overcome() {
+    let chain = Chain::new(QUICK);
+    chain.start_witness("w1", "");
+    chain.voting(&["w1"]);
+    let states_are = |states: [&str; 2]| {
+        chain.report_when("w1", &states.join(", "), |report| {
+            ["shop", "school"].map(|name| &site(report, name)["state"]) == states
+        })
+    };
+    // A copy of laptop starts in the data centre, where pi does not see it.
+    let read = |file| std::fs::read_to_string(chain.node("laptop").dir().join(file)).unwrap();
+    chain.write("crowd", "latido.toml", &read("latido.toml").replace("eth0", "eth1"));
+    chain.write("crowd", "keys", &read("keys"));
+    chain.sh("crowd", "echo laptop > /proc/sys/kernel/hostname");
+    chain.start("crowd");
+    chain.block("west", "ip saddr 10.99.0.11");
+    states_are(["duplicate", "one-way"]);
+    chain.cut_power("crowd");
+    chain.unblock("west");
+    chain.block("west", "ip saddr 10.77.0.3");
+    states_are(["ok", "partitioned"]);
+    chain.take_over();
+    chain.start_witness("w2", "");
+    states_are(["duplicate", "duplicate"]);
 }
