@@ -22,22 +22,26 @@ const RESTART: Backoff = Backoff::millis(1_000, 30_000);
 /// Starts a thread for each companion that the configuration needs.
 pub(super) fn start(control: &Arc<WitnessControl>) -> io::Result<()> {
     let settings = lock(&control.settings);
-    let wanted: [(bool, &str, fn(&WitnessControl)); 2] = [
-        (settings.etcd.is_some(), "etcd", etcd),
-        (!settings.metrics.is_empty(), "metrics", metrics),
-    ];
-    for (_, name, run) in wanted.into_iter().filter(|(wanted, ..)| *wanted) {
-        let control = control.clone();
-        thread::start(name, super::STACK, move || {
-            let mut failures = 0;
-            loop {
-                let started = Instant::now();
-                run(&control);
-                failures = if started.elapsed() > SILENT { 0 } else { failures + 1 };
-                std::thread::sleep(RESTART.nth(failures));
-            }
-        })?;
+    if settings.etcd.is_some() {
+        repeat("etcd", etcd, control.clone())?;
     }
+    if !settings.metrics.is_empty() {
+        repeat("metrics", metrics, control.clone())?;
+    }
+    Ok(())
+}
+
+/// Starts a thread that calls `run` again whenever it returns.
+fn repeat(name: &str, run: fn(&WitnessControl), control: Arc<WitnessControl>) -> io::Result<()> {
+    thread::start(name, super::STACK, move || {
+        let mut failures = 0;
+        loop {
+            let started = Instant::now();
+            run(&control);
+            failures = if started.elapsed() > SILENT { 0 } else { failures + 1 };
+            std::thread::sleep(RESTART.nth(failures));
+        }
+    })?;
     Ok(())
 }
 

@@ -85,7 +85,8 @@ fn a_vote_key_carries_a_takeover_and_a_restart() {
 
 #[test]
 fn attacks_that_work_with_the_full_key_fail_with_a_vote_key() {
-    let attacks: [(&str, fn(&mut Header, &mut Body)); 5] = [
+    type FrameEdit = fn(&mut Header, &mut Body);
+    let attacks: [(&str, FrameEdit); 5] = [
         ("a node's heartbeat", |header, _| header.node = node(0)),
         ("`latido stop --group`", |_, body| {
             body.flags = body.flags.with_witness(false).with_heeds(true);
