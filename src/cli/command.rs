@@ -19,6 +19,8 @@ use std::time::{Duration, Instant};
 const LOOK: Duration = Duration::from_millis(10);
 /// A command without progress for this long is stuck: a node decides within milliseconds.
 const STUCK: Duration = Duration::from_secs(3);
+/// A takeover that did not complete may still happen.
+const STAYS_ACTIVE: &str = "The request stays active for two minutes";
 
 const STANDBY: &str = "\
 Without --group, all groups move off this node. Until `latido failback`, it takes a group only if
@@ -326,6 +328,8 @@ pub(super) fn move_groups(
             if copying {
                 final_copy::call_off(&mut client, order, &before, names);
                 state += "; files were still being copied, so the switchover was cancelled";
+            } else if order == Order::Takeover {
+                state += &format!(". {STAYS_ACTIVE}");
             }
             return Err(CommandError::Failed(format!(
                 "timed out after {} s: {state}; see `latido status`",
@@ -436,6 +440,9 @@ impl PendingCommand {
         groups().find_map(|group| {
             let name = &group.name;
             match group.owner.as_deref() {
+                None if self.order == Order::Takeover => {
+                    group_problem(group, now).map(|why| format!("{why}\n{STAYS_ACTIVE}"))
+                }
                 None => group_problem(group, now),
                 owner if owner == me && matches!(self.order, Order::Standby | Order::Failback) => {
                     Some(format!(
@@ -445,7 +452,7 @@ impl PendingCommand {
                 }
                 Some(owner) if Some(owner) != me && self.order == Order::Takeover => Some(format!(
                     "{name} has not been released by {owner}; `latido status` there may show \
-                     why. The request stays active for two minutes"
+                     why. {STAYS_ACTIVE}"
                 )),
                 Some(_) => None,
             }
