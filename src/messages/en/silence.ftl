@@ -8,6 +8,9 @@ silence-answers = its machine still responds ({ $icmp ->
        *[false] ARP for
     } { $addresses }), but { $why }
 silence-daemon = its daemon is hung or stopped: check `latido status` and the log there
+silence-witness = it is stopped, lacks this cluster's key or has no seat in etcd: check `latido witness
+    status` there
+silence-no-route = this node has no route to { $addresses }: check `ip route` and its gateway
 silence-firewall = a firewall on either node drops UDP port { $ports } (`ufw allow { $port }/udp`,
     `firewall-cmd --add-port={ $port }/udp`, or `nft insert rule inet filter input udp dport { $port }
     accept`)

@@ -8,6 +8,9 @@ silence-answers = su máquina todavía responde ({ $icmp ->
        *[false] ARP
     } de { $addresses }), pero { $why }
 silence-daemon = su demonio está colgado o detenido: revise allí `latido status` y el registro
+silence-witness = está detenido, le falta la clave de este clúster o no tiene el puesto en etcd: revise
+    allí `latido witness status`
+silence-no-route = este nodo no tiene ruta a { $addresses }: revise `ip route` y su puerta de enlace
 silence-firewall = un cortafuegos, allí o aquí, descarta el puerto UDP { $ports } (`ufw allow
     { $port }/udp`, `firewall-cmd --add-port={ $port }/udp` o `nft insert rule inet filter input udp dport
     { $port } accept`)

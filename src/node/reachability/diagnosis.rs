@@ -187,6 +187,10 @@ impl DiagnosisWorker {
         PeerDiagnosis { node: case.node, cause, text: message.to_string(), message }
     }
 
+    fn witness_name(&self, voter: NodeId) -> Option<&str> {
+        (voter.index() >= self.names.nodes.len()).then(|| self.names.node(voter))
+    }
+
     fn names_of(&self, links: LinkSet) -> Vec<String> {
         let name = |link: LinkId| self.links.get(link.index()).map(|link| link.name.clone());
         links.iter().filter_map(name).collect()
@@ -198,6 +202,7 @@ impl DiagnosisWorker {
         let networks: Vec<LinkId> = networks.map(|(_, link)| link).collect();
         let unsealed = case.unsealed.map_or(LinkSet::EMPTY, |link| LinkSet::EMPTY.with(link));
         let mut evidence = Symptoms {
+            witness: self.witness_name(case.node).is_some(),
             lines_down: self.names_of(case.lines_down),
             unsealed: self.names_of(unsealed).pop(),
             noise: self.names_of(case.noise),
@@ -211,7 +216,10 @@ impl DiagnosisWorker {
         let references = self.references.apart();
         evidence.asked = peers.iter().map(|(address, _)| address.ip()).collect();
         evidence.references = references.len();
-        let questions = PeerProbes::new(&peers, &self.moving, &references, &self.references);
+        evidence.no_route = has_no_route(&evidence.asked);
+        // A reply for a floating address comes from a node.
+        let moving = if evidence.witness { &[][..] } else { &self.moving };
+        let questions = PeerProbes::new(&peers, moving, &references, &self.references);
         let answers = match questions {
             Ok(mut questions) => questions.ask(),
             Err(error) => {
@@ -252,10 +260,12 @@ impl DiagnosisWorker {
         let mut found: Vec<(SocketAddr, String)> = Vec::new();
         for (link, source) in self.links.iter().zip(case.sources) {
             let Some(interface) = link.medium.interface() else { continue };
-            // A peer that was never heard: where a pair's unicast link sends to.
+            // A peer that was never heard: the destinations of a unicast link that leads to it.
+            let witness = self.witness_name(case.node);
+            let is_only_peer = witness.is_some() || self.names.nodes.len() == 2;
             let named = match &link.medium {
                 Medium::Unicast { peers, .. }
-                    if self.names.nodes.len() == 2 && link.witness.is_none() =>
+                    if is_only_peer && link.witness.as_deref() == witness =>
                 {
                     let peers = peers.iter().filter_map(|peer| peer.parse::<IpAddr>().ok());
                     peers.map(|peer| SocketAddr::new(peer, 0)).collect()
@@ -272,6 +282,13 @@ impl DiagnosisWorker {
         }
         found
     }
+}
+
+/// Whether the kernel reports all of `addresses` as unreachable.
+fn has_no_route(addresses: &[IpAddr]) -> bool {
+    netlink::NetlinkSocket::open().is_ok_and(|mut socket| {
+        addresses.iter().all(|address| matches!(socket.route_to(*address, None), Ok(None)))
+    })
 }
 
 fn udp_port(link: &Link) -> Option<u16> {

@@ -6,8 +6,12 @@ use std::net::IpAddr;
 /// The observed symptoms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Symptoms {
+    /// The peer is a witness.
+    pub(super) witness: bool,
     /// The peer's addresses that were probed.
     pub(super) asked: Vec<IpAddr>,
+    /// This node has no route to any of them.
+    pub(super) no_route: bool,
     /// Those that answered an echo request.
     pub(super) echoed: Vec<IpAddr>,
     /// Those whose kernel answered an ARP request.
@@ -34,11 +38,12 @@ pub(super) struct Symptoms {
 
 /// Why no heartbeat arrives from a reachable machine, and the remedy.
 fn unheard(seen: &Symptoms) -> Message {
-    let daemon = msg!(silence_daemon);
+    let daemon = if seen.witness { msg!(silence_witness) } else { msg!(silence_daemon) };
     let Some(port) = seen.ports.first() else { return msg!(silence_without_udp, daemon) };
     let firewall = msg!(silence_firewall, ports = seen.ports, port);
-    // A firewall alone cannot silence a serial line or raw Ethernet.
-    match seen.beside {
+    // A firewall alone cannot silence a serial line or raw Ethernet. A witness has many other
+    // reasons not to answer.
+    match seen.beside || seen.witness {
         false => msg!(silence_only_udp, firewall, daemon),
         true => msg!(silence_all_media, firewall, daemon),
     }
@@ -71,6 +76,8 @@ pub(super) fn judge(seen: &Symptoms) -> (SilenceCause, Message) {
         (SilenceCause::Carrier, msg!(silence_carrier, links, lines))
     } else if let Some(lines) = lines {
         (SilenceCause::Lines, msg!(silence_lines, lines))
+    } else if let Some(addresses) = list(&seen.asked).filter(|_| seen.no_route) {
+        (SilenceCause::Silent, msg!(silence_no_route, addresses))
     } else if let Some(addresses) = list(&seen.asked) {
         (SilenceCause::Silent, msg!(silence_total, addresses, reached, count))
     } else {
