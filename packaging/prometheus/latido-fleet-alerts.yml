@@ -44,6 +44,20 @@ groups:
         annotations:
           summary: "The candidates for seat {{ $labels.seat }} have different clusters"
           description: "Copy the key files to every candidate, and run `latido witness reload` on each."
+      - alert: LatidoCandidateMissesSites
+        expr: max by (seat) (latido_witness_clusters_heard{seat!=""}) - on (seat) group_right latido_witness_clusters_heard > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} hears {{ $value }} fewer sites than another candidate"
+          description: "They have no third vote while it holds the seat. Run `latido witness status` there."
+      - alert: LatidoUnknownSite
+        expr: latido_witness_unknown_senders > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} receives frames of clusters for which it has no key"
+          description: "`latido witness status` lists the senders. Install their key files."
       - alert: LatidoWitnessFlooded
         expr: latido_witness_throttled_senders > 0
         for: 5m

@@ -35,6 +35,8 @@ pub struct WitnessReport {
     pub metrics_error: Option<String>,
     /// The links that are not open.
     pub links_down: Vec<String>,
+    /// The number of clusters whose authentic frames arrive, also at a standby.
+    pub clusters_heard: usize,
     /// Frames received since the start.
     pub received: u64,
     /// Frames sent.
@@ -58,6 +60,8 @@ pub struct SeatReport {
     pub holder: Option<String>,
     /// Why etcd cannot be used.
     pub error: Option<String>,
+    /// Why the reloaded settings do not work. The previous ones are still in use.
+    pub settings_error: Option<String>,
 }
 
 /// One cluster of a witness.

@@ -270,7 +270,7 @@ pub fn run(args: CheckArgs) -> ExitCode {
         }
     }
     if let [ConfigSource::Latido(file)] = &sources[..]
-        && witness::is_one(file)
+        && latido_config::is_witness_file(file)
     {
         return witness::run(file, args.json);
     }

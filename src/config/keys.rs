@@ -185,6 +185,10 @@ fn parse(report: &mut Diagnostics, file: usize, text: &str) -> Option<ClusterKey
         report.error(At::file(file), format!("more than {KEYS_MAX} keys"), "remove old ones");
     }
     match active {
+        None if text.is_empty() => {
+            let cure = "copy it again, and check that the disk is not full";
+            report.error(At::file(file), "the file is empty", cure);
+        }
         None => report.error(At::file(file), "no active key: `use N` is missing", FORM),
         Some((id, at)) if !keys.iter().any(|key| key.0 == id) => {
             report.error(at, format!("active key {id} is not in the file"), FORM);
@@ -252,6 +256,7 @@ mod tests {
     fn faults_are_named_and_secrets_are_not() {
         let key = "5".repeat(64);
         for (text, expected) in [
+            (String::new(), "the file is empty"),
             (format!("1 {key}"), "no active key: `use N` is missing"),
             (format!("use 2\n1 {key}"), "active key 2 is not in the file"),
             (format!("use 1\n1 {key}\n1 {key}"), "key 1 appears twice"),

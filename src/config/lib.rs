@@ -81,6 +81,7 @@ pub use keepalived::{convert_keepalived, keepalived_addresses};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{desk_key, monitor_key, sync_key};
 pub use latido::per_node::{key_file_of, per_node_value, rename_ports};
+pub use latido::witness::is_witness_file;
 pub use latido::{ETHERTYPE, PORT, link_of, plan_of, virtual_services_of};
 pub use ldirectord::{HostLookup, read_ldirectord_cf, remember_host_names, system_lookup};
 pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};

@@ -63,6 +63,15 @@ fn ten_thousand_clusters_are_served_and_one_more_is_refused() {
 }
 
 #[test]
+fn witness_toml_is_recognised_in_utf_16() {
+    for (text, expected) in [(HEAD, true), (SHOP, false)] {
+        let units = std::iter::once(0xfeff).chain(text.encode_utf16());
+        let bytes: Vec<u8> = units.flat_map(u16::to_le_bytes).collect();
+        assert_eq!(latido_config::is_witness_file(&Dir::new().write("any.toml", bytes)), expected);
+    }
+}
+
+#[test]
 fn errors_in_witness_toml_are_explained() {
     let etcd = "[etcd]\nseat = 'shops'\nendpoints = ['https://e1:2379']\n";
     for (tables, message) in [

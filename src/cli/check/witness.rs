@@ -4,17 +4,6 @@ use latido_config::{Diagnostic, Severity, WitnessConfig, colours};
 use std::path::Path;
 use std::process::ExitCode;
 
-/// Whether a file is a witness's: it has a list of clusters, where a node has one, and no groups.
-pub(super) fn is_one(path: &Path) -> bool {
-    let text = std::fs::read_to_string(path).unwrap_or_default();
-    let has = |word: &str| {
-        text.lines().any(|line| line.trim_start_matches(['\u{feff}', ' ', '\t']).starts_with(word))
-    };
-    (has("[[cluster]]") || has("cluster_dir") || has("[etcd]"))
-        && !has("[[group]]")
-        && !has("nodes")
-}
-
 /// The same outcome as for a node's file.
 pub(super) fn run(path: &Path, json: bool) -> ExitCode {
     let (mut config, mut diagnostics) = WitnessConfig::diagnose(path);

@@ -81,6 +81,7 @@ fn headlines(report: &WitnessReport) -> Vec<Message> {
             false => msg!(witness_seat_other, seat = seat.name, holder),
         });
         lines.extend(seat.error.iter().map(|why| msg!(witness_etcd_error, why)));
+        lines.extend(seat.settings_error.iter().map(|why| msg!(witness_etcd_settings, why)));
     }
     lines.extend(report.reload_error.iter().map(|why| msg!(witness_reload_error, why)));
     lines.extend(report.metrics_error.iter().map(|why| msg!(witness_metrics_error, why)));

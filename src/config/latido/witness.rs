@@ -25,6 +25,18 @@ pub(crate) struct RawWitness {
     pub(crate) etcd: Option<EtcdConfig>,
 }
 
+/// Whether a file is a witness's: it has a list of clusters, where a node has one, and no groups.
+pub fn is_witness_file(path: &Path) -> bool {
+    let Ok(content) = files::read_up_to(path, FILE_MAX) else { return false };
+    let text = String::from_utf8_lossy(&content.bytes);
+    let has = |word: &str| {
+        text.lines().any(|line| line.trim_start_matches(['\u{feff}', ' ', '\t']).starts_with(word))
+    };
+    (has("[[cluster]]") || has("cluster_dir") || has("[etcd]"))
+        && !has("[[group]]")
+        && !has("nodes")
+}
+
 /// Reads the file; reports an error and returns `None` if it cannot be read or parsed.
 pub(crate) fn read(path: &Path, report: &mut Diagnostics) -> Option<RawWitness> {
     let cure = "see docs/witness.md for the format";

@@ -59,11 +59,16 @@ fn etcd(control: &WitnessControl) {
 }
 
 fn log_seat(old: &SeatUpdate, new: &SeatUpdate) {
-    let (before, SeatReport { name, held, holder, error }) = (&old.report, &new.report);
+    let (before, SeatReport { name, held, holder, error, .. }) = (&old.report, &new.report);
     match (&before.error, error) {
         (None, Some(error)) => warn!("seat {name}: cannot use etcd: {error}"),
         (Some(_), None) => info!("seat {name}: etcd works again"),
         _ => {}
+    }
+    if let (None, Some(why)) = (&before.settings_error, &new.report.settings_error) {
+        warn!(
+            "seat {name}: keeping the previous [etcd] settings, because the new ones fail: {why}"
+        );
     }
     if before.held && !held {
         warn!("seat {name} is lost: this witness no longer votes");

@@ -55,6 +55,8 @@ impl Fleet {
             None => {
                 let site = Box::new(Site::new(cluster, now));
                 self.sites.insert(self.with_tag(tag).end, (tag, site));
+                // Those that are still unknown return with their next frame.
+                self.strangers.clear();
             }
         }
     }
@@ -179,6 +181,7 @@ impl Fleet {
         let recent = self.strangers.iter().filter(|(_, at)| now.since(*at) < STRANGERS_KEPT);
         WitnessReport {
             active: self.active_since(now).is_some(),
+            clusters_heard: self.heard(),
             unknown_senders: recent.map(|(origin, _)| network.name_of(origin)).collect(),
             ..network.report()
         }

@@ -11,6 +11,8 @@ witness-seat-other = Seat { $seat } { $holder ->
        *[other] was last renewed by { $holder }: run this command there to see the sites.
     }
 witness-etcd-error = Problem: cannot use etcd: { $why }
+witness-etcd-settings = Problem: the reloaded etcd settings fail, so the previous ones are used until
+    the next restart: { $why }
 witness-reload-error = Problem: the last reload was refused: { $why }
 witness-metrics-error = Problem: no metrics: { $why }
 witness-cannot-listen = cannot listen on TCP { $address }: { $error }; change `listen` under
@@ -21,8 +23,8 @@ witness-strangers = Frames of clusters without a key here arrive from { $senders
 witness-unknown-cluster = this witness has no cluster { $name }: check the name, or add its key file
     and run `latido witness reload`
 witness-state = { $state ->
-        [duplicate] two machines use the name of one node, or of this witness. Stop one of them;
-            give a cloned site its own cluster name and key.
+        [duplicate] two machines use the name of one node, or of this witness. Stop one of them.
+            A cloned site needs its own cluster name and key; candidates need the same `seat`.
         [refused] the key file cannot be used, so the cluster gets no vote. Correct it and run
             `latido witness reload`.
         [wrong-key] frames arrive that the key does not decrypt. Install the output of `latido key
@@ -30,7 +32,8 @@ witness-state = { $state ->
         [not-listed] a node has no witness called { $witness }. Correct the name on either side.
         [one-way] a node's frames arrive, but it does not acknowledge the answers. Check the
             firewalls on the way back, its `dead` time, and that no second witness has this name.
-        [silent] no node is heard. The site or its connection is down.
+        [silent] no node is heard. The site or its connection is down. If another candidate hears
+            it, check the network and `listen` here, and `peers` there.
         [no-owner] no node that is heard claims one of the groups. It is down or stopped, or its
             owner is not heard: run `latido status` at the site.
         [node-missing] a node is not heard. If it is down, the site depends on this witness.

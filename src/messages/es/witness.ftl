@@ -11,6 +11,8 @@ witness-seat-other = El puesto { $seat } { $holder ->
        *[other] lo renovó por última vez { $holder }: ejecute allí esta orden para ver las sedes.
     }
 witness-etcd-error = Problema: no se puede usar etcd: { $why }
+witness-etcd-settings = Problema: los ajustes recargados de etcd fallan, así que se usan los
+    anteriores hasta el próximo reinicio: { $why }
 witness-reload-error = Problema: se rechazó la última recarga: { $why }
 witness-metrics-error = Problema: no hay métricas: { $why }
 witness-cannot-listen = no se puede escuchar en TCP { $address }: { $error }; cambie `listen` en
@@ -21,8 +23,8 @@ witness-strangers = Llegan tramas de clústeres sin clave aquí desde { $senders
 witness-unknown-cluster = este testigo no tiene el clúster { $name }: compruebe el nombre, o añada su
     archivo de claves y ejecute `latido witness reload`
 witness-state = { $state ->
-        [duplicate] dos máquinas usan el nombre de un nodo, o el de este testigo. Detenga una; dé a
-            una sede clonada su propio nombre de clúster y su propia clave.
+        [duplicate] dos máquinas usan el nombre de un nodo, o el de este testigo. Detenga una. Una
+            sede clonada necesita nombre de clúster y clave propios; los candidatos, el mismo `seat`.
         [refused] el archivo de claves no sirve, así que el clúster no recibe el voto. Corríjalo y
             ejecute `latido witness reload`.
         [wrong-key] llegan tramas que la clave no descifra. Instale aquí la salida de `latido key
@@ -30,7 +32,8 @@ witness-state = { $state ->
         [not-listed] un nodo no tiene un testigo llamado { $witness }. Corrija el nombre en un lado.
         [one-way] las tramas de un nodo llegan, pero no confirma las respuestas. Revise los
             cortafuegos de vuelta, su tiempo `dead` y que no haya otro testigo con este nombre.
-        [silent] no se oye ningún nodo. La sede o su conexión está caída.
+        [silent] no se oye ningún nodo. La sede o su conexión está caída. Si otro candidato la oye,
+            revise aquí la red y `listen`, y allí `peers`.
         [no-owner] ningún nodo que se oye reclama uno de los grupos. Está caído o detenido, o no se
             oye a su propietario: ejecute `latido status` en la sede.
         [node-missing] no se oye un nodo. Si está caído, la sede depende de este testigo.

@@ -45,11 +45,15 @@ fn of_process(out: &mut MetricsWriter, report: &WitnessReport) {
     };
     let served = report.clusters.iter().filter(|site| site.state != SiteState::Refused);
     // An active witness reports a wrong key in the cluster's state.
-    let is_bad =
-        |site: &&SiteReport| site.error.is_some() || !report.active && site.state.is_problem();
-    let errors = report.clusters.iter().filter(is_bad).count() + report.reload_error.iter().len();
+    let is_bad = |site: &&SiteReport| {
+        site.error.is_some() || !report.active && site.state == SiteState::WrongKey
+    };
+    let settings = report.seat.iter().flat_map(|seat| &seat.settings_error);
+    let errors = report.clusters.iter().filter(is_bad).count()
+        + settings.chain(&report.reload_error).count();
     put("active", truth(report.active), "Whether this process answers nodes.");
     put("clusters", served.count() as f64, "Clusters whose keys are loaded.");
+    put("clusters_heard", report.clusters_heard as f64, "Clusters whose frames arrive.");
     put("config_errors", errors as f64, "Unusable key files, and a refused reload.");
     put("frames_received_total", report.received as f64, "Frames received.");
     put("frames_sent_total", report.sent as f64, "Frames sent.");

@@ -17,6 +17,7 @@ use std::time::Duration;
 const PREFIX: &str = "/latido/seats/";
 
 pub(super) struct EtcdClient {
+    pub(super) config: EtcdConfig,
     host: String,
     /// The number of clusters that this candidate hears.
     pub(super) heard: usize,
@@ -31,9 +32,10 @@ pub(super) struct EtcdClient {
 }
 
 impl EtcdClient {
-    pub(super) fn new() -> EtcdClient {
+    pub(super) fn new(config: EtcdConfig) -> EtcdClient {
         let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
         EtcdClient {
+            config,
             host,
             heard: 0,
             turn: 0,
@@ -55,25 +57,31 @@ impl EtcdClient {
         String::from_utf8_lossy(self.stored.as_ref()?).split(' ').nth(2)?.parse().ok()
     }
 
-    /// Makes the next request log in again, so that a wrong setting shows at once.
-    pub(super) fn forget_credentials(&mut self) {
-        (self.token, self.tls) = (None, None);
+    /// Whether the settings allow writing the seat. Nothing is written: counters start at 1.
+    pub(super) async fn works(&mut self) -> bool {
+        let never = SeatValue { holder: Incarnation(u64::MAX), counter: 0 };
+        self.send(SeatRequest::Swap { old: Some(never), new: never }).await != SeatReply::Unknown
+    }
+
+    /// Continues with the settings and the login of `other`.
+    pub(super) fn switch_to(&mut self, other: EtcdClient) {
+        *self = EtcdClient { heard: self.heard, stored: self.stored.take(), ..other };
     }
 
     /// Why etcd cannot be used, once every endpoint has failed.
-    pub(super) fn error(&self, config: &EtcdConfig) -> Option<String> {
+    pub(super) fn error(&self) -> Option<String> {
         let latest = &self.errors[self.errors.len().saturating_sub(3)..];
-        (self.errors.len() >= config.endpoints.len()).then(|| latest.join("; "))
+        (self.errors.len() >= self.config.endpoints.len()).then(|| latest.join("; "))
     }
 
     /// Sends a request to one endpoint.
-    pub(super) async fn send(&mut self, config: &EtcdConfig, request: SeatRequest) -> SeatReply {
-        let place = self.turn.checked_rem(config.endpoints.len());
-        let Some(url) = place.map(|place| &config.endpoints[place]) else {
+    pub(super) async fn send(&mut self, request: SeatRequest) -> SeatReply {
+        let place = self.turn.checked_rem(self.config.endpoints.len());
+        let Some(url) = place.map(|place| self.config.endpoints[place].clone()) else {
             return SeatReply::Unknown;
         };
         let limit = Duration::from_micros(REQUEST_TIMEOUT.micros());
-        let why = match tokio::time::timeout(limit, self.transact(config, url, request)).await {
+        let why = match tokio::time::timeout(limit, self.transact(&url, request)).await {
             Ok(Ok(reply)) => {
                 self.errors.clear();
                 return reply;
@@ -84,24 +92,19 @@ impl EtcdClient {
         // Tokens expire, and do not survive a restore.
         (self.turn, self.token) = (self.turn.wrapping_add(1), None);
         self.errors.push(format!("{url}: {why}"));
-        self.errors.drain(..self.errors.len().saturating_sub(config.endpoints.len()));
+        self.errors.drain(..self.errors.len().saturating_sub(self.config.endpoints.len()));
         SeatReply::Unknown
     }
 
-    async fn transact(
-        &mut self,
-        config: &EtcdConfig,
-        url: &str,
-        request: SeatRequest,
-    ) -> Result<SeatReply, String> {
-        if let (None, Some(login)) = (&self.token, &config.login) {
+    async fn transact(&mut self, url: &str, request: SeatRequest) -> Result<SeatReply, String> {
+        if let (None, Some(login)) = (&self.token, &self.config.login) {
             let login = json!({ "name": login.user, "password": login.password });
-            let reply = self.post(config, url, "auth/authenticate", login).await?;
+            let reply = self.post(url, "auth/authenticate", login).await?;
             self.token = reply["token"].as_str().map(str::to_owned);
         }
-        let key = encode_string(&format!("{PREFIX}{}", config.seat));
+        let key = encode_string(&format!("{PREFIX}{}", self.config.seat));
         let SeatRequest::Swap { old, new } = request else {
-            let reply = self.post(config, url, "kv/range", json!({ "key": key })).await?;
+            let reply = self.post(url, "kv/range", json!({ "key": key })).await?;
             return self.found(&reply);
         };
         // By value, because revisions repeat after a restore.
@@ -115,7 +118,7 @@ impl EtcdClient {
             "success": [{ "request_put": { "key": key, "value": encode_string(&new) } }],
             "failure": [{ "request_range": { "key": key } }],
         });
-        let reply = self.post(config, url, "kv/txn", swap).await?;
+        let reply = self.post(url, "kv/txn", swap).await?;
         if reply["succeeded"] == true {
             self.stored = Some(new);
             return Ok(SeatReply::Swapped);
@@ -139,25 +142,19 @@ impl EtcdClient {
     }
 
     /// The TLS settings. They are kept, because loading the system's authorities is slow.
-    fn tls(&mut self, config: &EtcdConfig) -> Result<Arc<ClientConfig>, HttpError> {
-        let new = || trust::client(&config.ca, config.identity.as_ref());
+    fn tls(&mut self) -> Result<Arc<ClientConfig>, HttpError> {
+        let new = || trust::client(&self.config.ca, self.config.identity.as_ref());
         Ok(self.tls.insert(self.tls.clone().map_or_else(new, Ok)?).clone())
     }
 
-    async fn post(
-        &mut self,
-        config: &EtcdConfig,
-        url: &str,
-        path: &str,
-        body: Value,
-    ) -> Result<Value, String> {
+    async fn post(&mut self, url: &str, path: &str, body: Value) -> Result<Value, String> {
         let call = HttpCall {
             url: format!("{url}/v3/{path}"),
             head: self.token.iter().map(|it| ("authorization".to_owned(), it.clone())).collect(),
             body: Some(body.to_string()),
             ..HttpCall::default()
         };
-        let reply = http::ask(&call, &mut || self.tls(config), |_| true).await;
+        let reply = http::ask(&call, &mut || self.tls(), |_| true).await;
         let reply = reply.map_err(|it| it.why().to_string())?;
         let json: Value = serde_json::from_slice(reply.text.as_bytes()).unwrap_or_default();
         if reply.status == 200 {

@@ -19,18 +19,27 @@ pub(super) async fn run(witness: UnixStream) -> io::Result<Infallible> {
     let mut random = [0; 8];
     getrandom(&mut random, GetRandomFlags::empty())?;
     let mut seat = Seat::new(Incarnation(u64::from_le_bytes(random)), clock::now());
-    let (mut etcd, mut update) = (EtcdClient::new(), SeatUpdate::default());
-    let (mut previous, mut better_since) = (None, None);
+    let exchange = |update: &SeatUpdate| -> io::Result<(EtcdConfig, usize)> {
+        request(&witness, &serde_json::to_string(update)?)
+    };
+    let (mut update, mut better_since) = (SeatUpdate::default(), None);
+    let mut etcd = EtcdClient::new(exchange(&update)?.0);
+    // Reloaded settings are tried until they work, so that a mistake does not cost the seat.
+    let mut trial: Option<EtcdClient> = None;
     loop {
-        let config: EtcdConfig;
-        (config, etcd.heard) = request(&witness, &serde_json::to_string(&update)?)?;
-        // A reload may have changed it.
-        if previous.replace(config.clone()) != previous {
-            etcd.forget_credentials();
+        let config;
+        (config, etcd.heard) = exchange(&update)?;
+        if trial.as_ref().unwrap_or(&etcd).config != config {
+            trial = (config != etcd.config).then(|| EtcdClient::new(config));
         }
         let wait = Duration::from_micros(seat.due().since(clock::now()).micros());
         tokio::time::sleep(wait).await;
-        let reply = etcd.send(&config, seat.request(clock::now())).await;
+        let (reply, works) = tokio::join!(etcd.send(seat.request(clock::now())), async {
+            Some(trial.as_mut()?.works().await)
+        });
+        if let Some(tried) = trial.take_if(|_| works == Some(true)) {
+            etcd.switch_to(tried);
+        }
         let now = clock::now();
         seat.reply(now, reply);
         let theirs = etcd.heard_by_holder().filter(|_| matches!(reply, SeatReply::Found(_)));
@@ -40,8 +49,13 @@ pub(super) async fn run(witness: UnixStream) -> io::Result<Infallible> {
         if update.displaces {
             seat.displace(now);
         }
-        let (holder, error) = (etcd.holder(), etcd.error(&config));
-        update.report = SeatReport { name: config.seat, held: seat.is_held(), holder, error };
+        update.report = SeatReport {
+            name: etcd.config.seat.clone(),
+            held: seat.is_held(),
+            holder: etcd.holder(),
+            error: etcd.error(),
+            settings_error: trial.as_ref().and_then(EtcdClient::error),
+        };
         update.permit = seat.permit();
     }
 }

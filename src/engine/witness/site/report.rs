@@ -122,6 +122,8 @@ impl Site {
         let Some(active_since) = active else {
             if self.history.wrong_key.persists(now) && !self.is_heard(now) {
                 report.state = SiteState::WrongKey;
+            } else if now.since(self.heard_at.unwrap_or(self.since)) > QUIET {
+                report.state = SiteState::Silent;
             }
             return report;
         };

@@ -6,6 +6,8 @@ tests:
     input_series:
       - { series: 'latido_witness_active{instance="w1",seat="s"}', values: 1x20 }
       - { series: 'latido_witness_active{instance="w2",seat="s"}', values: 0x20 }
+      - { series: 'latido_witness_clusters_heard{instance="w1",seat="s"}', values: 1x20 }
+      - { series: 'latido_witness_clusters_heard{instance="w2",seat="s"}', values: 1x20 }
       - { series: 'latido_witness_clusters{instance="w1",seat="s"}', values: 1x20 }
       - { series: 'latido_witness_clusters{instance="w2",seat="s"}', values: 1x20 }
       - { series: 'latido_witness_cluster_state{instance="w1",cluster="a",state="ok"}', values: 1x20 }
@@ -20,6 +22,9 @@ tests:
       - { series: 'latido_witness_cluster_state{instance="w2",cluster="a",state="one-way"}', values: 1x20 }
       - { series: 'latido_witness_clusters{instance="w1",seat="s"}', values: 1x20 }
       - { series: 'latido_witness_clusters{instance="w2",seat="s"}', values: 2x20 }
+      - { series: 'latido_witness_clusters_heard{instance="w1",seat="s"}', values: 1x20 }
+      - { series: 'latido_witness_clusters_heard{instance="w2",seat="s"}', values: 2x20 }
+      - { series: 'latido_witness_unknown_senders{instance="w1",seat="s"}', values: 2x20 }
       - { series: 'latido_witness_config_errors{instance="w1",seat="s"}', values: 1x20 }
       - { series: 'latido_witness_throttled_senders{instance="w1",seat="s"}', values: 1x20 }
       - { series: 'up{job="latido-witness"}', values: 0x20 }
@@ -30,6 +35,8 @@ tests:
           - { labels: '{alertname="LatidoTwoWitnesses"}', value: 1 }
           - { labels: '{alertname="LatidoSiteMisconfigured"}', value: 1 }
           - { labels: '{alertname="LatidoCandidatesDiffer"}', value: 1 }
+          - { labels: '{alertname="LatidoCandidateMissesSites"}', value: 1 }
+          - { labels: '{alertname="LatidoUnknownSite"}', value: 1 }
           - { labels: '{alertname="LatidoWitnessConfigError"}', value: 1 }
           - { labels: '{alertname="LatidoWitnessFlooded"}', value: 1 }
           - { labels: '{alertname="LatidoWitnessDown"}', value: 1 }

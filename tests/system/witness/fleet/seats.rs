@@ -61,6 +61,10 @@ fn etcd_loses_its_leader_and_then_its_majority() {
     let chain = Chain::new(QUICK);
     let etcd = Etcd::new(&chain, EtcdAccess::Password);
     start_candidates(&chain, &etcd);
+    // From here on, w1 depends on its previous password.
+    etcd.set_password("wrong");
+    chain.done("w1", &["witness", "reload"]);
+    chain.logged("w1", 0, &["keeping the previous [etcd] settings", "`password_file`"]);
     chain.cut_power(etcd.leader());
     etcd.wait_for_writes(1);
     chain.take_over();
@@ -117,6 +121,9 @@ fn a_holder_that_hears_no_site_is_replaced() {
         let report = chain.report_when("w2", state, |it| super::site(it, "shop")["state"] == state);
         assert_eq!(report["active"], state == "ok");
     }
-    assert_eq!(chain.report("w1")["active"], false);
+    let deaf = chain.report("w1");
+    assert!(deaf["active"] == false && deaf["clusters_heard"] == 0, "{deaf}");
+    assert_eq!(super::site(&deaf, "shop")["state"], "silent");
+    assert_eq!(chain.report("w2")["clusters_heard"], 2);
     chain.take_over();
 }

@@ -54,6 +54,7 @@ fn reloads_and_bad_files_do_not_disturb_the_other_clusters() {
         ["refused", "wrong-key", "stale-keys", "stale-keys", "ok"]
     );
     assert!(site(&report, "shop")["votes"][0]["held_seconds"].as_u64() >= Some(5), "{report}");
+    assert_eq!(report["unknown_senders"], serde_json::json!([]));
     assert_eq!(crowd.tally().without_vote, 0);
 
     chain.configure("w1", "");
@@ -152,4 +153,24 @@ fn a_clone_a_firewall_and_a_partition_are_reported_and_overcome() {
     chain.take_over();
     chain.start_witness("w2", "");
     states_are(["duplicate", "duplicate"]);
+}
+
+#[test]
+fn nodes_explain_a_silent_witness_and_a_pending_takeover() {
+    let chain = Chain::new(QUICK);
+    chain.start_witness("w1", "");
+    chain.voting(&["w1"]);
+    // The owner answers ARP for the floating address, which says nothing about the witness.
+    chain.sh("laptop", "ip route del default");
+    chain.logged("laptop", 0, &["witness dc", "this node has no route to 10.99.0.11"]);
+
+    chain.block("east", "ip saddr 10.77.0.4");
+    chain.block("west", "ip saddr 10.77.0.3");
+    chain.logged("west", 0, &["node east is dead"]);
+    let (code, text) = chain.latido("west", &["takeover"]);
+    assert!(code == 1 && text.contains("stays active for two minutes"), "{text}");
+
+    std::fs::remove_file(chain.key_path("shop")).unwrap();
+    chain.done("w1", &["witness", "reload"]);
+    chain.logged("pi", 0, &["ICMP from 10.99.0.11", "check `latido witness status` there"]);
 }
