@@ -328,8 +328,8 @@ pub(super) fn move_groups(
             if copying {
                 final_copy::call_off(&mut client, order, &before, names);
                 state += "; files were still being copied, so the switchover was cancelled";
-            } else if order == Order::Takeover {
-                state += &format!(". {STAYS_ACTIVE}");
+            } else {
+                state += "; the request was not cancelled";
             }
             return Err(CommandError::Failed(format!(
                 "timed out after {} s: {state}; see `latido status`",

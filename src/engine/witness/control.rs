@@ -176,6 +176,7 @@ impl WitnessControl {
             self.apply(&removed, |fleet, cluster| fleet.remove(&cluster.cluster)),
             new.served.len()
         );
+        self.in_loop(|fleet, _| fleet.forget_unknown_senders());
         info!("{summary}");
         *old = new;
         WitnessReloaded { summary, errors: old.errors() }

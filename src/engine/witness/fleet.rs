@@ -55,8 +55,6 @@ impl Fleet {
             None => {
                 let site = Box::new(Site::new(cluster, now));
                 self.sites.insert(self.with_tag(tag).end, (tag, site));
-                // Those that are still unknown return with their next frame.
-                self.strangers.clear();
             }
         }
     }
@@ -159,6 +157,11 @@ impl Fleet {
             self.timers.push(Reverse((at, *tag)));
         }
         Ok(())
+    }
+
+    /// Senders that are still unknown are noted again at their next frame.
+    pub(super) fn forget_unknown_senders(&mut self) {
+        self.strangers.clear();
     }
 
     fn note_stranger(&mut self, now: Instant, origin: &FrameOrigin, network: &WitnessNetwork) {
