@@ -387,7 +387,7 @@ impl Client {
         loop {
             let line = self.ask_once(request)?;
             let crowded = line.len() < 4096
-                && serde_json::from_slice::<ControlReply>(line.as_bytes())
+                && serde_json::from_str::<ControlReply>(&line)
                     .is_ok_and(|answer| answer.why.as_deref() == Some(TOO_MANY));
             if !crowded || Instant::now() >= until {
                 return Ok(line);
@@ -422,7 +422,7 @@ impl Client {
     }
 
     fn read<T: serde::de::DeserializeOwned>(&self, line: &str) -> Result<T, ClientError> {
-        serde_json::from_slice(line.as_bytes()).map_err(|error| self.lost(error.into()))
+        serde_json::from_str(line).map_err(|error| self.lost(error.into()))
     }
 
     fn lost(&self, error: io::Error) -> ClientError {

@@ -4,7 +4,6 @@ use super::states::StateWord;
 use latido_messages::Message;
 use latido_messages::MessageTable;
 use latido_messages::msg;
-use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::fd::AsRawFd;
@@ -222,9 +221,7 @@ impl WatchReport {
     /// Its services in Minotaur's order: failing, disabled, then by name.
     pub fn in_order(&self) -> Vec<&WatchedService> {
         let mut all = Vec::from_iter(&self.services);
-        all.shared_sort_by_key(|it| {
-            (it.state != ServiceHealth::Failing, it.disabled.is_none(), &it.name)
-        });
+        all.sort_by_key(|it| (it.state != ServiceHealth::Failing, it.disabled.is_none(), &it.name));
         all
     }
 
@@ -249,13 +246,13 @@ impl Overview {
     /// # Errors
     /// The reply is invalid.
     pub fn read(text: &str) -> Result<Overview, String> {
-        serde_json::from_slice(text.as_bytes()).map_err(|error| error.to_string())
+        serde_json::from_str(text).map_err(|error| error.to_string())
     }
 
     /// The watches, sorted by urgency and then by name.
     pub fn in_order(&self) -> Vec<&WatchReport> {
         let mut all = Vec::from_iter(&self.watches);
-        all.shared_sort_by_key(|it| (it.rank(), &it.name));
+        all.sort_by_key(|it| (it.rank(), &it.name));
         all
     }
 }

@@ -4,9 +4,9 @@ use super::http::HttpTarget;
 use super::program::CheckProcess;
 use super::{connect, curl};
 use jiff::civil::DateTime;
-use latido_platform::small_map::SmallMap;
 use latido_platform::thread::lock;
 use latido_platform::user::User;
+use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
@@ -22,7 +22,7 @@ const SEQUENCE: u8 = 0x30;
 const VERSION: u8 = 0xa0;
 
 /// What was last read for each address.
-static READ: Mutex<SmallMap<String, CertificateReading>> = Mutex::new(SmallMap::new());
+static READ: Mutex<BTreeMap<String, CertificateReading>> = Mutex::new(BTreeMap::new());
 
 #[derive(Clone, Copy)]
 struct CertificateReading {

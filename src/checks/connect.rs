@@ -3,7 +3,6 @@
 use super::answer::{CheckError, CheckLimit, not_asked};
 use super::dns;
 use latido_messages::msg;
-use latido_platform::channel::channel;
 use latido_platform::host_names;
 use latido_platform::signal::uninterrupted;
 use latido_platform::thread;
@@ -12,6 +11,7 @@ use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, UdpSocket};
 use std::os::fd::AsFd;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::channel;
 use std::time::Duration;
 
 /// Bytes of the thread's stack that looks a name up; `getaddrinfo` needs a good part of them.

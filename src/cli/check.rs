@@ -35,7 +35,6 @@ use latido_config::{
     ConfigSource, Diagnostic, Failback, Link, LinkMismatch, Loaded, Medium, NodeConfig, Rule,
     Severity, about, colours, deaf_links, describe, disagreements, format_duration, load_as,
 };
-use latido_platform::sort::SharedSort;
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
 use std::fmt::Write as _;
@@ -158,7 +157,7 @@ impl ConfigCheck {
                 loaded.diagnostics.extend(super::mon::look_here(config));
                 self.notes.extend(notes);
                 // Errors come first.
-                loaded.diagnostics.shared_sort_by_key(|found| !found.is_error());
+                loaded.diagnostics.sort_by_key(|found| !found.is_error());
             }
         }
     }
@@ -210,7 +209,7 @@ fn read(source: &ConfigSource, node: Option<&str>) -> Loaded {
         found.severity = Severity::Error;
     }
     // Errors come first.
-    loaded.diagnostics.shared_sort_by_key(|found| !found.is_error());
+    loaded.diagnostics.sort_by_key(|found| !found.is_error());
     loaded
 }
 

@@ -14,7 +14,7 @@ use latido_lab::error::{ErrorContext, LabResult};
 use latido_lab::pair::{Pair, PairLink, PairSettings, StepResult};
 use latido_lab::{Switch, heartbeat, permission, process, wait};
 use latido_platform::signal::{self, Signals};
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::io::{Write, stderr, stdout};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -92,7 +92,7 @@ struct DemoRun {
     /// The result of each step.
     steps: Vec<StepResult>,
     /// Resource usage of each node's daemon during `steady`.
-    usage: SmallMap<String, DaemonUsage>,
+    usage: BTreeMap<String, DaemonUsage>,
 }
 
 /// Resource usage of a node's daemon.
@@ -315,8 +315,8 @@ fn introduce(nodes: &[String; 2], paths: &[picture::DemoPath]) {
 }
 
 /// The current time, and the resource usage so far of each node's daemon processes.
-fn usage(pair: &Pair) -> (Instant, SmallMap<String, (Duration, u64)>) {
-    let mut all = SmallMap::new();
+fn usage(pair: &Pair) -> (Instant, BTreeMap<String, (Duration, u64)>) {
+    let mut all = BTreeMap::new();
     for node in pair.lab.nodes() {
         let Some(daemon) = node.daemon() else { continue };
         let family = process::descendants(daemon.pid);
@@ -332,9 +332,9 @@ fn usage(pair: &Pair) -> (Instant, SmallMap<String, (Duration, u64)>) {
 
 fn used_since(
     since: Instant,
-    before: &SmallMap<String, (Duration, u64)>,
-    after: &SmallMap<String, (Duration, u64)>,
-) -> SmallMap<String, DaemonUsage> {
+    before: &BTreeMap<String, (Duration, u64)>,
+    after: &BTreeMap<String, (Duration, u64)>,
+) -> BTreeMap<String, DaemonUsage> {
     let during = since.elapsed();
     let used = |(name, (cpu, pss_kib)): (&String, &(Duration, u64))| {
         let cpu = cpu.saturating_sub(before.get(name)?.0);

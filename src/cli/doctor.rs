@@ -3,7 +3,6 @@ use super::complain;
 use crate::setup::doctor::{Finding, FindingLevel, look};
 use crate::setup::{detect, named};
 use latido_config::{ConfigSource, HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, load, load_for_another};
-use latido_platform::sort::SharedSort;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -98,7 +97,7 @@ fn at(root: &Path, file: &Path) -> PathBuf {
 /// Formats the findings, most severe first.
 fn text(findings: &[Finding]) -> String {
     let mut sorted: Vec<&Finding> = findings.iter().collect();
-    sorted.shared_sort_by_key(|finding| std::cmp::Reverse(finding.level));
+    sorted.sort_by_key(|finding| std::cmp::Reverse(finding.level));
     let mut text = String::new();
     for finding in sorted {
         text += &format!("{:8} {:9} {}\n", finding.level.word(), finding.topic, finding.what);

@@ -205,6 +205,9 @@ enum CliCommand {
         #[arg(long)]
         protocol: bool,
     },
+    /// Panic, to test that a symbol file resolves this program's backtraces.
+    #[command(hide = true)]
+    Panic,
 }
 
 /// The daemon to connect to.
@@ -232,15 +235,10 @@ fn parse() -> CliCommand {
 /// Runs the program and returns its exit code: 0 done, 1 refused or failed, 2 usage, 3 not
 /// running, 4 unknown.
 pub fn main() -> ExitCode {
-    match latido_engine::run_child_role() {
-        Some(code) => ExitCode::from(code),
-        None => run_command(),
+    latido_platform::panic::print_backtraces(env!("CARGO_PKG_VERSION"));
+    if let Some(code) = latido_engine::run_child_role() {
+        return ExitCode::from(code);
     }
-}
-
-// Not inlined: packaging/link looks for it by its name.
-#[inline(never)]
-fn run_command() -> ExitCode {
     if let Some(code) = heartbeat::command() {
         return code;
     }
@@ -254,6 +252,7 @@ fn run_command() -> ExitCode {
         CliCommand::Adopt(args) => adopt::run(&args),
         CliCommand::Apply(args) => apply::run(&args),
         CliCommand::Agent { protocol } => remote::agent::run(protocol),
+        CliCommand::Panic => panic!("`latido panic` was called"),
         CliCommand::Switchover(args) => switchover::run(&args),
         CliCommand::Run(args) => run::run(&args),
         CliCommand::Engine(args) => run::engine(&args),

@@ -6,7 +6,6 @@ use latido_config::monitor::{AlertBy, Auth, MON_PORT, MonPlan, complete_plan, re
 use latido_config::{Diagnostic, NodeConfig, Severity, colours, plan_of, print_all};
 use latido_messages::Language;
 use latido_messages::msg;
-use latido_platform::sort::CollectTree;
 use latido_platform::user::User;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -114,7 +113,7 @@ pub(super) fn look_here(config: &NodeConfig) -> Vec<Diagnostic> {
     if config.desk.notify.is_empty() && plan.services().any(|(_, it)| it.alerts().any(tells)) {
         warn("no notification is sent when a watched service fails", "add a [[notify]]");
     }
-    let lines: BTreeSet<&str> = plan.services().flat_map(|(_, it)| it.alerts()).collect_tree();
+    let lines: BTreeSet<&str> = plan.services().flat_map(|(_, it)| it.alerts()).collect();
     for line in lines {
         if let Ok((AlertBy::Restart([]), names)) = plan.alert_by(line)
             && !names.is_empty()

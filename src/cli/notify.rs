@@ -5,7 +5,6 @@ use latido_api::{Client, ControlRequest, DeskReport, Order};
 use latido_config::Notify;
 use latido_messages::msg;
 use latido_node::run_dir::DEFAULT_DIR;
-use latido_platform::sort::CollectTree;
 use latido_platform::user;
 use latido_web::{OpenIncident, open_notices, way_labels};
 use std::collections::BTreeSet;
@@ -137,7 +136,7 @@ pub(super) fn note(place: &Path, event: Record) -> Result<(), CommandError> {
 fn test(place: &Path) -> Result<String, CommandError> {
     let mut client = Client::connect(place)?;
     let notify: Vec<Notify> = known(&mut client)?.desk.notify;
-    let mut waiting: BTreeSet<String> = way_labels(&notify).into_iter().collect_tree();
+    let mut waiting: BTreeSet<String> = way_labels(&notify).into_iter().collect();
     let all = waiting.len();
     // No event has such a high number, so this returns only the last event's number.
     let last = client.events(u64::MAX >> 1, false)?.last;

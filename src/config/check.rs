@@ -16,7 +16,6 @@ use super::{
     ResourceSpec, Rule, Timing, fence, references, watchdog,
 };
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX, VOTERS_MAX};
-use latido_platform::sort::SharedSort;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::time::Duration;
@@ -85,7 +84,7 @@ pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig
     check_wires(&raw, report);
     pins::check(&raw, report);
     let mut nodes: Vec<String> = raw.nodes.iter().map(|node| node.value.clone()).collect();
-    nodes.shared_sort();
+    nodes.sort();
     let fencing = fence::make(&raw, &nodes);
     let groups: Vec<GroupConfig> =
         raw.groups.into_iter().map(|group| make_group(group, &nodes)).collect();

@@ -12,7 +12,6 @@ use super::{
     AddressConfig, Failback, Medium, NodeConfig, Resource, ResourceSpec, Rule, StopFailure,
     format_duration,
 };
-use latido_platform::sort::SharedSort;
 
 impl NodeConfig {
     /// The tag that identifies this cluster's frames, derived from its name only.
@@ -284,8 +283,8 @@ fn other_keys(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
 fn another_order(a: &NodeConfig, b: &NodeConfig) -> bool {
     let differ = |mut ours: Vec<String>, mut theirs: Vec<String>| {
         let differ = ours != theirs;
-        ours.shared_sort();
-        theirs.shared_sort();
+        ours.sort();
+        theirs.sort();
         differ && ours == theirs
     };
     let names = |config: &NodeConfig| config.links.iter().map(|link| link.name.clone()).collect();

@@ -5,7 +5,6 @@
 //! out.
 use super::{characters, values};
 use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
-use latido_platform::sort::SharedSort;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
@@ -74,8 +73,6 @@ impl Diagnostic {
     }
 
     /// The diagnostic with its line, a caret and the cure; with colours if `styled`.
-    // Not inlined: packaging/link looks for it by its name.
-    #[inline(never)]
     pub fn render(&self, styled: bool) -> String {
         let level = match self.severity {
             Severity::Warning => Level::WARNING,
@@ -314,7 +311,7 @@ impl Diagnostics {
 
     /// Everything that was reported: file by file, errors first, each in the order of the lines.
     pub(super) fn finish(mut self) -> Vec<Diagnostic> {
-        self.items.shared_sort_by_key(|(at, found)| (at.file, !found.is_error(), at.span));
+        self.items.sort_by_key(|(at, found)| (at.file, !found.is_error(), at.span));
         if let Some((_, last)) = self.items.last_mut().filter(|_| self.omitted > 0) {
             let more = self.omitted;
             last.cure += &format!(" ({more} more are not shown until these are corrected)");

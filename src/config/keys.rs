@@ -3,7 +3,6 @@ use super::characters::Syntax;
 use super::diagnostic::{At, Diagnostics};
 use super::{ClusterKeys, files};
 use hkdf::Hkdf;
-use latido_platform::sort::SharedSort;
 use sha2::Sha256;
 use std::path::Path;
 
@@ -52,7 +51,7 @@ impl ClusterKeys {
     /// A companion's keys, derived with one of these functions; the active key comes first.
     pub fn derived(&self, make: fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])> {
         let mut keys: Vec<_> = self.keys.iter().map(|(number, key)| (*number, make(key))).collect();
-        keys.shared_sort_by_key(|(number, _)| *number != self.active);
+        keys.sort_by_key(|(number, _)| *number != self.active);
         keys
     }
 }

@@ -59,8 +59,6 @@ pub fn load_draft(path: &Path, node: &str) -> Loaded {
     load_with(&ConfigSource::Latido(path.to_owned()), Some(node), KeyRing::Elsewhere)
 }
 
-// Not inlined: packaging/link looks for it by name.
-#[inline(never)]
 fn load_with(source: &ConfigSource, node: Option<&str>, ring: KeyRing<'_>) -> Loaded {
     let mut report = diagnostic::Diagnostics::default();
     let config = match source {

@@ -10,7 +10,6 @@ use super::{GroupConfig, NodeConfig, Resource, ResourceSpec, format_duration};
 use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use latido_core::outline::{GroupOutline, Outline, Parts};
 use latido_core::wire::NameHash;
-use latido_platform::sort::SharedSort;
 
 /// Longer texts are cut: no frame could name a place behind that.
 const TEXT_MAX: usize = 16 * 1024;
@@ -40,11 +39,11 @@ impl NodeConfig {
     fn reference_list(&self) -> Vec<String> {
         let sorted = |hosts: &Vec<String>| {
             let mut hosts = hosts.clone();
-            hosts.shared_sort();
+            hosts.sort();
             hosts.join(" or ")
         };
         let mut all: Vec<String> = self.references.hosts.iter().map(sorted).collect();
-        all.shared_sort();
+        all.sort();
         all
     }
 

@@ -3,7 +3,6 @@
 use super::write::{TomlEntries, entry, quoted_keys};
 use super::{BalanceConfig, GroupConfig, IpvsPart, ResourceSpec};
 use latido_platform::netlink::DropRoute;
-use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -141,7 +140,7 @@ impl Ocf {
     pub(super) fn identity(&self) -> String {
         let mut params: Vec<String> =
             self.params.iter().map(|(name, value)| format!(" {name}={value}")).collect();
-        params.shared_sort();
+        params.sort();
         self.title() + &params.concat()
     }
 

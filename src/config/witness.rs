@@ -9,7 +9,6 @@ use super::diagnostic::{At, Diagnostic, Diagnostics, Severity};
 use super::latido::witness::read;
 use super::{ClusterKeys, InlinedFile, Link, Login, Medium, tag_of, values};
 use latido_core::limits::LINKS_MAX;
-use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -174,7 +173,7 @@ impl WitnessConfig {
     fn ambiguous(&self) -> Vec<(usize, String, &'static str)> {
         let tags = self.clusters.iter().map(|served| tag_of(&served.cluster));
         let mut tags: Vec<(u32, usize)> = tags.zip(0..).collect();
-        tags.shared_sort();
+        tags.sort();
         let mut found = Vec::new();
         for same in tags.chunk_by(|one, other| one.0 == other.0) {
             for (place, (_, index)) in same.iter().enumerate() {
@@ -191,7 +190,7 @@ impl WitnessConfig {
                 found.push((*index, what, cure));
             }
         }
-        found.shared_sort_by(|one, other| other.0.cmp(&one.0));
+        found.sort_by_key(|one| std::cmp::Reverse(one.0));
         found
     }
 

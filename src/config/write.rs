@@ -91,33 +91,28 @@ impl TomlEntries {
         pairs.into_iter().fold(Self::default(), |all, (key, value)| all.put(key.as_ref(), value))
     }
 
-    // Not generic, so that the program has it only once.
-    fn push(mut self, wanted: bool, key: &str, value: &dyn ToToml) -> Self {
+    /// Adds an entry. The key is written as it is.
+    pub(super) fn put(self, key: &str, value: impl ToToml) -> Self {
+        self.put_if(true, key, value)
+    }
+
+    pub(super) fn put_if(mut self, wanted: bool, key: &str, value: impl ToToml) -> Self {
         self.0.extend(wanted.then(|| format!("{key} = {}", value.toml())));
         self
     }
 
-    /// Adds an entry. The key is written as it is.
-    pub(super) fn put(self, key: &str, value: impl ToToml) -> Self {
-        self.push(true, key, &value)
-    }
-
-    pub(super) fn put_if(self, wanted: bool, key: &str, value: impl ToToml) -> Self {
-        self.push(wanted, key, &value)
-    }
-
     pub(super) fn optional(self, key: &str, value: Option<impl ToToml>) -> Self {
-        self.push(value.is_some(), key, &OrFalse(value))
+        self.put_if(value.is_some(), key, OrFalse(value))
     }
 
     /// Adds a value unless it is the default.
     pub(super) fn changed<T: ToToml + PartialEq>(self, key: &str, value: T, default: T) -> Self {
-        self.push(value != default, key, &value)
+        self.put_if(value != default, key, value)
     }
 
     /// Adds a list unless it is empty.
     pub(super) fn list(self, key: &str, items: &[impl ToToml]) -> Self {
-        self.push(!items.is_empty(), key, &Vec::from_iter(items))
+        self.put_if(!items.is_empty(), key, Vec::from_iter(items))
     }
 
     pub(super) fn and(mut self, more: TomlEntries) -> Self {

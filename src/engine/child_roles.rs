@@ -1,7 +1,7 @@
 //! The roles in which a takeover or a companion starts this program again, as `/proc/self/exe`.
 //!
-//! They are recognised before the command line's parser runs, because that parser is not locked in
-//! memory (packaging/link).
+//! They are recognised before the command line is parsed: some depend on the name by which the
+//! program was called, and a takeover should not wait for the parser to be built.
 use latido_node::{logging, resource};
 use std::ffi::OsString;
 use std::path::Path;

@@ -13,7 +13,6 @@ use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit, Launch, spawn_connected, wait_readable};
 use latido_platform::role::CompanionRole;
-use latido_platform::sort::CollectTree;
 use latido_platform::thread;
 use latido_platform::user::User;
 use log::{Level, info, warn};
@@ -227,7 +226,7 @@ fn users(config: &NodeConfig, node: &str) -> BTreeSet<Option<String>> {
         .chain(config.balance.checks())
         .chain(config.tracked_checks(me).iter().map(|it| &it.track.check))
         .map(|check| user(&check.question))
-        .collect_tree()
+        .collect()
 }
 
 struct Companion {

@@ -23,9 +23,9 @@ use latido_node::resource::drbd::{self, DrbdResource, DrbdState};
 use latido_platform::backoff::Backoff;
 use latido_platform::mailbox::Sender;
 use latido_platform::process::{Child, printed_by, spawn, wait_readable};
-use latido_platform::small_map::SmallMap;
 use latido_platform::thread;
 use rustix::fd::{AsFd, OwnedFd};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -60,7 +60,7 @@ pub(super) fn start(
     (teller, defects): (&Logger, &Defects),
     first: bool,
 ) -> std::io::Result<SharedDisks> {
-    let mut names = SmallMap::new();
+    let mut names = BTreeMap::new();
     for group in &config.groups {
         let nodes = group.prefer.iter().filter_map(|node| config.nodes.get(*node).cloned());
         let nodes: Vec<String> = nodes.collect();
@@ -111,7 +111,7 @@ struct DrbdFacts {
 
 struct DrbdWatcher {
     board: Arc<DiskRequests>,
-    names: SmallMap<String, DrbdFacts>,
+    names: BTreeMap<String, DrbdFacts>,
     runtime: PathBuf,
     conditions: Conditions,
     teller: Logger,
@@ -218,7 +218,7 @@ impl DrbdWatcher {
     /// Reports each resource whose state has changed.
     fn judge(&mut self, picture: &DrbdState) {
         let mut split = Vec::new();
-        for (name, known) in self.names.iter_mut() {
+        for (name, known) in &mut self.names {
             let data = picture.of(name);
             let flaw = match &data {
                 Some(data) => data.flaw(),
@@ -255,7 +255,7 @@ impl DrbdWatcher {
 
     /// Marks the local data as outdated if a remote owner keeps writing without this node.
     fn outdate(&mut self, picture: &DrbdState) {
-        for (name, known) in self.names.iter_mut() {
+        for (name, known) in &mut self.names {
             let Some(since) = known.apart.filter(|since| since.elapsed() > AFTERWARDS) else {
                 continue;
             };

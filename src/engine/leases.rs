@@ -12,7 +12,7 @@ use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -25,7 +25,7 @@ struct NotedLeases {
     /// Digest of the configuration that it was written under.
     digest: u32,
     /// The longest lease of each group, in µs.
-    leases: SmallMap<String, u64>,
+    leases: BTreeMap<String, u64>,
 }
 
 /// The file of the longest leases.
@@ -72,7 +72,7 @@ impl LeaseNote {
             digest: config.digest(),
             groups: config.groups.iter().map(|group| group.name.clone()).collect(),
             matters: config.rule == Rule::Majority,
-            known: NotedLeases { digest: config.digest(), leases: SmallMap::new() },
+            known: NotedLeases { digest: config.digest(), leases: BTreeMap::new() },
         };
         if note.matters {
             note.look()?;
@@ -139,7 +139,7 @@ impl LeaseNote {
     fn take(&mut self, order: &LeaseWrite) {
         if order.settled && self.known.digest != self.digest {
             // No group of an earlier configuration remains.
-            self.known = NotedLeases { digest: self.digest, leases: SmallMap::new() };
+            self.known = NotedLeases { digest: self.digest, leases: BTreeMap::new() };
         }
         for (name, lease) in self.groups.iter().zip(order.leases) {
             self.known.leases.insert(name.clone(), lease.micros());
@@ -204,7 +204,7 @@ mod tests {
             digest,
             groups: vec!["web".into(), "db".into()],
             matters: true,
-            known: NotedLeases { digest, leases: SmallMap::new() },
+            known: NotedLeases { digest, leases: BTreeMap::new() },
         };
         let mut leases = [Duration::ZERO; GROUPS_MAX];
         leases[1] = Duration::from_millis(61_000);

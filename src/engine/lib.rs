@@ -93,8 +93,6 @@ pub struct EngineOptions {
 }
 
 /// Runs the engine and returns its exit code for the supervisor.
-// Not inlined: packaging/link looks for it by its name.
-#[inline(never)]
 pub fn run(options: &EngineOptions) -> u8 {
     let started = clock::now();
     latido_platform::watchdog::inherit();
@@ -293,7 +291,6 @@ fn serve(
     }
     programs.start(config).map_err(say("cannot start a thread"))?;
     sched::give_back_stack(sched::STACK_BYTES);
-    sched::give_back_unlocked_code();
     let code = engine.run(&mut memory);
     if code == EXIT_AGAIN {
         engine.cut_off();

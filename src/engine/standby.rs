@@ -4,8 +4,8 @@ use latido_config::{GroupConfig, NodeConfig};
 use latido_messages::{Message, msg};
 use latido_node::logging::log_event;
 use latido_node::resource::{Inspection, Obstacle, ResourceStatus, ResourceTable, obstacles};
-use latido_platform::small_map::SmallMap;
 use latido_platform::thread::{self, lock};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ const PROGRAMS_AGAIN: Duration = Duration::from_secs(10);
 
 /// What would make a takeover fail on this node, by the group's index.
 #[derive(Clone, Debug, Default)]
-pub struct StandbyObstacles(Arc<Mutex<SmallMap<usize, Vec<Message>>>>);
+pub struct StandbyObstacles(Arc<Mutex<BTreeMap<usize, Vec<Message>>>>);
 
 impl StandbyObstacles {
     /// Those of one group, each with the name of its resource.

@@ -79,8 +79,6 @@ impl Startup<'_> {
 
     /// Builds the loop's parts. Other threads start here, before the priority is raised, so that
     /// they do not inherit it.
-    // Not inlined: packaging/link looks for it by its name.
-    #[inline(never)]
     fn parts(
         &self,
         in_force: bool,

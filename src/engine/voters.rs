@@ -6,7 +6,6 @@ use latido_api::Level;
 use latido_config::{Durability, NodeConfig, Rule, StateFile};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
-use latido_platform::sort::CollectTree;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -53,7 +52,7 @@ impl VoterListFile {
         let Some(noted) = self.file.read().map_err(unreadable)? else {
             return Ok(VoterListState::New);
         };
-        let noted: BTreeSet<_> = noted.into_iter().collect_tree();
+        let noted = BTreeSet::from_iter(noted);
         let changed: Vec<&str> =
             noted.symmetric_difference(&self.voters).map(String::as_str).collect();
         match changed.len() {

@@ -9,7 +9,6 @@ use super::pair::{ConfigFormat, Pair, PairLink};
 use super::plan::{CLIENT, CROSSOVER, Cable, LAN, LabPlan, Machine, MachinePort, Network, Switch};
 use super::{Lab, Node};
 use latido_config::{ConfigSource, Diagnostic, Failback, Medium, NodeConfig, ResourceSpec};
-use latido_platform::sort::SharedSort;
 use std::fmt::Write as _;
 use std::fs;
 use std::io::Write as _;
@@ -321,7 +320,7 @@ pub fn directories(dir: &Path) -> LabResult<Vec<PathBuf>> {
     let entries = fs::read_dir(dir).doing(format!("reading {}", dir.display()))?;
     let mut inner: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
     inner.retain(|path| path.join("ha.cf").exists());
-    inner.shared_sort();
+    inner.sort();
     if inner.len() != 2 {
         let message = format!("{} needs an ha.cf, or two directories with one each", dir.display());
         return Err(LabError::new(message));

@@ -3,7 +3,6 @@
 //! It exchanges JSON with the laboratory over the packet socket on its standard input. It exits
 //! when the laboratory does, for any reason, and the kernel then kills all of the node's processes.
 use super::error::{ErrorContext, LabError, LabResult};
-use latido_platform::channel::{ChannelSender, channel};
 use latido_platform::namespace;
 use rustix::mount::{MountFlags, MountPropagationFlags};
 use rustix::net::{RecvFlags, SendFlags};
@@ -14,6 +13,7 @@ use std::io::{Write, stderr, stdin};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
+use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// Bytes of the longest message in either direction.
@@ -77,8 +77,7 @@ fn run(mut args: impl Iterator<Item = String>) -> LabResult<()> {
     rustix::process::set_parent_process_death_signal(Some(Signal::KILL))
         .doing("setting the parent-death signal")?;
     let machine = args.next().ok_or_else(|| LabError::new("for internal use by the laboratory"))?;
-    let machine: NodeSetup =
-        serde_json::from_slice(machine.as_bytes()).doing("reading the arguments")?;
+    let machine: NodeSetup = serde_json::from_str(&machine).doing("reading the arguments")?;
     if std::process::id() != 1 {
         return Err(LabError::new("must be process 1 of a PID namespace"));
     }
@@ -100,7 +99,7 @@ fn run(mut args: impl Iterator<Item = String>) -> LabResult<()> {
 }
 
 /// Handles requests until the laboratory exits.
-fn serve(starting: &Mutex<()>, started: &ChannelSender<()>) -> LabResult<()> {
+fn serve(starting: &Mutex<()>, started: &Sender<()>) -> LabResult<()> {
     let mut buffer = vec![0; MESSAGE_MAX];
     loop {
         let (length, _) = match rustix::net::recv(stdin(), &mut buffer[..], RecvFlags::empty()) {

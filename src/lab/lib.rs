@@ -46,11 +46,11 @@ pub use plan::{CLIENT, CROSSOVER, LAN, LabPlan, Switch};
 use cable::{CableEnd, NullModem};
 use cleanup::ScratchDir;
 use error::ErrorContext;
-use latido_platform::small_map::SmallMap;
 use namespace::Namespace;
 use network::{Hub, LabNetwork, Plug, set_up_loopback};
 use ownership::Ownership;
 use relay::RelaySwitch;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::{Arc, OnceLock};
@@ -61,7 +61,7 @@ use trunk::{CableCutter, CableDirection, LabTrunk, SwitchCable};
 pub struct Lab {
     // The order of dropping: processes before the cables they use, the directory last.
     nodes: Vec<Node>,
-    clients: SmallMap<String, Namespace>,
+    clients: BTreeMap<String, Namespace>,
     cables: Vec<Arc<NullModem>>,
     networks: Vec<Arc<LabNetwork>>,
     trunks: Vec<LabTrunk>,
@@ -111,7 +111,7 @@ impl Lab {
                 ownership: ownership.clone(),
             })?);
         }
-        let mut clients = SmallMap::new();
+        let mut clients = BTreeMap::new();
         for (number, machine) in (plan.nodes.len()..).zip(&plan.clients) {
             let namespace = Namespace::new(&machine.name)?;
             set_up_loopback(&namespace)?;

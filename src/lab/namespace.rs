@@ -1,9 +1,9 @@
 //! A network namespace with a thread that lives in it.
 use super::error::{ErrorContext, LabError, LabResult};
 
-use latido_platform::channel::{ChannelSender, channel};
 use std::fs::File;
 use std::os::fd::{AsFd, BorrowedFd};
+use std::sync::mpsc::{Sender, channel};
 use std::thread::JoinHandle;
 
 type NamespaceJob = Box<dyn FnOnce() + Send>;
@@ -16,7 +16,7 @@ type NamespaceJob = Box<dyn FnOnce() + Send>;
 #[derive(Debug)]
 pub struct Namespace {
     file: File,
-    jobs: Option<ChannelSender<NamespaceJob>>,
+    jobs: Option<Sender<NamespaceJob>>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -34,7 +34,7 @@ impl Namespace {
                 if report.send(file).is_err() || failed {
                     return;
                 }
-                for job in queue.iter() {
+                for job in queue {
                     job();
                 }
             })

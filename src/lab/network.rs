@@ -4,8 +4,8 @@ use super::namespace::Namespace;
 use super::plan::Switch;
 use super::relay::RelaySwitch;
 use latido_platform::netlink::{self, IfAddress, LinkKind, NetlinkSocket};
-use latido_platform::small_map::SmallMap;
 use latido_platform::tap::Tap;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::os::fd::AsFd;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -66,7 +66,7 @@ pub(super) struct LabNetwork {
     kind: SwitchBackend,
     /// It is one cable from machine to machine: when one end goes dark, so does the other.
     direct: AtomicBool,
-    ports: Mutex<SmallMap<String, SwitchPort>>,
+    ports: Mutex<BTreeMap<String, SwitchPort>>,
 }
 
 #[derive(Debug)]
@@ -175,7 +175,7 @@ impl LabNetwork {
     }
 
     /// A cable from machine to machine has a carrier at both ends, or at none.
-    fn share_light(&self, ports: &SmallMap<String, SwitchPort>) {
+    fn share_light(&self, ports: &BTreeMap<String, SwitchPort>) {
         if !self.is_direct() {
             return;
         }
@@ -242,7 +242,7 @@ impl LabNetwork {
         self.ports().get(machine).map(|port| port.index).ok_or_else(unknown)
     }
 
-    fn ports(&self) -> MutexGuard<'_, SmallMap<String, SwitchPort>> {
+    fn ports(&self) -> MutexGuard<'_, BTreeMap<String, SwitchPort>> {
         self.ports.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -6,7 +6,7 @@ use super::namespace::Namespace;
 use super::network::{LabNetwork, Plug, set_up_loopback};
 use super::ownership::{AddressWatcher, Ownership};
 use super::process::{self, NodeProcess};
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType};
 use rustix::process::{Pid, Signal};
@@ -57,8 +57,8 @@ struct Boot {
 #[derive(Debug, Default)]
 struct ProcessTable {
     ready: Option<std::result::Result<Vec<String>, String>>,
-    answers: Vec<(u64, std::result::Result<i32, String>)>,
-    ended: SmallMap<i32, Exit>,
+    answers: BTreeMap<u64, std::result::Result<i32, String>>,
+    ended: BTreeMap<i32, Exit>,
     closed: bool,
 }
 
@@ -427,9 +427,7 @@ impl Boot {
     }
 
     fn answer(&self, id: u64) -> LabResult<i32> {
-        self.wait(|table| table.answers.extract_if(.., |it| it.0 == id).next())?
-            .1
-            .map_err(LabError::new)
+        self.wait(|table| table.answers.remove(&id))?.map_err(LabError::new)
     }
 
     fn wait<T>(&self, mut look: impl FnMut(&mut ProcessTable) -> Option<T>) -> LabResult<T> {
@@ -480,10 +478,10 @@ fn read_reports(control: &OwnedFd, table: &(Mutex<ProcessTable>, Condvar)) {
             Some(InitReport::Ready { warnings }) => reports.ready = Some(Ok(warnings)),
             Some(InitReport::Unfit { why }) => reports.ready = Some(Err(why)),
             Some(InitReport::Started { id, pid }) => {
-                reports.answers.push((id, Ok(pid)));
+                reports.answers.insert(id, Ok(pid));
             }
             Some(InitReport::Failed { id, why }) => {
-                reports.answers.push((id, Err(why)));
+                reports.answers.insert(id, Err(why));
             }
             Some(InitReport::Ended { pid, code, signal }) => {
                 let exit = signal.map_or(Exit::Code(code.unwrap_or(-1)), Exit::Signal);

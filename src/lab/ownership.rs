@@ -2,7 +2,6 @@
 use super::error::{ErrorContext, LabResult};
 use super::namespace::Namespace;
 use latido_platform::netlink::{NetChange, NetlinkMonitor};
-use latido_platform::sort::SharedSort;
 use rustix::event::{EventfdFlags, PollFd, PollFlags};
 use std::net::IpAddr;
 use std::os::fd::OwnedFd;
@@ -133,7 +132,7 @@ fn held(holdings: &[Holding], from: Instant, to: Instant) -> HoldingStats {
         moments.extend([Some(holding.from), holding.until].into_iter().flatten());
     }
     moments.retain(|moment| (from..=to).contains(moment));
-    moments.shared_sort();
+    moments.sort();
     let mut held = HoldingStats::default();
     for pair in moments.windows(2) {
         let (start, length) = (pair[0], pair[1] - pair[0]);
@@ -142,7 +141,7 @@ fn held(holdings: &[Holding], from: Instant, to: Instant) -> HoldingStats {
             .filter(|one| one.from <= start && one.until.is_none_or(|until| until > start))
             .map(|one| one.node.as_str())
             .collect();
-        nodes.shared_sort();
+        nodes.sort();
         nodes.dedup();
         match nodes.len() {
             0 => held.nobody += length,

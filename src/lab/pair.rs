@@ -193,8 +193,6 @@ pub enum Expect {
     Nothing(Duration),
 }
 
-type StepAction<'a> = Box<dyn FnOnce(&Pair) -> LabResult<()> + 'a>;
-
 impl Pair {
     /// Builds a laboratory and starts the service, the daemons and the client in it. The daemons
     /// have then been started, but own nothing yet: see [`Pair::ready`].
@@ -328,16 +326,6 @@ impl Pair {
         name: &str,
         expect: &Expect,
         deed: impl FnOnce(&Pair) -> LabResult<()>,
-    ) -> LabResult<StepResult> {
-        self.boxed_step(name, expect, Box::new(deed))
-    }
-
-    /// Not generic, for the program's size.
-    fn boxed_step(
-        &self,
-        name: &str,
-        expect: &Expect,
-        deed: StepAction<'_>,
     ) -> LabResult<StepResult> {
         let before = self.owner();
         let begin = Instant::now();

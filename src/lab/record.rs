@@ -1,5 +1,4 @@
 //! Analysis of a client's record: silences, unanswered requests, who served.
-use latido_platform::sort::SharedSort;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -99,7 +98,7 @@ impl ClientLog {
             .filter(|attempt| (from..to).contains(&attempt.asked))
             .copied()
             .collect();
-        asked.shared_sort_by_key(|attempt| attempt.asked);
+        asked.sort_by_key(|attempt| attempt.asked);
         let mut missed = Missed {
             asked: asked.len() as u64,
             unanswered: asked.iter().filter(|attempt| attempt.answer.is_none()).count() as u64,

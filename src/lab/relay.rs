@@ -3,11 +3,10 @@
 //! It learns addresses as a switch does. A frame takes some tens of microseconds longer through it
 //! than through the kernel's bridge.
 use super::error::{ErrorContext, LabResult};
-use latido_platform::small_map::SmallMap;
 use latido_platform::tap::{OFFLOAD_HEADER, TAP_FRAME_MAX, Tap};
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use rustix::event::{EventfdFlags, Timespec};
-use std::collections::BinaryHeap;
+use std::collections::{BTreeMap, BinaryHeap};
 use std::os::fd::OwnedFd;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
@@ -67,11 +66,11 @@ pub struct RelaySwitch {
 
 #[derive(Debug)]
 struct RelayState {
-    ports: SmallMap<u64, RelayPort>,
+    ports: BTreeMap<u64, RelayPort>,
     next_port: u64,
     /// Behind which port an Ethernet address was last seen.
-    learned: SmallMap<[u8; 6], u64>,
-    fates: SmallMap<(String, String), Impairment>,
+    learned: BTreeMap<[u8; 6], u64>,
+    fates: BTreeMap<(String, String), Impairment>,
     fate_of_all: Impairment,
     delayed: BinaryHeap<Delayed>,
     recording: Option<Vec<CapturedFrame>>,
@@ -117,10 +116,10 @@ impl RelaySwitch {
         };
         let (poll, wake) = make().doing("creating a switch")?;
         let state = Arc::new(Mutex::new(RelayState {
-            ports: SmallMap::new(),
+            ports: BTreeMap::new(),
             next_port: 0,
-            learned: SmallMap::new(),
-            fates: SmallMap::new(),
+            learned: BTreeMap::new(),
+            fates: BTreeMap::new(),
             fate_of_all: Impairment::default(),
             delayed: BinaryHeap::new(),
             recording: None,

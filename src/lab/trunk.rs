@@ -4,7 +4,7 @@ use super::network::{Hub, LabNetwork};
 use super::plan;
 use latido_platform::bpf::{BpfDirection, BpfProgram, Map, SharedWords};
 use latido_platform::netlink::LinkKind;
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::os::fd::{AsFd, AsRawFd};
 use std::sync::{Mutex, PoisonError};
 
@@ -102,7 +102,7 @@ pub(super) struct CableCutter {
     map: Map,
     words: SharedWords,
     /// The word of each end.
-    known: Mutex<SmallMap<(u32, bool), usize>>,
+    known: Mutex<BTreeMap<(u32, bool), usize>>,
 }
 
 impl std::fmt::Debug for CableCutter {

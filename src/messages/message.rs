@@ -43,7 +43,6 @@ impl MessageSource {
 impl Message {
     /// For [`msg!`](crate::msg).
     #[doc(hidden)]
-    #[inline(never)]
     pub fn new(id: &'static str, english: &str, args: &[(&'static str, &dyn ToArgument)]) -> Self {
         let args = args.iter().map(|(name, value)| ((*name).into(), value.to_argument()));
         let source = MessageSource { id: id.into(), args: args.collect() };
@@ -54,10 +53,7 @@ impl Message {
 
     /// One after the other, with punctuation between them: `"; "`.
     pub fn join<T: ToArgument>(parts: impl IntoIterator<Item = T>, separator: &str) -> Message {
-        Message::joined(parts.into_iter().map(|part| part.to_argument()).collect(), separator)
-    }
-
-    fn joined(parts: Vec<Argument>, separator: &str) -> Message {
+        let parts: Vec<Argument> = parts.into_iter().map(|part| part.to_argument()).collect();
         match &parts[..] {
             [] => Message::default(),
             [Argument::Message(one)] => (**one).clone(),

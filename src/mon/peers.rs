@@ -12,7 +12,6 @@ use latido_messages::msg;
 use latido_platform::host_names;
 use latido_platform::seal::{open, random, seal};
 use latido_platform::signal::uninterrupted;
-use latido_platform::sort::CollectTree;
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream};
@@ -107,8 +106,7 @@ pub(super) fn take(
     let news = claims.is_some() || (whole && !node.is_heard(now.steady));
     node.heard = if whole { Some(now.steady) } else { node.heard.and(Some(now.steady)) };
     if let Some((has, decides)) = claims {
-        (node.has, node.decides) =
-            (has.into_iter().collect_tree(), decides.into_iter().collect_tree());
+        (node.has, node.decides) = (has.into_iter().collect(), decides.into_iter().collect());
     }
     lines.for_each(|line| board.ledger.merge(line));
     if news {

@@ -5,8 +5,8 @@ use super::now::MonTime;
 use super::output::OutputMessages;
 use super::scheduler::RunResult;
 use latido_config::monitor::{AlertAfter, Period, Sameness};
-use latido_platform::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// mon's numbers for how a service is (`opstatus`).
 pub(super) const FAILED: u8 = 0;
@@ -64,7 +64,7 @@ pub(super) struct ServiceRecord {
     /// The time of the `disable` that was alerted.
     pub(super) disable_alerted: u64,
     /// By the names of its periods.
-    pub(super) periods: SmallMap<String, PeriodCounters>,
+    pub(super) periods: BTreeMap<String, PeriodCounters>,
     /// The last response times in microseconds, oldest first; none for a bad answer.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) times_us: Vec<Option<u32>>,
@@ -120,7 +120,7 @@ impl Default for ServiceRecord {
             trouble: 0,
             ack_alerted: 0,
             disable_alerted: 0,
-            periods: SmallMap::new(),
+            periods: BTreeMap::new(),
             messages: OutputMessages::default(),
             times_us: Vec::new(),
             certificate: None,

@@ -6,7 +6,6 @@
 //! each such socket. Then an engine ends at once, and the supervisor closes the sockets while the
 //! next engine is at work already. It does nothing else with them.
 use super::sched;
-use crate::small_map::SmallMap;
 use crate::thread;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, IntoRawFd, OwnedFd, RawFd};
 use rustix::io::{Errno, IoSlice, IoSliceMut};
@@ -16,6 +15,7 @@ use rustix::net::{
     sendmsg, socketpair,
 };
 use rustix::thread::UnshareFlags;
+use std::collections::BTreeMap;
 use std::io;
 use std::mem::MaybeUninit;
 use std::os::unix::process::CommandExt;
@@ -111,7 +111,7 @@ fn keep_only(fd: RawFd) -> bool {
 
 /// Holds copies of the engine's descriptors, until the engine has closed them or has ended.
 fn hold(engine: &OwnedFd) {
-    let mut held = SmallMap::new();
+    let mut held = BTreeMap::new();
     while let Some((number, fd)) = receive(engine) {
         match fd {
             Some(fd) => _ = held.insert(number, fd),

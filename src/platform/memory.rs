@@ -3,16 +3,15 @@ use super::sched::SchedError;
 use latido_messages::msg;
 use rustix::io::Errno;
 use rustix::mm::{Advice, MlockAllFlags};
+use rustix::param::page_size;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::ops::Range;
 
 /// Keeps everything that the process uses in memory; mlock(2). Call it when all threads run and
 /// everything is allocated.
 ///
-/// The program's text is read in as well: when the disk is what failed, the code that takes over
-/// must not come from it. The code of the commands and the companions is not locked. Locked, but
-/// only once a page is used, are the tables for unwinding stacks, for a release ends where it
-/// panics (on 32-bit ARM they are read in), and the depths of the stacks.
+/// The whole program is read in: when the disk is what failed, the code that takes over must not
+/// come from it. The unused part of each stack is locked only once it is used.
 /// Memory mapped later is not locked (no `MCL_FUTURE`): under a limit, every later allocation could
 /// fail, and the engine allocates nothing anyway.
 pub fn lock_memory() -> Result<(), SchedError> {
@@ -26,64 +25,18 @@ pub fn lock_memory() -> Result<(), SchedError> {
     }
     let locked = match rustix::mm::mlockall(MlockAllFlags::CURRENT | MlockAllFlags::ONFAULT) {
         Ok(()) => {
-            let mut parts = super::thread::unused();
-            parts.extend(unwind_tables());
-            parts.push(unlocked_code());
-            read_in_all_but(&parts);
+            read_in_all_but(&super::thread::unused());
             Ok(())
         }
         // Before Linux 4.4: the stacks are kept whole.
         Err(Errno::INVAL) => rustix::mm::mlockall(MlockAllFlags::CURRENT),
         Err(why) => Err(why),
     };
-    give_back_unlocked_code();
     locked.map_err(|why| {
         let limit = getrlimit(Resource::Memlock).current;
         let limit = limit.map_or("unlimited".into(), |bytes| format!("{} KiB", bytes / 1024));
         SchedError::new(msg!(sched_memory_lock), why, msg!(sched_memory_lock_fix, limit))
     })
-}
-
-/// The addresses of the section `latido_unlocked`. In the shipped program the linker gathers there
-/// what only commands and companions need (packaging/link). In other builds it is as good as
-/// empty.
-#[allow(unsafe_code)]
-fn unlocked_code() -> Range<usize> {
-    // SAFETY: the linker defines these two for each section with a name like this one's.
-    unsafe extern "C" {
-        static __start_latido_unlocked: u8;
-        static __stop_latido_unlocked: u8;
-    }
-    // With it the section exists in every build. Nobody calls it.
-    #[unsafe(link_section = "latido_unlocked")]
-    fn anchor() {}
-    std::hint::black_box(anchor as fn());
-    (&raw const __start_latido_unlocked).addr()..(&raw const __stop_latido_unlocked).addr()
-}
-
-/// Unlocks the code that no takeover needs, and unmaps the pages of it that this process has used
-/// so far, such as the parser of its command line. The kernel maps a page again if it is needed.
-#[allow(unsafe_code)]
-pub fn give_back_unlocked_code() {
-    let (code, page) = (unlocked_code(), page_size());
-    let (from, to) = (code.start.next_multiple_of(page), code.end / page * page);
-    let Some(len) = to.checked_sub(from).filter(|len| *len > 0) else { return };
-    let at = std::ptr::with_exposed_provenance_mut(from);
-    // SAFETY: these pages are read-only and come from the program's file, so they come back the
-    // same. A refusal leaves them mapped.
-    unsafe {
-        // A mapping of its own: the kernel maps the neighbours of a page only within a mapping.
-        let _ = rustix::mm::madvise(at, len, Advice::LinuxDontDump);
-        let _ = rustix::mm::munlock(at, len);
-        let _ = rustix::mm::madvise(at, len, Advice::LinuxDontNeed);
-    }
-}
-
-#[allow(unsafe_code)]
-fn page_size() -> usize {
-    // SAFETY: asks for a number.
-    let page = unsafe { libc::sysconf(libc::_SC_PAGESIZE) };
-    usize::try_from(page).unwrap_or(4096)
 }
 
 /// Reads in and keeps whatever is mapped, but for these parts.
@@ -169,42 +122,6 @@ pub fn give_back_stack(kept: usize) {
     //
     // Before Linux 5.18 it is refused: then the pages stay as they are.
     let _ = unsafe { rustix::mm::madvise(at, len, Advice::LinuxDontneedLocked) };
-}
-
-/// Where the program's tables for unwinding stacks are: a twelfth of the whole program.
-#[allow(unsafe_code)]
-fn unwind_tables() -> Option<Range<usize>> {
-    // SAFETY: `dl_iterate_phdr` alone calls it, below.
-    unsafe extern "C" fn look(
-        object: *mut libc::dl_phdr_info,
-        _: libc::size_t,
-        found: *mut libc::c_void,
-    ) -> libc::c_int {
-        // SAFETY: the caller hands over a description of a loaded object, with so many headers, and
-        // the `Option` below.
-        let (object, found) = unsafe { (&*object, &mut *found.cast::<Option<Range<usize>>>()) };
-        // SAFETY: as above.
-        let headers =
-            unsafe { std::slice::from_raw_parts(object.dlpi_phdr, object.dlpi_phnum.into()) };
-        let range = |from: usize, length: usize| {
-            let from = object.dlpi_addr as usize + from;
-            from..from + length
-        };
-        let tables = headers.iter().find(|header| header.p_type == libc::PT_GNU_EH_FRAME);
-        let loaded = headers.iter().filter(|header| header.p_type == libc::PT_LOAD);
-        // They begin with their index, and end with the part of the file that was mapped as one.
-        *found = tables.and_then(|index| {
-            let from = range(index.p_vaddr as usize, 0).start;
-            let mut parts = loaded.map(|part| range(part.p_vaddr as usize, part.p_memsz as usize));
-            Some(from..parts.find(|part| part.contains(&from))?.end)
-        });
-        // The first object is the program itself.
-        1
-    }
-    let mut found: Option<Range<usize>> = None;
-    // SAFETY: `look` gets what it expects, and `found` outlives the call.
-    unsafe { libc::dl_iterate_phdr(Some(look), (&raw mut found).cast()) };
-    found
 }
 
 #[cfg(test)]
@@ -297,15 +214,5 @@ mod tests {
             assert!(text.contains("CAP_IPC_LOCK") && text.contains("64 KiB"), "{text}");
             assert_eq!(kilobytes("VmLck:"), 0, "nothing changed");
         }
-    }
-
-    #[cfg(not(target_arch = "arm"))]
-    #[test]
-    fn what_tells_how_to_unwind_is_no_constant_and_no_code() {
-        let tables = unwind_tables().expect("there are some");
-        let text = "a constant that a takeover may need".as_ptr().addr();
-        let code = lock_memory as fn() -> Result<(), SchedError> as *const ();
-        assert!(tables.len() > 4096, "{} bytes", tables.len());
-        assert!(!tables.contains(&text) && !tables.contains(&code.addr()));
     }
 }

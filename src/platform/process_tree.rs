@@ -5,7 +5,6 @@
 //! cgroup v2 is missing or read-only, two inherited markers identify the processes: an environment
 //! variable and the value of an unused resource limit.
 use super::mount_table::MountTable;
-use crate::sort::CollectTree;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
 use rustix::mount::{FsMountFlags, FsOpenFlags, MountAttrFlags, fsconfig_create, fsmount, fsopen};
@@ -277,11 +276,8 @@ fn marked(mark: &str, first: i32) -> Vec<i32> {
         let environment = std::fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
         environment.split(|byte| *byte == 0).any(|entry| entry == wanted)
     };
-    let mut family: BTreeSet<i32> = all
-        .iter()
-        .copied()
-        .filter(|pid| *pid == first || has_limit(pid) || has(pid))
-        .collect_tree();
+    let mut family: BTreeSet<i32> =
+        all.iter().copied().filter(|pid| *pid == first || has_limit(pid) || has(pid)).collect();
     // Some daemons clear their environment.
     loop {
         let child = |pid: &&i32| {

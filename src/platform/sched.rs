@@ -2,9 +2,7 @@
 //!
 //! A heartbeat that waits for the scheduler or for the swap device looks like a dead node. Each
 //! step may be refused; then the daemon goes on, and says what it lacks and how to get it.
-pub use super::memory::{
-    STACK_BYTES, give_back_stack, give_back_unlocked_code, lock_memory, prefault_stack,
-};
+pub use super::memory::{STACK_BYTES, give_back_stack, lock_memory, prefault_stack};
 use latido_messages::{Message, msg};
 use rustix::io::Errno;
 

@@ -47,17 +47,8 @@ pub fn start<T: Send + 'static>(
     stack: usize,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<JoinHandle<T>> {
-    start_boxed(name.into(), stack, Box::new(work))
-}
-
-/// One copy of this serves all threads; one for each closure would fill locked memory.
-fn start_boxed<T: Send + 'static>(
-    name: String,
-    stack: usize,
-    work: Box<dyn FnOnce() -> T + Send>,
-) -> io::Result<JoinHandle<T>> {
     STARTING.fetch_add(1, Ordering::AcqRel);
-    let started = Builder::new().name(name).stack_size(stack).spawn(move || {
+    let started = Builder::new().name(name.into()).stack_size(stack).spawn(move || {
         let _place = StackSlot::take(stack);
         STARTING.fetch_sub(1, Ordering::AcqRel);
         work()

@@ -10,7 +10,6 @@
 //! priority, so that a VPN's rules come first. Rules and routes outlive the process. They carry
 //! this program's protocol number (`ip rule show protocol 76`), so the next process can find them.
 use super::netlink::{NetlinkResult, NetlinkSocket, RoutingRule, TableRoute};
-use crate::sort::SharedSort;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// The table with the default route in use.
@@ -122,7 +121,7 @@ pub fn set_family_rules(
     // The new rules follow the old ones and take effect once those are deleted, leaving no gap.
     wanted.iter().try_for_each(|rule| socket.add_rule(rule))?;
     // Delete the catch-all rules first, and those that exempt the local networks last.
-    found.shared_sort_by_key(|rule| (rule.longer_than.is_some(), rule.table != USED));
+    found.sort_by_key(|rule| (rule.longer_than.is_some(), rule.table != USED));
     found.iter().try_for_each(|rule| socket.delete_rule(rule).map(drop))
 }
 

@@ -6,7 +6,6 @@ use super::conflict_store::{
 };
 use super::differences::UNDO;
 use super::duplicate::{dress, duplicate, flush_disk};
-use latido_platform::sort::{CollectTree, SharedSort};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
@@ -49,7 +48,7 @@ fn shelves(state_dir: &Path) -> Vec<PathBuf> {
     let below = |dir: &Path| -> Vec<PathBuf> {
         let entries = fs::read_dir(dir).into_iter().flatten().flatten();
         let mut all: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
-        all.shared_sort();
+        all.sort();
         all
     };
     let places = below(state_dir).into_iter().map(|place| place.join(KEPT));
@@ -66,7 +65,7 @@ pub fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(Con
             all.map(|(batch, note)| (shelf.clone(), batch, note)).collect::<Vec<_>>()
         })
         .collect();
-    all.shared_sort_by(|one, other| one.2.at.total_cmp(&other.2.at));
+    all.sort_by(|one, other| one.2.at.total_cmp(&other.2.at));
     for (shelf, batch, note) in all {
         let group = shelf.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let mut files = Vec::new();
@@ -76,7 +75,7 @@ pub fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(Con
                 files.push((was, place.to_owned(), room_of(meta)));
             }
         });
-        files.shared_sort();
+        files.sort();
         for (path, place, bytes) in files {
             let (group, why) = (group.clone(), note.why.clone());
             let (at, reviewed, batch) = (note.at, note.reviewed.is_some(), batch.clone());
@@ -93,7 +92,7 @@ fn all_kept(state_dir: &Path, path: Option<&Path>) -> Vec<ConflictCopy> {
 
 /// Recounts the batches from which files were removed.
 fn settle(files: &[ConflictCopy]) -> io::Result<()> {
-    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect_tree();
+    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
     batches.into_iter().try_for_each(|batch| recount(batch))
 }
 
@@ -151,7 +150,7 @@ pub fn last_kept(state_dir: &Path, path: &Path) -> Vec<ConflictCopy> {
 /// # Errors
 /// The path that failed, and why. Earlier files have been restored.
 pub fn restore_kept(files: &[ConflictCopy]) -> Result<(), (PathBuf, io::Error)> {
-    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect_tree();
+    let batches: BTreeSet<&PathBuf> = files.iter().map(|file| &file.batch).collect();
     let done = batches.into_iter().try_for_each(|batch| {
         let files: Vec<&ConflictCopy> = files.iter().filter(|file| file.batch == *batch).collect();
         let dir = batch.parent().unwrap_or(batch).to_owned();

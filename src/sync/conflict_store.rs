@@ -7,7 +7,6 @@ use super::duplicate::{dress, duplicate, flush_disk};
 use super::known_versions::version;
 use latido_config::{Durability, FileSync, StateFile};
 use latido_platform::calendar::{Calendar, is_set};
-use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::io::{self, BufRead};
@@ -88,7 +87,7 @@ pub(super) fn batches(dir: &Path) -> Vec<(PathBuf, BatchInfo)> {
     let dirs = entries.flatten().filter(|entry| entry.file_type().is_ok_and(|it| it.is_dir()));
     let mut all: Vec<(PathBuf, BatchInfo)> =
         dirs.map(|entry| entry.path()).map(|dir| (dir.clone(), note_of(&dir))).collect();
-    all.shared_sort_by(|one, other| one.1.at.total_cmp(&other.1.at));
+    all.sort_by(|one, other| one.1.at.total_cmp(&other.1.at));
     all
 }
 

@@ -7,7 +7,6 @@
 use super::conflict_store::ConflictStore;
 use super::protocol::WirePath;
 use latido_config::FileSync;
-use latido_platform::sort::CollectTree;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::{self, OpenOptions};
@@ -85,7 +84,7 @@ impl Differences {
         let lines = bytes.split(|byte| *byte == b'\n');
         let all = lines.filter_map(|line| serde_json::from_slice::<FileDifference>(line).ok());
         let last: BTreeMap<WirePath, FileDifference> =
-            all.map(|one| (one.path.clone(), one)).collect_tree();
+            all.map(|one| (one.path.clone(), one)).collect();
         last.into_values().collect()
     }
 

@@ -16,7 +16,6 @@ use super::{known_versions, programs};
 use latido_api::SyncSettings;
 use latido_config::{Durability, NewFile, SYNC_PORT, directory};
 use latido_messages::{Message, msg};
-use latido_platform::sort::SharedSort;
 use latido_platform::thread::lock;
 use std::fs;
 use std::io::ErrorKind;
@@ -61,7 +60,7 @@ pub(super) fn others(settings: &SyncSettings) -> Vec<&str> {
     let own = settings.members.iter().filter(|nodes| nodes.contains(&settings.node));
     let mut others: Vec<&str> =
         own.flatten().map(String::as_str).filter(|node| *node != settings.node).collect();
-    others.shared_sort();
+    others.sort();
     others.dedup();
     others
 }

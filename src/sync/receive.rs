@@ -24,7 +24,6 @@ use latido_messages::{Message, msg};
 use latido_platform::backoff::Backoff;
 use latido_platform::changes::FsWatcher;
 use latido_platform::process::Wake;
-use latido_platform::sort::SharedSort;
 use latido_platform::thread::{self, lock};
 use rustix::fd::OwnedFd;
 use serde::Serialize;
@@ -333,7 +332,7 @@ impl ReceiverShared {
             return Err(msg!(sync_old_term, term, present));
         }
         let sorted = |mut words: Vec<String>| {
-            words.shared_sort();
+            words.sort();
             words.join(", ")
         };
         let theirs = welcome.paths.iter().map(|path| path.0.display().to_string());

@@ -15,7 +15,6 @@ use super::subprocess::Halt;
 use latido_api::SyncSettings;
 use latido_api::report::Report;
 use latido_config::FileSync;
-use latido_platform::sort::{CollectTree, SharedSort};
 use std::collections::BTreeMap;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Component, Path, PathBuf};
@@ -57,11 +56,11 @@ fn plan<'a>(
     // They come oldest first: the last version of each counts.
     let last = |undo: bool| -> BTreeMap<&Path, &SavedFile> {
         let files = saved.iter().filter(|file| file.undo == undo).filter(wanted);
-        files.map(|file| (file.path.0.as_path(), file)).collect_tree()
+        files.map(|file| (file.path.0.as_path(), file)).collect()
     };
     let (conflicts, undo, mut plan) = (last(false), last(true), RestorePlan::new());
     let sides: BTreeMap<&Path, &FileDifference> =
-        differences.iter().map(|one| (one.path.0.as_path(), one)).collect_tree();
+        differences.iter().map(|one| (one.path.0.as_path(), one)).collect();
     for (path, file) in conflicts {
         let here = now(path);
         let one_sided = sides.get(path).is_some_and(|it| {
@@ -125,7 +124,7 @@ impl RestoreJob<'_> {
         let (mut files, clashes): (Vec<&SavedFile>, _) =
             files.partition(|file| self.has_room(&file.path.0));
         clashes.iter().for_each(|file| say(QueryReply::Step(RestoreStep::Both, file.path.clone())));
-        files.shared_sort_by_key(|file| &file.batch);
+        files.sort_by_key(|file| &file.batch);
         let mut rest = &files[..];
         while let [first, ..] = rest {
             let mut bytes = 0;

@@ -7,10 +7,10 @@ use super::protocol::{Amount, BIG};
 use super::subprocess::{Halt, OutputEnd, OutputLine, read_lines};
 use latido_config::FileSync;
 use latido_messages::Message;
-use latido_platform::small_map::SmallMap;
 use latido_platform::thread::lock;
 use rustix::fd::OwnedFd;
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::io::{self, Seek, Write};
@@ -135,7 +135,7 @@ pub(super) struct Rsync<'a> {
     pub(super) ssh: &'a Mutex<Vec<String>>,
     pub(super) halt: &'a Halt,
     pub(super) lane: Lane,
-    pub(super) limits: RefCell<SmallMap<PathBuf, FsLimits>>,
+    pub(super) limits: RefCell<BTreeMap<PathBuf, FsLimits>>,
 }
 
 impl Rsync<'_> {

@@ -19,9 +19,9 @@ use latido_api::{Client, ClientError, SyncSettings};
 use latido_config::{Durability, format_duration};
 use latido_platform::clock;
 use latido_platform::seal::{from_hex, open, random, seal, to_hex};
-use latido_platform::small_map::SmallMap;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::sync::Arc;
@@ -149,7 +149,7 @@ pub fn set_up(
         identity::fingerprint(&settings, &settings.node)
     ));
     let end = Instant::now() + wait;
-    let mut waiting: SmallMap<&str, String> =
+    let mut waiting: BTreeMap<&str, String> =
         identity::others(&settings).into_iter().map(|node| (node, String::new())).collect();
     loop {
         let report = client.status()?;

@@ -5,7 +5,6 @@ use latido_messages::{Message, msg};
 use latido_platform::netlink::{
     Flags, IfAddress, Interface, Lifetime, NetlinkResult, NetlinkSocket, Scope, TableRoute,
 };
-use latido_platform::sort::SharedSort;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// The IPv4 next hop of an uplink.
@@ -125,7 +124,7 @@ impl NetSnapshot {
                 IpAddr::V4(_) => None,
             })
             .collect();
-        networks.shared_sort();
+        networks.sort();
         networks.dedup();
         Some(NextHop6 { route, networks })
     }

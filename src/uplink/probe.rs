@@ -3,14 +3,12 @@ use super::local_route::{NextHop, contains};
 use latido_checks::{CheckError, CheckLimit, CheckResult, Egress};
 use latido_config::Uplink;
 use latido_messages::{Message, msg};
-use latido_platform::channel::channel;
 use latido_platform::packet::PacketSocket;
 use latido_platform::process::wait_readable;
-use latido_platform::sort::SharedSort;
 use latido_platform::{neighbour, thread};
 use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::AsFd;
-use std::sync::mpsc::RecvTimeoutError;
+use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
 /// Bytes of the stack of a thread that asks one machine.
@@ -106,7 +104,7 @@ impl UplinkCheck {
     /// Whoever has answered last comes first.
     fn sorted(&self, machines: &[Ipv4Addr]) -> Vec<Ipv4Addr> {
         let mut sorted = machines.to_vec();
-        sorted.shared_sort_by_key(|machine| Some(*machine) != self.liked);
+        sorted.sort_by_key(|machine| Some(*machine) != self.liked);
         sorted
     }
 

@@ -10,11 +10,11 @@ use latido_api::{Client, ClientError, ControlRequest, Order, UplinkSettings, Upl
 use latido_config::{UPLINK_CONDITION, Uplink};
 use latido_core::io::Phase;
 use latido_messages::{Message, MessageTable, msg};
-use latido_platform::channel::{ChannelReceiver, ChannelSender, channel};
 use latido_platform::netlink::{NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;
 use latido_platform::{thread, uplink_routes};
 use std::net::{IpAddr, Ipv4Addr};
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 /// Between two looks at interfaces and routes, and between two reports.
@@ -105,8 +105,8 @@ pub(super) struct UplinkLoop {
     pub(super) none: bool,
     verdict: UplinkVerdict,
     pub(super) router: UplinkRouter,
-    sender: ChannelSender<UplinkEvent>,
-    heard: ChannelReceiver<UplinkEvent>,
+    sender: Sender<UplinkEvent>,
+    heard: Receiver<UplinkEvent>,
 }
 
 impl UplinkLoop {
@@ -343,7 +343,7 @@ fn serves(client: &mut Client) -> bool {
 }
 
 /// Tells when an interface, a default route or a rule has changed.
-fn listen(sender: ChannelSender<UplinkEvent>) -> std::io::Result<()> {
+fn listen(sender: Sender<UplinkEvent>) -> std::io::Result<()> {
     let mut monitor = NetlinkMonitor::routing()?;
     thread::start("links", STACK, move || {
         loop {

@@ -4,7 +4,6 @@
 //! keeps the list on disk and includes it in each reply to its peers.
 use super::login::{LASTS, Session, now};
 use latido_config::{Durability, StateFile};
-use latido_platform::sort::CollectTree;
 use latido_platform::thread::lock;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -50,7 +49,7 @@ impl Logouts {
     }
 
     pub(super) fn end(&self, session: &Session) {
-        let each = std::iter::once((session.until, session.token.clone())).collect_tree();
+        let each = BTreeSet::from([(session.until, session.token.clone())]);
         self.merge(EndedSessions { each, all_until: 0 });
     }
 

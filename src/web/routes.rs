@@ -14,7 +14,6 @@ use hyper::header::{
 };
 use hyper::{Method, Request, Response, StatusCode};
 use latido_messages::{Language, Message, msg};
-use latido_platform::sort::CollectTree;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -463,7 +462,7 @@ async fn read(body: Incoming, most: usize) -> Option<Bytes> {
 }
 
 fn form(text: &[u8]) -> FormFields {
-    form_urlencoded::parse(text).map(|(name, value)| (name.into(), value.into())).collect_tree()
+    form_urlencoded::parse(text).map(|(name, value)| (name.into(), value.into())).collect()
 }
 
 pub(super) fn cookie<'a>(head: &'a HeaderMap, name: &str) -> Option<&'a str> {

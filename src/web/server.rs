@@ -16,7 +16,6 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
@@ -34,8 +33,6 @@ const AGAIN: Duration = Duration::from_secs(3);
 const HEAD_MAX: usize = 16 << 10;
 /// The first byte of a TLS connection.
 const HANDSHAKE: u8 = 22;
-
-pub(super) type BoxedFuture<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
 /// What the listeners share.
 #[derive(Clone)]
@@ -140,17 +137,15 @@ pub(super) fn bind(address: SocketAddr, only_v6: bool) -> io::Result<TcpListener
 
 async fn serve(house: ServerState, listener: TcpListener, scope: RouteScope) {
     let guests = house.guests.clone();
-    let attend = move |stream, permit, from| -> BoxedFuture<()> {
-        Box::pin(attend(house.clone(), stream, (permit, from), scope))
-    };
-    accept(listener, guests, &attend).await;
+    let attend = move |stream, permit, from| attend(house.clone(), stream, (permit, from), scope);
+    accept(listener, guests, attend).await;
 }
 
 /// Accepts connections within the limits of `guests`, and runs `attend` for each.
-pub(super) async fn accept(
+pub(super) async fn accept<F: Future<Output = ()> + Send + 'static>(
     listener: TcpListener,
     guests: ConnLimiter,
-    attend: &(dyn Fn(TcpStream, ConnPermit, IpAddr) -> BoxedFuture<()> + Sync),
+    attend: impl Fn(TcpStream, ConnPermit, IpAddr) -> F,
 ) {
     loop {
         match listener.accept().await {
@@ -214,18 +209,18 @@ async fn answer(
     permit: ConnPermit,
     visitor: HttpPeer,
 ) {
-    let route = move |request| -> BoxedFuture<WebResponse> {
+    let route = move |request| {
         let desk = desk.clone();
-        Box::pin(async move { routes::answer(&desk, visitor, request).await })
+        async move { routes::answer(&desk, visitor, request).await }
     };
-    serve_connection(Box::new(stream), permit, &route).await;
+    serve_connection(stream, permit, route).await;
 }
 
-/// Answers the requests of one connection. It is not generic, because hyper's code is large.
-pub(super) async fn serve_connection(
-    stream: Box<dyn ByteStream>,
+/// Answers the requests of one connection.
+pub(super) async fn serve_connection<F: Future<Output = WebResponse>>(
+    stream: impl ByteStream,
     permit: ConnPermit,
-    route: &(dyn Fn(Request<Incoming>) -> BoxedFuture<WebResponse> + Sync),
+    route: impl Fn(Request<Incoming>) -> F,
 ) {
     let service = service_fn(move |request| {
         permit.mark_busy();

@@ -18,8 +18,8 @@ use latido_api::report::Report;
 use latido_api::{ControlReply, ControlRequest, DeskReport, EventsReport, Order};
 use latido_messages::{Message, msg};
 use latido_platform::seal::open;
-use latido_platform::small_map::SmallMap;
 use latido_platform::thread::lock;
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -49,13 +49,13 @@ pub(super) struct WebState {
     /// The cluster as this node sees it.
     status: Mutex<Option<(Arc<Report>, Instant)>>,
     /// When each group got its health, in seconds since 1970.
-    pub(super) health_since: Mutex<SmallMap<String, f64>>,
+    pub(super) health_since: Mutex<BTreeMap<String, f64>>,
     /// What this node has noted, oldest first.
     own: Mutex<Vec<Record>>,
     /// The number of the last one, as the engine says it: the old ones take a moment to arrive.
     noted: Mutex<Option<u64>>,
     /// The other nodes, by their names.
-    others: Mutex<SmallMap<String, PeerState>>,
+    others: Mutex<BTreeMap<String, PeerState>>,
     /// Grows with everything that a page could show.
     news: watch::Sender<u64>,
     /// Grows with what the other desks do not know yet.
@@ -85,7 +85,7 @@ pub(super) struct WebState {
     /// This node's own addresses of the page.
     pub(super) own_pages: Mutex<Vec<SocketAddr>>,
     /// What is not served, by address or subject, and why.
-    unserved: Mutex<SmallMap<String, Message>>,
+    unserved: Mutex<BTreeMap<String, Message>>,
     /// When [`WebState::refresh`] has asked last.
     refreshed: tokio::sync::Mutex<Option<Instant>>,
     /// What could not be done, and when.
@@ -98,9 +98,9 @@ pub(super) struct WebState {
 #[derive(Default)]
 struct EventCounts {
     /// By event and group.
-    events: SmallMap<(String, String), u64>,
+    events: BTreeMap<(String, String), u64>,
     /// By group: for how many seconds nobody served it.
-    lost: SmallMap<String, f64>,
+    lost: BTreeMap<String, f64>,
 }
 
 /// What is known of another node by its desk.
@@ -286,12 +286,12 @@ impl WebState {
     }
 
     /// How often each event has happened here, by its group.
-    pub(super) fn happened(&self) -> SmallMap<(String, String), u64> {
+    pub(super) fn happened(&self) -> BTreeMap<(String, String), u64> {
         lock(&self.counts).events.clone()
     }
 
     /// The seconds of the outages that ended on this node, by group.
-    pub(super) fn lost(&self) -> SmallMap<String, f64> {
+    pub(super) fn lost(&self) -> BTreeMap<String, f64> {
         lock(&self.counts).lost.clone()
     }
 
@@ -391,7 +391,7 @@ impl WebState {
     }
 
     /// The other nodes.
-    pub(super) fn others(&self) -> SmallMap<String, PeerState> {
+    pub(super) fn others(&self) -> BTreeMap<String, PeerState> {
         lock(&self.others).clone()
     }
 

@@ -5,8 +5,8 @@ use latido_api::history::{Availability, Day, Objective, Record, Span, availabili
 use latido_api::report::Report;
 use latido_messages::Message;
 use latido_platform::calendar::day_start;
-use latido_platform::small_map::SmallMap;
 use latido_platform::thread::lock;
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -32,7 +32,7 @@ pub(super) struct View {
     /// So old is that.
     pub(super) age: Duration,
     /// When each group got its health, in seconds since 1970: the same from report to report.
-    pub(super) health_since: SmallMap<String, f64>,
+    pub(super) health_since: BTreeMap<String, f64>,
     /// The real servers; only for the main page.
     pub(super) balance: Option<Arc<BalanceReport>>,
     /// The other nodes.
@@ -77,7 +77,7 @@ pub(super) struct GroupUptime {
     /// Of all these days together.
     pub(super) whole: Availability,
     /// Since when it has run on each node on which it was not stopped since, in seconds since 1970.
-    pub(super) began: SmallMap<String, f64>,
+    pub(super) began: BTreeMap<String, f64>,
 }
 
 impl View {
@@ -147,8 +147,8 @@ impl GroupUptime {
 }
 
 /// Since when each node has run the group without a stop that it knows of.
-fn began(history: &[Record], group: &str) -> SmallMap<String, f64> {
-    let mut began = SmallMap::new();
+fn began(history: &[Record], group: &str) -> BTreeMap<String, f64> {
+    let mut began = BTreeMap::new();
     for record in history.iter().filter(|record| record.group.as_deref() == Some(group)) {
         match record.event.as_str() {
             // It has never stopped: only the daemon was started again.

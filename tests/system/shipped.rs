@@ -1,15 +1,8 @@
-//! The shipped program's locked memory: how much it is, and that a takeover needs nothing else.
-use crate::world::{SOON, Scene, cluster};
-use latido_lab::Exit;
+//! The shipped program's locked memory: a takeover needs nothing else.
+use crate::world::{NODES, Scene, cluster};
 use std::fs;
-use std::ops::Range;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-
-const NODES: [&str; 2] = ["pi", "laptop"];
-/// Supervisor and engine together, in KiB.
-const MEMORY_MAX: u64 = 5 * 1024;
 
 /// A group with each kind of resource that needs no disk, over each kind of link.
 const CONFIG: &str = concat!(
@@ -43,38 +36,31 @@ pub(crate) fn program(scene: &Scene, node: &str) -> PathBuf {
     copy
 }
 
-/// Where the section of the code that is not locked lies in the program's file.
-fn unlocked(program: &Path) -> Range<u64> {
-    let table = Command::new("readelf").arg("-SW").arg(program).output().expect("readelf");
-    let table = String::from_utf8_lossy(&table.stdout);
-    // Its type, address, offset and size follow its name.
-    let mut words = table.split_whitespace().skip_while(|word| *word != "latido_unlocked").skip(3);
-    let mut number = || u64::from_str_radix(words.next().expect("the section"), 16).expect("hex");
-    let (offset, size) = (number(), number());
-    assert!(size > 1 << 20, "only {size} bytes are unlocked:\n{table}");
-    offset..offset + size
-}
-
-/// KiB of a part of the program's file that a process has in its page tables.
-fn resident(pid: i32, program: &Path, part: &Range<u64>) -> u64 {
+/// For each part of the program's file that a process has mapped, its size and how much of it is
+/// locked, in KiB; proc_pid_smaps(5).
+fn mappings(pid: i32, program: &Path) -> Vec<(u64, u64)> {
     let smaps = fs::read_to_string(format!("/proc/{pid}/smaps")).expect("it runs");
-    let (mut inside, mut mapped, mut resident) = (false, 0, 0);
+    let (mut found, mut is_program, mut size, mut resident) = (Vec::new(), false, 0, 0);
     for line in smaps.lines() {
         let words: Vec<&str> = line.split_whitespace().collect();
-        let hex = |word| u64::from_str_radix(word, 16).expect("hex");
-        if let Some((from, to)) = words[0].split_once('-') {
-            let (offset, size) = (hex(words[2]), hex(to) - hex(from));
-            inside = words.get(5).is_some_and(|file| Path::new(file) == program)
-                && part.start <= offset
-                && offset + size <= part.end;
-            mapped += if inside { size } else { 0 };
-        } else if inside && words[0] == "Rss:" {
-            resident += words[1].parse::<u64>().expect("a number");
+        match words[0] {
+            "Size:" => size = words[1].parse().expect("a number"),
+            "Rss:" => resident = words[1].parse().expect("a number"),
+            "VmFlags:" if is_program => {
+                found.push((size, if words.contains(&"lo") { resident } else { 0 }));
+            }
+            key if key.ends_with(':') => {}
+            _ => is_program = words.get(5).is_some_and(|file| Path::new(file) == program),
         }
     }
-    // But for its ends, where a page is larger than the section's alignment.
-    assert!(mapped + (128 << 10) > part.end - part.start, "no mapping of its own:\n{smaps}");
-    resident
+    found
+}
+
+/// How often a process has waited for a page from the disk; proc_pid_stat(5).
+fn major_faults(pid: i32) -> u64 {
+    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).expect("it runs");
+    let (_, fields) = stat.rsplit_once(") ").expect("a name");
+    fields.split(' ').nth(9).and_then(|count| count.parse().ok()).expect("majflt")
 }
 
 fn pss(pid: i32) -> u64 {
@@ -100,16 +86,16 @@ fn start(scene: &Scene) -> [PathBuf; 2] {
     programs
 }
 
+/// Prints table rows for docs/performance.md.
 #[test]
-fn a_node_stays_within_its_memory() {
+#[ignore = "a benchmark: benches/figures memory"]
+fn figures_of_memory() {
     let scene = Scene::pair();
     scene.toml(crate::world::PAIR);
     start(&scene);
-    for node in NODES {
-        let [supervisor, engine] = daemons(&scene, node).map(pss);
-        let both = supervisor + engine;
-        println!("{node}: supervisor {supervisor} KiB + engine {engine} KiB = {both} KiB (PSS)");
-        assert!(both <= MEMORY_MAX, "{node}: {both} KiB, at most {MEMORY_MAX}");
+    for (node, role) in NODES.into_iter().zip(["owner", "standby"]) {
+        let [supervisor, engine] = daemons(&scene, node).map(|pid| pss(pid) as f64 / 1024.0);
+        println!("| {role} | {supervisor:.1} | {engine:.1} | {:.1} |", supervisor + engine);
     }
 }
 
@@ -119,48 +105,25 @@ fn takeovers_touch_no_code_that_is_not_locked() {
     scene.toml(CONFIG);
     scene.recorder("init.d", "httpd");
     let programs = start(&scene);
-    let untouched = |index: usize| {
-        let (node, program) = (NODES[index], &programs[index]);
-        let used = daemons(&scene, node).map(|pid| resident(pid, program, &unlocked(program)));
-        assert_eq!(used, [0, 0], "{node}: KiB of unlocked code in supervisor and engine");
-    };
+    let engines = NODES.map(|node| daemons(&scene, node)[1]);
+    for (engine, program) in engines.into_iter().zip(&programs) {
+        let parts = mappings(engine, program);
+        assert!(parts.iter().all(|(size, locked)| locked == size), "{parts:?}");
+        let locked = parts.iter().map(|part| part.1 << 10).sum::<u64>();
+        let whole = fs::metadata(program).expect("the copy").len();
+        assert!(locked > whole / 10 * 9, "{locked} of {whole} bytes are locked");
+        // As under memory pressure: the kernel drops every page of it that it may.
+        let file = fs::File::open(program).expect("the copy");
+        file.sync_all().expect("written");
+        rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed).expect("advised");
+    }
+    let before = major_faults(engines[1]);
     for node in ["laptop", "pi"] {
         let (code, said) = scene.latido(node, &["takeover"]);
         assert_eq!(code, 0, "{said}");
         scene.settled("web", node);
     }
-    untouched(0);
     scene.lab.node("pi").power_cut().expect("a power cut");
     scene.settled("web", "laptop");
-    untouched(1);
-}
-
-/// The engine's children end too soon to be looked at, so their unlocked code is destroyed.
-#[test]
-fn the_children_of_a_takeover_need_no_code_that_is_not_locked() {
-    let scene = Scene::pair();
-    let program = program(&scene, "pi");
-    let part = unlocked(&program);
-    // An instruction that traps: `int3`, or zeros on ARM.
-    let trap = if cfg!(target_arch = "x86_64") { 0xCC } else { 0 };
-    let traps = vec![trap; usize::try_from(part.end - part.start).expect("small")];
-    let file = fs::OpenOptions::new().write(true).open(&program).expect("the copy");
-    file.write_all_at(&traps, part.start).expect("written");
-    drop(file);
-    let node = scene.lab.node("pi");
-    let run = |script: &str| {
-        let (program, dir) = (program.display().to_string(), node.dir().display().to_string());
-        node.run(["sh", "-c", script, &program, &dir], SOON).expect("it ends")
-    };
-    assert!(matches!(run("exec $0 --version").0, Exit::Signal(_)), "commands need that code");
-
-    let route = r#"LATIDO_RESOURCE='{"Route":{"to":["10.8.0.0",24],"via":"10.77.0.9"}}'"#;
-    let (exit, said) = run(&format!(
-        "set -e; export {route}
-         $0 resource-action start; ip route; $0 resource-action stop
-         echo 'printed by a service' | $0 output $1/output; cat $1/output
-         $0 hooks </dev/null"
-    ));
-    assert_eq!(exit, Exit::Code(0), "{said}");
-    assert!(said.contains("10.8.0.0/24 via") && said.contains("printed by a service"), "{said}");
+    assert_eq!(major_faults(engines[1]), before, "the engine has waited for the disk");
 }

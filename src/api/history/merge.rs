@@ -1,6 +1,5 @@
 //! Records of several starts and several nodes, in the order in which things have happened.
 use super::Record;
-use latido_platform::sort::SharedSort;
 use std::collections::BTreeMap;
 
 /// Two records of one group from different nodes that are so close together are ordered by their
@@ -37,7 +36,7 @@ pub fn settle_times(records: &mut [Record]) {
 pub fn merge(nodes: impl IntoIterator<Item = Vec<Record>>) -> Vec<Record> {
     let mut all: Vec<Record> = nodes.into_iter().flatten().collect();
     // Of one node they stay in its own order, whatever its clock has done.
-    all.shared_sort_by(|a, b| {
+    all.sort_by(|a, b| {
         match a.node == b.node {
             true => (a.time, a.number).partial_cmp(&(b.time, b.number)),
             false => a.time.partial_cmp(&b.time),

@@ -19,7 +19,6 @@ pub use merge::{merge, settle_times};
 pub use record::{EVENTS, HEALTH_EVENT, Record, RecordTerm};
 pub use ring::Ring;
 
-use latido_platform::sort::SharedSort;
 use std::path::{Path, PathBuf};
 
 /// Bytes of each of the two files that hold what concerns groups. A usual record has 300.
@@ -43,7 +42,7 @@ pub fn places(state_dir: &Path) -> Vec<PathBuf> {
         name.starts_with("history-") && path.is_dir()
     };
     let mut found: Vec<PathBuf> = entries.map(|entry| entry.path()).filter(is_ours).collect();
-    found.shared_sort();
+    found.sort();
     found
 }
 
@@ -67,7 +66,7 @@ pub fn others(place: &Path) -> Vec<Vec<Record>> {
 /// Everything that is kept in a place, oldest first; nothing if there is no such place.
 pub fn read(place: &Path) -> Vec<Record> {
     let mut records: Vec<Record> = rings(place).iter().flat_map(Ring::read).collect();
-    records.shared_sort_by_key(|record| record.number);
+    records.sort_by_key(|record| record.number);
     records.dedup_by_key(|record| record.number);
     settle_times(&mut records);
     records

@@ -5,7 +5,6 @@
 //! upgraded.
 use super::{HEALTH_EVENT, Outage, Record, Span};
 use crate::health::is_planned;
-use latido_platform::sort::CollectTree;
 use std::collections::BTreeSet;
 
 /// By so much the clocks of two nodes may differ, in seconds.
@@ -49,7 +48,7 @@ pub(super) struct OutageTracker<'a> {
 impl<'a> OutageTracker<'a> {
     pub(super) fn new(records: &'a [Record]) -> OutageTracker<'a> {
         OutageTracker {
-            nodes: records.iter().map(|record| record.node.as_str()).collect_tree(),
+            nodes: records.iter().map(|record| record.node.as_str()).collect(),
             note_health: BTreeSet::new(),
             service: ServedBy::Unknown,
             known: None,

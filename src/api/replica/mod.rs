@@ -238,12 +238,6 @@ impl RecordFile {
     /// Changes the record, and returns when the disk has it or has refused. Whether what the core
     /// is told has changed.
     pub fn update(&self, change: impl FnOnce(&mut ReplicaRecord)) -> bool {
-        let mut change = Some(change);
-        self.update_with(&mut |record| _ = change.take().map(|change| change(record)))
-    }
-
-    /// Not generic, for the program's size.
-    fn update_with(&self, change: &mut dyn FnMut(&mut ReplicaRecord)) -> bool {
         let _alone = (lock(&self.changing), self.live.lock());
         self.refresh();
         let (number, before) = lock(&self.known).clone();

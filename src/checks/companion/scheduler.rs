@@ -3,9 +3,9 @@ use crate::{CheckOutcome, CheckVerdict, RiseFall};
 use latido_api::checks::{CheckFinding, CheckId, PlacedCheck};
 use latido_api::{Client, ClientError, ControlRequest, Order};
 use latido_messages::msg;
-use latido_platform::channel::{ChannelReceiver, ChannelSender, channel};
 use latido_platform::thread::lock;
 use latido_platform::{clock, thread};
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -49,8 +49,8 @@ pub(super) struct CheckLoop {
     user: Option<String>,
     checks: Vec<ActiveCheck>,
     under_way: usize,
-    sender: ChannelSender<FinishedCheck>,
-    answers: ChannelReceiver<FinishedCheck>,
+    sender: Sender<FinishedCheck>,
+    answers: Receiver<FinishedCheck>,
 }
 
 impl CheckLoop {

@@ -3,7 +3,6 @@ use super::{ApplyArgs, ApplyTarget, NOT_RUNNING, SKIPPED};
 use crate::cli::remote::{AgentSession, ConfigSummary, FileContents, finish, progress, wait_until};
 use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, Report};
-use latido_platform::sort::SharedSort;
 
 const STILL_EDITED: &str = "Nothing was applied, but this node reads its file at the next start.";
 
@@ -39,7 +38,7 @@ pub(super) fn run(
     }
     // Owners first: they show whether the file works while the standby still has the old one.
     let mut order: Vec<&ApplyTarget<'_>> = targets.iter().collect();
-    order.shared_sort_by_key(|target| !target.status.as_ref().is_some_and(owns_a_group));
+    order.sort_by_key(|target| !target.status.as_ref().is_some_and(owns_a_group));
     let update_all = || {
         for target in &order {
             keep_records(target, new, &args.without)?;

@@ -5,7 +5,6 @@ use super::local_machine::{HostFinding, written};
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{DeviceKind, Medium, NodeConfig, NotifyMethod, Question, ResourceSpec};
 use latido_platform::process::printed_by;
-use latido_platform::sort::SharedSort;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -65,7 +64,7 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     }
     for (word, feature, needs) in features(config) {
         let mut lines: Vec<String> = needs.iter().flat_map(|need| unit.lacks(need)).collect();
-        lines.shared_sort();
+        lines.sort();
         lines.dedup();
         if !lines.is_empty() {
             let message = format!("the hardening of latido.service breaks {feature}");
@@ -214,7 +213,7 @@ fn programs(config: &NodeConfig) -> (bool, Vec<String>) {
             }
         }
     }
-    programs.shared_sort();
+    programs.sort();
     programs.dedup();
     (sends_mail, programs)
 }

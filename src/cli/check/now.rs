@@ -5,12 +5,11 @@ use latido_config::{
     Check, ConfigSource, Loaded, NodeConfig, RealServer, TrackedCheck, VirtualService,
     format_duration,
 };
-use latido_platform::channel::channel;
-use latido_platform::sort::SharedSort;
 use latido_platform::thread;
 use latido_platform::user::User;
 use std::fmt::Write as _;
 use std::process::ExitCode;
+use std::sync::mpsc::channel;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -123,7 +122,7 @@ fn ask_all(checks: Vec<(String, Check)>) -> Vec<TimedCheck> {
     work();
     drop(work);
     let mut asked: Vec<(usize, TimedCheck)> = answers.iter().collect();
-    asked.shared_sort_by_key(|(place, _)| *place);
+    asked.sort_by_key(|(place, _)| *place);
     asked.into_iter().map(|(_, asked)| asked).collect()
 }
 

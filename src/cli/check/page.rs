@@ -3,7 +3,6 @@
 use super::local_machine::HostFinding;
 use super::notify::{missing, secret_file};
 use latido_config::{NodeConfig, Tls};
-use latido_platform::sort::CollectTree;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs;
@@ -43,7 +42,7 @@ fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
     let page = config.desk.page.as_ref();
     let metrics = config.desk.metrics.iter().flat_map(|metrics| &metrics.listen);
     let addresses = page.into_iter().flat_map(|page| &page.listen).chain(metrics);
-    let addresses: BTreeSet<&SocketAddr> = addresses.collect_tree();
+    let addresses: BTreeSet<&SocketAddr> = addresses.collect();
     let ports = addresses.into_iter().filter(|at| is_taken(**at)).map(|at| {
         let message = format!("cannot listen on {at}: in use by another program");
         let cure = "find it with `ss -ltnp` and stop it, or change the port in `listen`";

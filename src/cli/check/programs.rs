@@ -5,7 +5,6 @@ use latido_config::{NodeConfig, Question};
 use latido_messages::msg;
 use latido_node::resource::server_check_obstacle;
 use latido_platform::permissions::{reject_untrusted, reject_untrusted_command, untrusted_in_path};
-use latido_platform::sort::CollectTree;
 use latido_platform::user::User;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -146,7 +145,7 @@ fn run_by_root(config: &NodeConfig) -> BTreeSet<Vec<String>> {
     let is_root = |name: Option<&str>| name.and_then(User::local).is_some_and(|it| it.uid == 0);
     let programs = config.programs.iter();
     let programs = programs.filter(|it| it.user.is_none() || is_root(it.user.as_deref()));
-    let mut all: BTreeSet<Vec<String>> = programs.map(|it| it.command.clone()).collect_tree();
+    let mut all: BTreeSet<Vec<String>> = programs.map(|it| it.command.clone()).collect();
     all.extend(config.hooks.iter().map(|hooks| hooks.program.clone()));
     let plan = super::super::mon::plan(config);
     let monitors = plan.settings.text("user");

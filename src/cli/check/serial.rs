@@ -3,7 +3,6 @@ use super::local_machine::HostFinding;
 use latido_config::lease::whole_ms;
 use latido_config::line::bytes_us;
 use latido_config::{Flow, Link, Medium, NodeConfig, SerialLine, format_duration};
-use latido_platform::sort::SharedSort;
 use std::path::Path;
 use std::time::Duration;
 
@@ -54,7 +53,7 @@ pub(in crate::cli) fn ports() -> Vec<String> {
     let devices = serial.map(|name| format!("/dev/{name}"));
     let mut there: Vec<String> =
         devices.filter(|it| Path::new(it).exists() && !is_empty(Path::new(it))).collect();
-    there.shared_sort();
+    there.sort();
     there
 }
 

@@ -1,7 +1,6 @@
 //! The summary table that the demo prints at the end.
 use super::{DemoArgs, DemoRun};
 use latido_lab::pair::StepResult;
-use latido_platform::sort::{CollectTree, SharedSort};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -17,7 +16,7 @@ struct Spread {
 impl Spread {
     /// `None` for an empty sample.
     fn of(mut values: Vec<f64>) -> Option<Spread> {
-        values.shared_sort_by(f64::total_cmp);
+        values.sort_by(f64::total_cmp);
         let (min, max) = (*values.first()?, *values.last()?);
         let (low, high) = (values.get((values.len() - 1) / 2)?, values.get(values.len() / 2)?);
         Some(Spread { median: (low + high) / 2.0, min, max })
@@ -174,7 +173,7 @@ pub(super) fn json(args: &DemoArgs, runs: &[DemoRun]) -> String {
                 let used = json!({ "cpu_ms_per_min": minute, "pss_kib": used.pss_kib });
                 (node.clone(), used)
             })
-            .collect_tree();
+            .collect();
         json!({
             "start_ms": ms(run.start),
             "steps": run.steps.iter().map(step).collect::<Vec<Value>>(),

@@ -7,7 +7,6 @@ use latido_core::id::{GroupId, GroupSet, LinkId, NodeId};
 use latido_core::io::{Command, Input, Output, Watchdog};
 use latido_core::time::Instant;
 use latido_node::logging;
-use latido_platform::sort::SharedSort;
 use latido_recorder::{Dump, ReplayStep, StepKind, Unreadable};
 use std::fmt::Write as _;
 
@@ -99,7 +98,7 @@ impl RoutineTraffic {
         if self.sent.count > 0 {
             sums.push((self.sent.first, sum("->", "sent", &self.sent, lines.times)));
         }
-        sums.shared_sort();
+        sums.sort();
         sums.iter().for_each(|(at, line)| lines.push(*at, line));
         *self = RoutineTraffic::default();
     }

@@ -5,10 +5,8 @@ use latido_core::io::{Event, Input, Output, Status};
 use latido_core::time::{Duration, Instant};
 use latido_core::{Cluster, Settings};
 use latido_node::logging;
-use latido_platform::small_map::SmallMap;
-use latido_platform::sort::SharedSort;
 use latido_recorder::{Dump, ReplayStep, Replayed, StepKind, Unreadable};
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 /// The latest heartbeats that tell how often they came.
 const LATEST: usize = 32;
@@ -42,7 +40,7 @@ impl HeartbeatStats {
     pub(super) fn every(&self) -> Option<Duration> {
         let pauses = self.latest.iter().zip(self.latest.iter().skip(1));
         let mut pauses: Vec<Duration> = pauses.map(|(one, next)| next.since(*one)).collect();
-        pauses.shared_sort();
+        pauses.sort();
         pauses.get(pauses.len() / 2).copied()
     }
 }
@@ -58,7 +56,7 @@ pub(super) struct LanQuery {
 }
 
 /// Who was heard on which link.
-pub(super) type HeardPaths = SmallMap<(u8, u8), HeartbeatStats>;
+pub(super) type HeardPaths = BTreeMap<(u8, u8), HeartbeatStats>;
 
 /// What was known when that happened which is explained.
 pub(super) struct StateAtEvent {

@@ -6,7 +6,7 @@ use latido_api::history::{Availability, Objective, Record, Span, availability};
 use latido_api::report::Report;
 use latido_messages::{Language, Message, msg};
 use latido_platform::calendar;
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -74,7 +74,7 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
     let mut found = args.whose.read()?;
     let status = found.client.as_mut().map(latido_api::Client::status).transpose()?;
     let (title, span) = wanted(args, now());
-    let mut objectives = SmallMap::new();
+    let mut objectives = BTreeMap::new();
     for group in status.iter().flat_map(|status| &status.groups) {
         objectives.insert(group.name.clone(), group.objective.map(Objective));
     }

@@ -118,7 +118,7 @@ impl AgentSession {
     /// `None`: no daemon is running.
     pub(in crate::cli) fn status(&self) -> Result<Option<Report>, String> {
         let line: Option<String> = self.call(&AgentRequest::Status(self.runtime_dir.clone()))?;
-        let report = line.map(|line| serde_json::from_slice(line.as_bytes())).transpose();
+        let report = line.map(|line| serde_json::from_str(&line)).transpose();
         report.map_err(|error| self.error(&format!("invalid status: {error}")))
     }
 
@@ -283,10 +283,9 @@ pub(super) fn owned(words: &[&str]) -> Vec<String> {
 
 /// Keeps other runs of `pair` and `apply` away from these machines.
 pub(in crate::cli) fn lock_all(machines: &[AgentSession]) -> Result<(), String> {
-    use latido_platform::sort::SharedSort;
     // The same order everywhere, or two runs could wait for each other.
     let mut sorted: Vec<&AgentSession> = machines.iter().collect();
-    sorted.shared_sort_by_key(|machine| machine.name.clone());
+    sorted.sort_by_key(|machine| machine.name.clone());
     if let Some(same) = sorted.windows(2).find(|two| two[0].name == two[1].name) {
         return Err(format!(
             "two of the machines are called {}: check that HOST is another machine, and give each \

@@ -2,7 +2,6 @@
 use crate::cli::check::{LocalNetwork, serial_ports};
 use crate::linktest::holder;
 use latido_platform::netlink::{IfAddress, NetlinkSocket, Scope};
-use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::path::Path;
@@ -64,7 +63,7 @@ pub(super) fn survey(address: &str) -> Result<Survey, String> {
                 && !network.gateways.iter().any(routes),
         });
     }
-    interfaces.shared_sort_by_key(|port| wireless(&port.name));
+    interfaces.sort_by_key(|port| wireless(&port.name));
     let route = floating.and_then(|to| NetlinkSocket::open().ok()?.route_to(to, None).ok()?);
     let (serial, skipped) = unused_serial_ports();
     Ok(Survey {
@@ -79,7 +78,7 @@ pub(super) fn survey(address: &str) -> Result<Survey, String> {
 fn unused_serial_ports() -> (Vec<String>, Vec<String>) {
     let by_id = std::fs::read_dir("/dev/serial/by-id").into_iter().flatten().flatten();
     let mut names: Vec<String> = by_id.map(|entry| entry.path().display().to_string()).collect();
-    names.shared_sort();
+    names.sort();
     names.push("/dev/serial0".to_owned());
     names.extend(serial_ports());
     let (mut seen, mut unused, mut skipped) = (Vec::new(), Vec::new(), Vec::new());

@@ -5,7 +5,6 @@ use crate::cli::command::{CommandError, conclude_as};
 use crate::cli::history::events::moment;
 use crate::cli::show;
 use latido_api::ClientError;
-use latido_platform::sort::SharedSort;
 use latido_sync::{
     ConflictCopy, RestoreStep, each_kept, last_kept, remove_kept, restore_kept, review_kept,
 };
@@ -193,7 +192,7 @@ fn restore(args: &SyncKeptArgs, path: &Path, runtime_dir: &Path) -> Result<Strin
         }
         // Use one source only: files displaced by a restore are saved on the owner, and a second
         // restore would bring them back.
-        sources.shared_sort();
+        sources.sort();
         let Some((_, node)) = sources.pop() else { continue };
         let mut step = |step, path: &Path| {
             if step != RestoreStep::Restore {

@@ -6,8 +6,8 @@ use crate::cli::command::CommandError;
 use crate::cli::prompt::is_terminal;
 use crate::cli::show;
 use latido_core::replica::Integrity;
-use latido_platform::small_map::SmallMap;
 use latido_sync::{Conflicts, GroupFiles, RestoreStep};
+use std::collections::BTreeMap;
 use std::path::Path;
 
 const AFTER: &str = "\
@@ -68,7 +68,7 @@ pub(super) fn run(args: &SyncResolveArgs, runtime: &Path) -> Result<String, Comm
         return Err(CommandError::Failed(format!("add --group with one of: {}", names.join(", "))));
     };
     let decide = |dry| -> Result<(String, bool), CommandError> {
-        let mut run = Resolution { files, nodes: conflicts(files)?, dry, steps: SmallMap::new() };
+        let mut run = Resolution { files, nodes: conflicts(files)?, dry, steps: BTreeMap::new() };
         let done = match &args.keep {
             Some(node) => run.keep(&node.to_ascii_lowercase()),
             None => run.merge(),
@@ -169,7 +169,7 @@ struct Resolution<'a> {
     nodes: Vec<Conflicts>,
     dry: bool,
     /// How often each step was taken.
-    steps: SmallMap<RestoreStep, u64>,
+    steps: BTreeMap<RestoreStep, u64>,
 }
 
 impl Resolution<'_> {

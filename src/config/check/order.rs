@@ -3,7 +3,6 @@ use super::super::diagnostic::Diagnostics;
 use super::super::raw::{RawGroup, RawResource};
 use super::super::{ConfigSource, ResourceSpec};
 use super::DISKS;
-use latido_platform::sort::SharedSort;
 
 /// Scripts and agents that neither need nor provide storage.
 const HELPERS: [&str; 10] = [
@@ -121,7 +120,7 @@ pub(super) fn check(group: &RawGroup, source: &ConfigSource, report: &mut Diagno
     let at = resources[*at].at;
     if early.is_some() {
         let mut disks: Vec<usize> = order.iter().copied().filter(is_disk).collect();
-        disks.shared_sort_by_key(|index| roles[*index] == DiskRole::Mount);
+        disks.sort_by_key(|index| roles[*index] == DiskRole::Mount);
         let mut disks = disks.into_iter();
         for place in order.iter_mut().filter(|index| is_disk(index)) {
             *place = disks.next().unwrap_or(*place);

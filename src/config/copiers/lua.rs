@@ -1,7 +1,7 @@
 //! A parser for as much Lua as configuration files use: calls with tables of plain values. Anything
 //! computed is skipped and reported.
 use super::{At, Diagnostics};
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 
 /// Maximum nesting depth of tables.
 const DEPTH: usize = 16;
@@ -55,7 +55,7 @@ pub(super) fn calls(
 ) -> Vec<LuaCall> {
     let tokens = tokens(text, file, report);
     let mut reader =
-        LuaParser { tokens: &tokens, next: 0, names: SmallMap::new(), end: At::file(file) };
+        LuaParser { tokens: &tokens, next: 0, names: BTreeMap::new(), end: At::file(file) };
     let (mut calls, mut program) = (Vec::new(), None);
     while let Some(token) = reader.peek().cloned() {
         let at = reader.at();
@@ -102,7 +102,7 @@ struct LuaParser<'a> {
     tokens: &'a [(LuaToken, At)],
     next: usize,
     /// Variables that hold plain values or lists of strings.
-    names: SmallMap<String, LuaValue>,
+    names: BTreeMap<String, LuaValue>,
     end: At,
 }
 

@@ -9,7 +9,6 @@ use super::characters::Syntax;
 use super::diagnostic::{At, Diagnostics};
 use super::latido::own_place;
 use super::{Diagnostic, FileSync, files};
-use latido_platform::sort::CollectTree;
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
@@ -100,7 +99,7 @@ pub fn read_copier(copier: Copier, path: &Path) -> Copied {
         Copier::Incron => incron::read(&text, file, &mut report),
         Copier::Lsyncd => lsyncd::read(&text, file, &mut report),
     };
-    let hosts: BTreeSet<String> = sources.iter().filter_map(|it| it.host.clone()).collect_tree();
+    let hosts: BTreeSet<String> = sources.iter().filter_map(|it| it.host.clone()).collect();
     let syncs = gather(sources, &mut report);
     if !syncs.is_empty() && !hosts.is_empty() {
         let message = format!("the files were copied to {}", Vec::from_iter(hosts).join(", "));

@@ -22,7 +22,6 @@ use super::keys::unauthenticated;
 use super::raw::{Raw, RawTiming};
 use super::watchdog::RawWatchdog;
 use super::{ConfigSource, KeyRing, Panel, Rule, WatchdogConfig, files};
-use latido_platform::sort::SharedSort;
 use std::time::Duration;
 
 pub(super) use hacf::HaCf;
@@ -122,7 +121,7 @@ fn watchdog(hacf: &HaCf, dead: Duration) -> Option<RawWatchdog> {
 /// Heartbeat clusters have no name, so one is derived from the node names.
 fn cluster_name(nodes: &[Located<String>]) -> String {
     let mut names: Vec<&str> = nodes.iter().map(|node| node.value.as_str()).collect();
-    names.shared_sort();
+    names.sort();
     format!("heartbeat:{}", names.join(","))
 }
 

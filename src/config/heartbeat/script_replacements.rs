@@ -7,7 +7,6 @@ use super::super::check::resource_name;
 use super::super::diagnostic::Diagnostics;
 use super::super::raw::RawResource;
 use super::super::{Mount, Ocf, ResourceSpec};
-use latido_platform::sort::SharedSort;
 use std::path::{Path, PathBuf};
 
 /// The replaceable scripts and their syntax.
@@ -156,7 +155,7 @@ fn ocf(name: &str, params: &[(&str, &str)]) -> Ocf {
     let mut params: Vec<(String, String)> =
         params.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     // In the order in which a latido.toml is read.
-    params.shared_sort();
+    params.sort();
     Ocf { provider: "heartbeat".into(), agent: name.into(), params, promotable: false }
 }
 

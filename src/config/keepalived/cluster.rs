@@ -6,7 +6,6 @@ use super::instance::VirtualRouter;
 use super::notes::{add_once, fill};
 use super::tables::{NodeTable, merge, string_array};
 use latido_core::limits::LINKS_MAX;
-use latido_platform::sort::SharedSort;
 use std::path::Path;
 
 /// The placeholder for the other node when only one file is given.
@@ -73,7 +72,7 @@ fn links(hosts: &[KeepalivedHost], routers: &[VirtualRouter]) -> String {
                 add_once(&mut peers, &own.to_string());
             }
         }
-        peers.shared_sort();
+        peers.sort();
         let (first, is_unicast) = (&router[0], router.iter().all(|it| !it.peers.is_empty()));
         if is_unicast && peers.len() != router.len().max(2) {
             let text = "{} should have one unicast address for each node, but has {}|give the \

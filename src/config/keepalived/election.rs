@@ -8,7 +8,6 @@ use super::instance::{ADDRESS_OWNER, VrrpInstance};
 use super::notes::fill;
 use super::tables::NodeTable;
 use super::trackers::VrrpTracker;
-use latido_platform::sort::SharedSort;
 
 /// What an election comes to in Latido's terms.
 #[derive(Default, PartialEq)]
@@ -87,7 +86,7 @@ pub(super) fn map<'a>(
         let movers = if is_peer_unknown && instance.preempts { usize::MAX } else { 0 };
         all.push(VrrpCandidate { instance, weighted, priorities, movers });
     }
-    all.shared_sort_by_key(|it| (ADDRESS_OWNER - it.priorities[0], !it.instance.starts_as_master));
+    all.sort_by_key(|it| (ADDRESS_OWNER - it.priorities[0], !it.instance.starts_as_master));
     for (one, other) in pairs(all.len()) {
         all[one].movers |= all[one].decisive_against(&all[other]);
     }

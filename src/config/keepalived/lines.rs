@@ -5,7 +5,6 @@ use super::KeepalivedNode;
 use super::host::NAMES_MAX;
 use super::notes::{ConversionNotes, fill};
 use super::syntax::{ConfStatement, is_one_of};
-use latido_platform::sort::SharedSort;
 use std::path::{Path, PathBuf};
 
 /// Of `include`, and of definitions that use definitions.
@@ -236,7 +235,7 @@ impl Preprocessor<'_> {
                 let mut names =
                     self.node.files.list(if is_here { Path::new(".") } else { &parent });
                 limit(names.len(), NAMES_MAX, "4096 names in a directory")?;
-                names.shared_sort();
+                names.sort();
                 for name in &names {
                     if name.starts_with('.') == part.starts_with('.')
                         && regex.as_ref().is_ok_and(|it| it.is_in(name.as_bytes()))

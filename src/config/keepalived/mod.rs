@@ -22,7 +22,6 @@ mod virtual_server;
 use super::diagnostic::{At, Diagnostic, Diagnostics};
 use super::{KeyRing, files, latido, values};
 use host::KeepalivedHost;
-use latido_platform::sort::SharedSort;
 use notes::ConversionNotes;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -89,7 +88,7 @@ fn convert(nodes: &[KeepalivedNode], keys: &Path, notes: &ConversionNotes) -> Op
         return None;
     }
     let mut nodes = Vec::from_iter(nodes);
-    nodes.shared_sort_by_key(|node| node.name.to_ascii_lowercase());
+    nodes.sort_by_key(|node| node.name.to_ascii_lowercase());
     let mut hosts: Vec<KeepalivedHost> = Vec::new();
     for node in nodes {
         if let Err(fix) = values::node_name(&node.name) {

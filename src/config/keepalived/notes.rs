@@ -31,7 +31,6 @@ struct CollectedNotes {
 }
 
 /// Replaces each `{}` by the next argument.
-#[inline(never)]
 pub(super) fn fill(template: &str, arguments: &[&str]) -> String {
     let mut text = String::new();
     for (index, part) in template.split("{}").enumerate() {
@@ -42,7 +41,6 @@ pub(super) fn fill(template: &str, arguments: &[&str]) -> String {
 }
 
 /// Appends `item` unless the list has it; returns whether it is new.
-#[inline(never)]
 pub(super) fn add_once(list: &mut Vec<String>, item: &str) -> bool {
     let is_new = list.iter().all(|known| known != item);
     if is_new {
@@ -74,7 +72,6 @@ impl ConversionNotes {
         self.add(NoteKind::Warning, &at, text, arguments);
     }
 
-    #[inline(never)]
     fn add(&self, kind: NoteKind, at: &At, mut text: &str, arguments: &[&str]) {
         let notes = &mut *self.0.borrow_mut();
         let said = &mut notes.said[kind as usize];

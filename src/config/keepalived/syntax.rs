@@ -49,7 +49,6 @@ pub(super) struct ConfStatement {
 }
 
 /// Whether a space-separated list has the word. An entry may start or end with `*`.
-#[inline(never)]
 pub(super) fn is_one_of(word: &str, list: &str) -> bool {
     list.as_bytes().split(|byte| *byte == b' ').any(|entry| match entry {
         [start @ .., b'*'] => word.as_bytes().starts_with(start),
@@ -100,24 +99,20 @@ impl ConfStatement {
     }
 
     /// The keyword is word 0. A missing word is empty.
-    #[inline(never)]
     pub(super) fn word(&self, index: usize) -> &str {
         self.words.get(index).map_or("", String::as_str)
     }
 
-    #[inline(never)]
     pub(super) fn is(&self, keywords: &str) -> bool {
         is_one_of(self.word(0), keywords)
     }
 
     /// The statements of this block that have one of the keywords. They now count as read.
-    #[inline(never)]
     pub(super) fn all(&self, keywords: &str) -> Vec<&Self> {
         let found = self.body.iter().filter(|line| line.is(keywords));
         found.inspect(|line| line.was_read.set(true)).collect()
     }
 
-    #[inline(never)]
     pub(super) fn last(&self, keywords: &str) -> Option<&Self> {
         self.all(keywords).pop()
     }
@@ -127,7 +122,6 @@ impl ConfStatement {
     }
 
     /// The word after the last of these keywords.
-    #[inline(never)]
     pub(super) fn value(&self, keywords: &str) -> Option<&str> {
         Some(self.last(keywords)?.word(1)).filter(|word| !word.is_empty())
     }

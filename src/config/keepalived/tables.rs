@@ -28,13 +28,11 @@ pub(super) fn long_array(values: &[String]) -> String {
 }
 
 impl<'a> NodeTable<'a> {
-    #[inline(never)]
     pub(super) fn new(host: &'a KeepalivedHost, subject: &str, at: At) -> Self {
         NodeTable { node: &host.name, subject: subject.to_owned(), at, entries: Vec::new() }
     }
 
     /// Sets a key to a value that is TOML already.
-    #[inline(never)]
     pub(super) fn raw(&mut self, key: &'static str, value: &str) {
         match self.entries.iter_mut().find(|entry| entry.0 == key) {
             Some(entry) => entry.1 = value.to_owned(),
@@ -43,7 +41,6 @@ impl<'a> NodeTable<'a> {
     }
 
     /// Sets a key to a string, unless that is empty.
-    #[inline(never)]
     pub(super) fn text(&mut self, key: &'static str, value: &str) {
         if !value.is_empty() {
             self.raw(key, &toml_string(value));
@@ -57,7 +54,6 @@ impl<'a> NodeTable<'a> {
     }
 
     /// Sets a number, unless it is Latido's default.
-    #[inline(never)]
     pub(super) fn number(&mut self, key: &'static str, value: u32, default: u32) {
         if value != default {
             self.raw(key, &value.to_string());
@@ -65,7 +61,6 @@ impl<'a> NodeTable<'a> {
     }
 
     /// Sets a duration, unless it is Latido's default.
-    #[inline(never)]
     pub(super) fn millis(&mut self, key: &'static str, value: u32, default: u32) {
         if value != default {
             self.text(key, &format_duration(Duration::from_millis(value.into())));
@@ -73,7 +68,6 @@ impl<'a> NodeTable<'a> {
     }
 
     /// A key's value in TOML; empty if it is not set.
-    #[inline(never)]
     pub(super) fn get(&self, key: &str) -> &str {
         self.entries.iter().find(|entry| entry.0 == key).map_or("", |entry| &entry.1)
     }

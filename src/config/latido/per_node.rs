@@ -6,7 +6,6 @@ use super::super::diagnostic::{At, Diagnostics};
 use super::super::identity::{host_name, position_of};
 use super::super::suggest::did_you_mean;
 use super::super::toml_string;
-use latido_platform::sort::SharedSort;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -183,7 +182,7 @@ pub fn rename_ports(text: &str, node: &str, names: &[(String, String)]) -> Strin
             None => (value.span(), per_node_value(&all.collect::<Vec<_>>())),
         });
     });
-    edits.shared_sort_by_key(|(span, _)| span.start);
+    edits.sort_by_key(|(span, _)| span.start);
     let mut text = text.to_owned();
     while let Some((span, new)) = edits.pop() {
         text.replace_range(span, &new);

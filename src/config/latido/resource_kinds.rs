@@ -3,7 +3,6 @@ use super::super::diagnostic::{At, Diagnostics, Located};
 use super::super::resource_kinds::{Mount, Ocf, Route, RunSpec};
 use super::super::{ResourceSpec, values};
 use super::table::TomlTable;
-use latido_platform::sort::SharedSort;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use toml::de::DeValue;
@@ -178,7 +177,7 @@ pub(super) fn ocf(
             params.extend(text_of(table, key, report).map(|value| (key.to_owned(), value)));
         }
     }
-    params.shared_sort();
+    params.sort();
     Some(ResourceSpec::Ocf(Ocf {
         provider: provider.to_owned(),
         agent: agent.to_owned(),
@@ -224,7 +223,7 @@ pub(super) fn texts(
         }
         texts.extend(text_of(&inner, name, report).map(|value| (name.to_owned(), value)));
     }
-    texts.shared_sort();
+    texts.sort();
     texts
 }
 
@@ -250,7 +249,7 @@ fn limits(table: &TomlTable, report: &mut Diagnostics) -> Vec<(String, u64)> {
             },
         }
     }
-    limits.shared_sort();
+    limits.sort();
     limits
 }
 

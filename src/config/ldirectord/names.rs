@@ -3,10 +3,9 @@ use super::super::diagnostic::{At, Diagnostics};
 use super::super::{files, values};
 use super::last_addresses::LastAddresses;
 use latido_platform::thread;
-use std::io::{Read, Write};
 use std::net::{IpAddr, ToSocketAddrs};
-use std::os::unix::net::UnixStream;
 use std::path::Path;
+use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 /// For all names together. During a reload, the daemon answers no other command.
@@ -26,19 +25,15 @@ pub type HostLookup = fn(&str, Duration) -> Vec<IpAddr>;
 
 /// The [`HostLookup`] that uses /etc/hosts and DNS.
 pub fn system_lookup(name: &str, limit: Duration) -> Vec<IpAddr> {
-    let (name, mut text) = (name.to_owned(), String::new());
-    // getaddrinfo(3) has no timeout. A socket pair takes less code than another type of channel.
-    let read = UnixStream::pair().and_then(|(mut ours, mut theirs)| {
-        ours.set_read_timeout(Some(limit))?;
-        thread::start("lookup", LOOKUP_STACK, move || {
-            for address in (&*name, 0).to_socket_addrs().into_iter().flatten() {
-                // This fails only after the reader has given up.
-                let _ = writeln!(theirs, "{}", address.ip());
-            }
-        })?;
-        ours.read_to_string(&mut text)
-    });
-    text.lines().filter(|_| read.is_ok()).filter_map(|line| line.parse().ok()).collect()
+    // In a thread, because getaddrinfo(3) has no timeout.
+    let (name, (sender, found)) = (name.to_owned(), mpsc::channel());
+    let look_up = move || {
+        let addresses = (&*name, 0).to_socket_addrs().into_iter().flatten();
+        // This fails only after the receiver has given up.
+        let _ = sender.send(addresses.map(|address| address.ip()).collect());
+    };
+    let started = thread::start("lookup", LOOKUP_STACK, look_up);
+    started.ok().and_then(|_| found.recv_timeout(limit).ok()).unwrap_or_default()
 }
 
 /// The value of `service` that a virtual port implies.

@@ -26,7 +26,6 @@ pub use programs::{AlertBy, MonitorBy};
 
 use super::Check;
 use keywords::{alert_after, alert_every, flag, range, seconds};
-use latido_platform::sort::SharedSort;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
@@ -80,7 +79,7 @@ impl MonSettings {
 
     /// In one order, however they were written: then equal settings are equal.
     fn sort(&mut self) {
-        self.0.shared_sort_by_key(|(keyword, _)| *keyword);
+        self.0.sort_by_key(|(keyword, _)| *keyword);
     }
 }
 

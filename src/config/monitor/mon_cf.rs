@@ -10,7 +10,7 @@ use super::keywords::{
 };
 use super::{MonPlan, MonSettings, Period, Service, Watch, depend, m4};
 use latido_platform::permissions;
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Largest `mon.cf`, in bytes: enough for ten thousand services.
@@ -98,9 +98,9 @@ struct MonCfParser {
     inherited: MonSettings,
     block: Block,
     /// The position of each value, keyed by watch, service and value.
-    places: SmallMap<String, At>,
+    places: BTreeMap<String, At>,
     /// The last position of each keyword, keyed by scope and name.
-    written: SmallMap<String, At>,
+    written: BTreeMap<String, At>,
     /// The differences from mon 1.3.6 that have been reported.
     noted: Vec<&'static str>,
     /// Some line is outside every block.

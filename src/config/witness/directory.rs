@@ -1,7 +1,6 @@
 //! A witness's `cluster_dir`. A bad file in it affects only its own cluster.
 use super::{CLUSTERS_MAX, RefusedCluster, WitnessConfig, key_file};
 use crate::diagnostic::{At, Diagnostic, Diagnostics, Severity};
-use latido_platform::sort::SharedSort;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -30,7 +29,7 @@ pub(super) fn list(dir: &Path, report: &mut Diagnostics) -> Vec<(String, PathBuf
         let cure = "create it, correct `cluster_dir`, or run this as root";
         report.error(at, format!("cannot read this directory: {error}"), cure);
     }
-    files.shared_sort();
+    files.sort();
     files
 }
 

@@ -7,7 +7,7 @@ use latido_api::watched::WatchesReport;
 use latido_config::{FileSync, UPLINK_CONDITION};
 use latido_core::time::Duration;
 use latido_messages::MessageTable;
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
@@ -20,7 +20,7 @@ pub struct CompanionReports(Arc<Mutex<ReportTable>>);
 
 #[derive(Debug, Default)]
 struct ReportTable {
-    syncs: SmallMap<String, (SyncReport, MessageTable, Instant)>,
+    syncs: BTreeMap<String, (SyncReport, MessageTable, Instant)>,
     uplinks: Option<(UplinksReport, MessageTable, Instant)>,
     /// The uplink companion has exited. Its condition name stays reserved.
     uplinks_ended: bool,

@@ -4,9 +4,8 @@ use latido_config::is_condition;
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, MessageSource, MessageTable, msg};
 use latido_platform::clock;
-use latido_platform::small_map::SmallMap;
-use latido_platform::sort::SharedSort;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 /// More of them are refused.
@@ -46,7 +45,7 @@ pub struct Conditions(Arc<(Mutex<ConditionTable>, Condvar)>);
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct ConditionTable {
-    conditions: SmallMap<String, ConditionEntry>,
+    conditions: BTreeMap<String, ConditionEntry>,
     /// Maintenance: until when; the last moment there is, if nobody has said.
     maintained: Option<u64>,
     /// The conditions that hold results of tracked checks, each with what is checked.
@@ -165,7 +164,7 @@ impl Conditions {
         let table = self.lock();
         let needed = needs.iter().flat_map(|(_, names)| names);
         let mut names: Vec<&String> = table.conditions.keys().chain(needed).collect();
-        names.shared_sort();
+        names.sort();
         names.dedup();
         let report = |name: &String| {
             let told = table.conditions.get(name);

@@ -2,7 +2,7 @@
 use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
 use latido_messages::Message;
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -13,7 +13,7 @@ const BRIEF_CHARACTERS: usize = 1000;
 
 /// What cannot be written or used now, in words, each with its cure. Not the engine's thread's.
 #[derive(Clone, Debug, Default)]
-pub struct Defects(Arc<Mutex<SmallMap<&'static str, Defect>>>, Arc<Mutex<BriefDefects>>);
+pub struct Defects(Arc<Mutex<BTreeMap<&'static str, Defect>>>, Arc<Mutex<BriefDefects>>);
 
 /// Defects that a companion repeats every second while they last, each with its expiry.
 type BriefDefects = Vec<(Message, Instant)>;
@@ -82,7 +82,7 @@ impl Defects {
         news
     }
 
-    fn lock(&self) -> MutexGuard<'_, SmallMap<&'static str, Defect>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<&'static str, Defect>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -146,15 +146,12 @@ pub fn is_started_again() -> bool {
 
 /// Supervises the engine until its final exit. Returns 0 after a clean shutdown,
 /// [`SupervisorPlan::refused`], or 1.
-// Not inlined: packaging/link looks for it by its name.
-#[inline(never)]
 pub fn run(plan: &SupervisorPlan, signals: &Signals, hands: &mut dyn SupervisorHooks) -> u8 {
     let drawer = FdStore::new().ok();
     let mut watch =
         Supervisor { plan, signals, hands, drawer, quick_deaths: 0, stopping: false, again: false };
     // Parsing the command line needed more memory than waiting does.
     sched::give_back_stack(32 << 10);
-    sched::give_back_unlocked_code();
     loop {
         let started = Instant::now();
         let (status, lived) = match watch.start() {

@@ -48,7 +48,7 @@ fn repeat(name: &str, run: fn(&WitnessControl), control: Arc<WitnessControl>) ->
 fn etcd(control: &WitnessControl) {
     let mut last = SeatUpdate::default();
     let error = supervise("etcd", &mut |request| {
-        let update: SeatUpdate = serde_json::from_slice(request.as_bytes())?;
+        let update: SeatUpdate = serde_json::from_str(request)?;
         log_seat(&last, &update);
         last = update.clone();
         let heard = control.update_seat(update);

@@ -7,11 +7,10 @@ use latido_api::witness::{
     SeatReport, SeatUpdate, SiteReport, SiteState, WitnessReloaded, WitnessReport,
 };
 use latido_config::{Diagnostic, RefusedCluster, ServedCluster, Severity, WitnessConfig, log_all};
-use latido_platform::channel::channel;
 use latido_platform::mailbox::Sender;
-use latido_platform::sort::SharedSort;
 use latido_platform::thread::lock;
 use log::{error, info};
+use std::sync::mpsc::channel;
 use std::sync::{Arc, Mutex};
 
 /// Clusters in one job for the event loop.
@@ -41,9 +40,9 @@ impl LoadedClusters {
     fn take_from(config: &mut WitnessConfig) -> LoadedClusters {
         let mut served: Vec<_> =
             std::mem::take(&mut config.clusters).into_iter().map(Arc::new).collect();
-        served.shared_sort_by(|one, other| one.cluster.cmp(&other.cluster));
+        served.sort_by(|one, other| one.cluster.cmp(&other.cluster));
         let mut refused = std::mem::take(&mut config.refused);
-        refused.shared_sort_by(|one, other| one.cluster.cmp(&other.cluster));
+        refused.sort_by(|one, other| one.cluster.cmp(&other.cluster));
         LoadedClusters { served, refused, reload_error: None }
     }
 
@@ -122,7 +121,7 @@ impl WitnessControl {
                 site.state = site.state.min(SiteState::StaleKeys);
             }
         }
-        clusters.shared_sort_by(|a, b| (a.state, &a.name).cmp(&(b.state, &b.name)));
+        clusters.sort_by(|a, b| (a.state, &a.name).cmp(&(b.state, &b.name)));
         let report = self.in_loop(|fleet, network| fleet.report(network));
         let (settings, seat) = (lock(&self.settings), lock(&self.seat).clone());
         WitnessReport {

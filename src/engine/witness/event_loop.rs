@@ -49,8 +49,6 @@ pub(super) struct WitnessLoop {
 }
 
 /// Runs until SIGTERM or SIGINT.
-// Not inlined: packaging/link looks for it by its name.
-#[inline(never)]
 pub(super) fn run(mut engine: WitnessLoop) -> io::Result<()> {
     let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
     let timer = timerfd_create(TimerfdClockId::Boottime, flags)?;

@@ -4,7 +4,6 @@ use super::Scheduler;
 use jiff::Timestamp;
 use jiff::tz::Offset;
 use latido_messages::{Message, msg};
-use latido_platform::sort::SharedSort;
 
 impl Scheduler {
     /// Each as its end and `WATCH SERVICE`, the first to expire first.
@@ -15,7 +14,7 @@ impl Scheduler {
             let due = due.filter(|_| !self.is_disabled(unit));
             all.extend(due.map(|certificate| (certificate.expires, known.name.clone())));
         }
-        all.shared_sort();
+        all.sort();
         all
     }
 

@@ -23,8 +23,7 @@ impl Scheduler {
     pub(in super::super) fn holds(&self, unit: usize, of: Dependency, now: &MonTime) -> bool {
         let depth = self.plan.settings.count("dep_recur_limit").unwrap_or(10).min(DEPTH_MAX);
         // A service that is met again counts as well: none keeps its own alerts back.
-        let mut found = BTreeMap::new();
-        found.insert(unit, true);
+        let found = BTreeMap::from([(unit, true)]);
         self.search(unit, depth, &mut DependSearch { of, memory: self.memory(unit), found, now })
     }
 

@@ -3,6 +3,7 @@ use super::super::executor::ExecJob;
 use super::super::scheduler::RunResult;
 use super::spawn;
 use latido_platform::thread::lock;
+use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
@@ -16,7 +17,7 @@ pub(super) struct ExecutorClient {
 #[derive(Default)]
 struct JobResults {
     /// Results by job number, until they are fetched.
-    outcomes: Vec<(u64, RunResult)>,
+    outcomes: BTreeMap<u64, RunResult>,
     /// The executor has exited.
     gone: bool,
 }
@@ -29,7 +30,7 @@ impl ExecutorClient {
         let read = move || {
             for line in reader.split(b'\n').map_while(Result::ok) {
                 let Ok((number, outcome)) = serde_json::from_slice(&line) else { break };
-                lock(&shared.0).outcomes.push((number, outcome));
+                lock(&shared.0).outcomes.insert(number, outcome);
                 shared.1.notify_all();
             }
             lock(&shared.0).gone = true;
@@ -56,7 +57,7 @@ impl ExecutorClient {
         };
         let mut done = lock(&self.done.0);
         loop {
-            if let Some((_, outcome)) = done.outcomes.extract_if(.., |it| it.0 == number).next() {
+            if let Some(outcome) = done.outcomes.remove(&number) {
                 return outcome;
             }
             done = self.done.1.wait(done).unwrap_or_else(PoisonError::into_inner);

@@ -2,7 +2,6 @@
 use super::plan::{KernelServers, WantedEntry, can_drain, position};
 use latido_platform::ipvs::{IpvsServer, IpvsService, ServiceKey, TrafficCounts};
 use latido_platform::netlink::{IpvsSocket, NetlinkResult, TableEdit};
-use latido_platform::sort::SharedSort;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
@@ -72,7 +71,7 @@ impl ServiceTable {
             }
         }
         // Servers come in before others go out, so that the service is never empty in between.
-        edits.shared_sort_by_key(|(edit, it)| match edit {
+        edits.sort_by_key(|(edit, it)| match edit {
             TableEdit::Add => false,
             TableEdit::Change => it.weight == 0,
             TableEdit::Delete => true,
@@ -105,6 +104,6 @@ impl ServiceTable {
 
 fn read(socket: &mut IpvsSocket, key: ServiceKey) -> NetlinkResult<KernelServers> {
     let mut servers = socket.servers(key)?;
-    servers.shared_sort_by_key(|(rule, _)| rule.address);
+    servers.sort_by_key(|(rule, _)| rule.address);
     Ok(servers)
 }

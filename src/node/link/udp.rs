@@ -6,7 +6,6 @@ use latido_messages::msg;
 use latido_platform::filter::{Cast, HeaderFilter};
 use latido_platform::host_names;
 use latido_platform::local_addresses;
-use latido_platform::sort::SharedSort;
 use rustix::fd::{AsFd, BorrowedFd};
 use rustix::io::Errno;
 use rustix::net::{RecvFlags, SendFlags, netdevice, sockopt};
@@ -85,7 +84,7 @@ fn resolve(interface: &str, peers: &[String]) -> Resolved {
     let mut resolved = Resolved::default();
     for peer in peers {
         let mut found = lookup(peer);
-        found.shared_sort_by_key(|address| address.is_ipv6());
+        found.sort_by_key(|address| address.is_ipv6());
         let Some(&address) = found.first() else {
             resolved.unknown.push(peer.clone());
             continue;

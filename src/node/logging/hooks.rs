@@ -315,8 +315,7 @@ impl HookProcess {
 pub fn call() {
     let _ = rustix::thread::set_name(c"latido-hooks");
     let mut lines = std::io::stdin().lock().lines().map_while(Result::ok);
-    let calls =
-        lines.next().and_then(|line| serde_json::from_slice::<HookSettings>(line.as_bytes()).ok());
+    let calls = lines.next().and_then(|line| serde_json::from_str::<HookSettings>(&line).ok());
     let Some(calls) = calls else { return };
     // Wait for the previous runner to exit. Without the lock file they run concurrently.
     let lock = std::fs::File::create(&calls.lock);
@@ -325,7 +324,7 @@ pub fn call() {
         return super::notify_programs::serve(calls, &mut lines);
     }
     for line in lines {
-        let told: HookEvent = serde_json::from_slice(line.as_bytes()).unwrap_or_default();
+        let told: HookEvent = serde_json::from_str(&line).unwrap_or_default();
         if let Err(why) = call_once(&calls, &told) {
             let program = &calls.program[0];
             // The write fails if the engine has exited.

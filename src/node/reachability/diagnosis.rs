@@ -15,7 +15,6 @@ use latido_platform::echo::{self, EchoId, EchoReply, MESSAGE_MAX};
 use latido_platform::icmp::IcmpSocket;
 use latido_platform::neighbour::{self, ARP_SENDER_AT, ETHERTYPE_ARP};
 use latido_platform::process::wait_readable;
-use latido_platform::sort::SharedSort;
 use latido_platform::{clock, local_addresses, netlink, packet, thread};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -210,7 +209,7 @@ impl DiagnosisWorker {
             ports: self.links.iter().filter_map(udp_port).collect(),
             ..Symptoms::default()
         };
-        evidence.ports.shared_sort();
+        evidence.ports.sort();
         evidence.ports.dedup();
         let peers = self.addresses(case);
         let references = self.references.apart();

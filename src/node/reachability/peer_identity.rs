@@ -11,7 +11,6 @@ use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
 use latido_messages::Message;
 use latido_platform::neighbour::AddressHolder;
-use latido_platform::sort::SharedSort;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
@@ -187,7 +186,7 @@ impl PeerAddresses {
 
 fn sorted(all: impl Iterator<Item = IpAddr>) -> Vec<IpAddr> {
     let mut all: Vec<IpAddr> = all.collect();
-    all.shared_sort();
+    all.sort();
     all.dedup();
     all
 }
@@ -239,7 +238,7 @@ pub(super) fn proxies(claims: &[SeenClaim]) -> Vec<MacBytes> {
         claims.iter().filter(|one| one.mac == mac && wanted.contains(&one.role)).count()
     };
     let mut found: Vec<MacBytes> = claims.iter().map(|one| one.mac).collect();
-    found.shared_sort();
+    found.sort();
     found.dedup();
     // With a free one among them: two machines may have been given the same addresses.
     found.retain(|mac| {
@@ -257,7 +256,7 @@ pub(super) fn claimants(
 ) -> Vec<MacBytes> {
     let all = claims.iter().filter(|one| one.role == role).map(|one| one.mac);
     let mut found: Vec<MacBytes> = all.filter(|mac| !proxies.contains(mac)).collect();
-    found.shared_sort();
+    found.sort();
     found.dedup();
     found
 }
@@ -284,7 +283,7 @@ pub(super) fn peer(
         }
     }
     for list in [&mut peer, &mut others] {
-        list.shared_sort();
+        list.sort();
         list.dedup();
     }
     others.retain(|mac| !peer.contains(mac));

@@ -14,7 +14,6 @@ use latido_messages::{Message, msg};
 use latido_platform::neighbour::{AddressHolder, show};
 use latido_platform::netlink::{NetlinkMonitor, NetlinkSocket};
 use latido_platform::process::wait_readable;
-use latido_platform::sort::SharedSort;
 use latido_platform::{clock, local_addresses, packet};
 use log::{debug, warn};
 use std::io;
@@ -293,13 +292,13 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             self.whereabouts.note_neighbourhood(known);
         }
         if there {
-            found.shared_sort();
+            found.sort();
             found.dedup();
             self.whereabouts.note_found(found);
             // Wake the pinger: what the survey just found needs no separate probes.
             self.shared.pinger.set();
         }
-        warnings.shared_sort_by(|one, other| one.as_str().cmp(other));
+        warnings.sort_by(|one, other| one.as_str().cmp(other));
         warnings.dedup();
         for warning in self.whereabouts.warn(warnings) {
             warn!(target: "reference", "{warning}");

@@ -7,7 +7,6 @@ use latido_platform::neighbour::{
     self, ADVERTISEMENT, ARP_SENDER_AT, AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, TARGET_END_AT,
 };
 use latido_platform::packet;
-use latido_platform::sort::SharedSort;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -109,7 +108,7 @@ impl Listeners {
 
     /// Hears this and nothing else from now on.
     pub(super) fn listen(&mut self, mut wanted: Vec<Subscription>, now: u64) {
-        wanted.shared_sort();
+        wanted.sort();
         wanted.dedup();
         let unwanted =
             |listener: &FrameListener| !wanted.iter().any(|one| one.place == listener.place);

@@ -226,7 +226,7 @@ fn within<T: Send + 'static>(
     patience: Duration,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
-    let (done, result) = latido_platform::channel::channel();
+    let (done, result) = std::sync::mpsc::channel();
     std::thread::Builder::new().spawn(move || done.send(work())).ok()?;
     result.recv_timeout(patience).ok()
 }

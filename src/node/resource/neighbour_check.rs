@@ -10,7 +10,6 @@ use latido_messages::{Message, msg};
 use latido_platform::neighbour::AddressHolder;
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::packet;
-use latido_platform::sort::SharedSort;
 use std::net::{IpAddr, Ipv4Addr};
 
 /// How long an answer is waited for before the next attempt, in microseconds.
@@ -164,7 +163,7 @@ fn targets(netlink: &mut NetlinkSocket, plan: &AddressPlan) -> Vec<Ipv4Addr> {
     if let Some(IpAddr::V4(gateway)) = way.and_then(|route| route.gateway) {
         found.push(gateway);
     }
-    found.shared_sort();
+    found.sort();
     found.dedup();
     found.retain(|target| {
         let target = IpAddr::V4(*target);

@@ -88,7 +88,6 @@ pub(super) struct Worker {
     pub(super) killed: bool,
     /// The last change of what belongs to the group.
     pub(super) changed: Option<super::partial_change::UndoLog>,
-    /// Boxed: a type parameter would put all of this code into locked memory once for each caller.
     report: ReportResult,
 }
 

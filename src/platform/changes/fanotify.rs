@@ -4,7 +4,6 @@
 //! path that the directory has now, and what lies elsewhere is dropped. No descriptor of a watched
 //! file system stays open, so that it can be unmounted.
 use super::{Coverage, FsBackend, FsChangeKind, FsChanges, Means};
-use crate::sort::CollectTree;
 use rustix::fs::{Mode, OFlags, major, minor, open, stat, statvfs};
 use rustix::io::{Errno, read};
 use std::collections::{BTreeMap, BTreeSet};
@@ -97,7 +96,7 @@ impl Fanotify {
         let path = format!("/proc/self/fdinfo/{}", self.fd.as_raw_fd());
         let text = std::fs::read_to_string(path).unwrap_or_default();
         let marks = text.lines().filter_map(|line| line.strip_prefix("fanotify sdev:"));
-        marks.filter_map(|mark| mark.split(' ').next()).map(str::to_owned).collect_tree()
+        marks.filter_map(|mark| mark.split(' ').next()).map(str::to_owned).collect()
     }
 
     fn events(&mut self, buffer: &[u8], seen: &mut FsChanges) {

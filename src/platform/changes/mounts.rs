@@ -1,7 +1,6 @@
 //! The file systems that are mounted below some directories: proc_pid_mountinfo(5).
 use super::has;
 use crate::mount_table::{MountTable, OWN_TABLE, unescape};
-use crate::sort::CollectTree;
 use rustix::event::PollFlags;
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -57,7 +56,7 @@ pub fn disks_below(path: &Path) -> BTreeSet<PathBuf> {
 
 fn disks_in(table: &MountTable, real: &Path) -> BTreeSet<PathBuf> {
     let places = table.iter().filter(|one| !one.fs.starts_with("fuse.")).map(|one| &one.directory);
-    places.filter(|place| *place != real && place.starts_with(real)).cloned().collect_tree()
+    places.filter(|place| *place != real && place.starts_with(real)).cloned().collect()
 }
 
 /// A disk that fstab(5) mounts where this path lies or below it, but that is not mounted. Below it,

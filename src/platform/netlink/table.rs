@@ -7,7 +7,6 @@ use super::route::{
     RTNEXTHOP, family,
 };
 use super::{NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NetlinkResult, NetlinkSocket};
-use crate::sort::SharedSort;
 use rustix::io::Errno;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -261,7 +260,7 @@ impl TableRoute {
         self.attributes.retain(|(known, _)| *known != kind);
         self.attributes.extend(value.map(|value| (kind, value)));
         // The kernel accepts any order; sorting makes equivalent routes compare equal.
-        self.attributes.shared_sort();
+        self.attributes.sort();
     }
 
     fn set_ip(&mut self, kind: u16, address: Option<IpAddr>) {

@@ -1,7 +1,6 @@
 //! Kernel watchdog devices: `ioctl(2)` calls, and sysfs queries that do not open the device.
 use super::quirks::DriverQuirk;
 use super::{Driver, SOFTDOG, Support, WatchdogError, holder};
-use crate::sort::SharedSort;
 use latido_messages::msg;
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
@@ -194,7 +193,7 @@ pub fn software() -> Option<PathBuf> {
     };
     let devices = std::fs::read_dir(CLASS).ok()?.flatten();
     let mut names: Vec<_> = devices.map(|entry| entry.file_name()).collect();
-    names.shared_sort();
+    names.sort();
     names
         .into_iter()
         .map(|name| (Path::new("/dev").join(&name), name))

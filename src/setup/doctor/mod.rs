@@ -12,7 +12,6 @@ mod storage;
 use super::old_daemons::{OldDaemon, OldProgram, conflict};
 use super::{Profile, detect, read};
 use latido_config::{Medium, NodeConfig};
-use latido_platform::sort::SharedSort;
 use std::fs;
 use std::path::Path;
 
@@ -129,7 +128,7 @@ impl Diagnosis<'_> {
         let entries = fs::read_dir(self.root.join(path)).into_iter().flatten().flatten();
         let mut names: Vec<String> =
             entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
-        names.shared_sort();
+        names.sort();
         names
     }
 

@@ -26,7 +26,6 @@ use super::scan::{DiffListReader, DiffListWriter};
 use latido_api::replica::Sample;
 use latido_messages::{Message, msg};
 use latido_platform::changes::{disks_below, missing_mount, mount_of};
-use latido_platform::sort::CollectTree;
 use latido_platform::thread::lock;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use save::{SaveReason, StepCopies};
@@ -170,7 +169,7 @@ impl Applier<'_> {
         exact: bool,
     ) -> Result<(), RsyncError> {
         let strange: BTreeSet<PathBuf> =
-            names.iter().filter_map(|name| self.stranger(root, name)).collect_tree();
+            names.iter().filter_map(|name| self.stranger(root, name)).collect();
         let listed: Vec<PathBuf> = strange.iter().cloned().collect();
         let differing = self.differing(root, &listed, exact)?;
         let mut replaced = differing.intersection(&strange);
@@ -248,7 +247,7 @@ impl Applier<'_> {
             return Ok(());
         }
         let above = unclear.iter().flat_map(|name| name.ancestors().skip(1));
-        let above: BTreeSet<PathBuf> = above.map(Path::to_owned).collect_tree();
+        let above: BTreeSet<PathBuf> = above.map(Path::to_owned).collect();
         let above: Vec<PathBuf> = above.into_iter().collect();
         let concerned = |item: &RsyncItem| item.name.ancestors().any(|name| unclear.contains(name));
         self.settle_differences(root, RsyncScope::Inside(&above), exact, &concerned)
@@ -345,7 +344,7 @@ impl Applier<'_> {
         self.save_items(saving, root, items)?;
         let rest = || items.iter().filter(|item| item.change != ItemChange::Gone);
         let gone = || items.iter().filter(|item| item.change == ItemChange::Gone);
-        let mut names: BTreeSet<PathBuf> = rest().map(|item| item.name.clone()).collect_tree();
+        let mut names: BTreeSet<PathBuf> = rest().map(|item| item.name.clone()).collect();
         // The time of a directory changes with what is removed there.
         names.extend(gone().filter_map(|item| item.name.parent()).map(Path::to_owned));
         for leader in rest().filter_map(|item| item.leader.as_ref()) {

@@ -6,7 +6,6 @@ use super::super::known_versions::version;
 use super::super::rsync::{ItemChange, RsyncError, RsyncItem, RsyncScope, item};
 use super::{Applier, here};
 use latido_messages::{Message, msg};
-use latido_platform::sort::CollectTree;
 use latido_platform::thread::lock;
 use std::collections::BTreeSet;
 use std::fs::{self, Metadata};
@@ -134,7 +133,7 @@ impl<'a> Applier<'a> {
         }
         // A manually copied file has the same content but different timestamps.
         let differing = self.differing(root, &alike, true)?;
-        let alike: BTreeSet<&PathBuf> = alike.iter().collect_tree();
+        let alike: BTreeSet<&PathBuf> = alike.iter().collect();
         wanted.retain(|(name, _)| !alike.contains(name) || differing.contains(*name));
         wanted
             .into_iter()

@@ -29,8 +29,6 @@ use latido_platform::changes::{
     Coverage, FsChange, FsChangeKind, FsChanges, FsWatcher, WatchedDirs,
 };
 use latido_platform::process::Wake;
-use latido_platform::small_map::SmallMap;
-use latido_platform::sort::CollectTree;
 use latido_platform::thread::{self, lock};
 use marks::GenerationMarks;
 use source_dirs::SourceDirs;
@@ -91,7 +89,7 @@ struct OutboxState {
     asked: u64,
     noticed: u64,
     sessions: u64,
-    peers: SmallMap<String, OutboxPeer>,
+    peers: BTreeMap<String, OutboxPeer>,
     marks: GenerationMarks,
     /// The scan for changes made before the watch began is still running.
     surveying: bool,
@@ -443,7 +441,7 @@ impl SyncOutbox {
     /// were a new file.
     fn recount(&self) {
         let paths: BTreeSet<Arc<Path>> =
-            self.lock().peers.values_mut().flat_map(|peer| peer.lacks.miscounted()).collect_tree();
+            self.lock().peers.values_mut().flat_map(|peer| peer.lacks.miscounted()).collect();
         for NoticedChange { path, amount, .. } in
             paths.iter().filter_map(|it| self.find(it, true, None))
         {

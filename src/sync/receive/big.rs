@@ -7,7 +7,6 @@ use super::super::rsync::{Lane, RsyncError};
 use super::super::subprocess::Halt;
 use super::{ReceiverShared, STACK};
 use latido_messages::msg;
-use latido_platform::sort::{CollectTree, SharedSort};
 use latido_platform::thread::lock;
 use rustix::fd::AsFd;
 use std::collections::BTreeSet;
@@ -25,7 +24,7 @@ impl ReceiverShared {
     /// Fetches the big files listed in change batches.
     pub(super) fn fetch_deferred(&self, applier: &Applier<'_>) {
         let mut entries = applier.deferred.take();
-        entries.shared_sort_by(|one, other| one.path.cmp(&other.path));
+        entries.sort_by(|one, other| one.path.cmp(&other.path));
         entries.dedup_by(|one, other| one.path == other.path);
         let reached = lock(&self.standing).fetches_big();
         let paths: Vec<PathBuf> = entries.iter().map(|entry| entry.path.0.clone()).collect();
@@ -45,7 +44,7 @@ impl ReceiverShared {
         paths: &[PathBuf],
         fetch: FetchFn<'_>,
     ) -> Result<(), RsyncError> {
-        let paths: BTreeSet<&Path> = paths.iter().map(PathBuf::as_path).collect_tree();
+        let paths: BTreeSet<&Path> = paths.iter().map(PathBuf::as_path).collect();
         self.meddling.fetching(true);
         let done = loop {
             match self.attempt(applier, &paths, fetch) {

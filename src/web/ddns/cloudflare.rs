@@ -144,7 +144,7 @@ async fn say(
 
 fn judge(ddns: &Ddns, answer: &HttpReply) -> Result<Value, DdnsError> {
     let server = host(&ddns.server);
-    let Ok(said) = serde_json::from_slice::<ApiResponse>(answer.text.as_bytes()) else {
+    let Ok(said) = serde_json::from_str::<ApiResponse>(&answer.text) else {
         return Err(DdnsError::after(10, msg!(ddns_unreadable, server, status = answer.said)));
     };
     if said.success {

@@ -6,7 +6,7 @@ use super::super::http::{HttpCall, HttpReply, basic, host};
 use super::provider::{DdnsError, ask, line};
 use latido_config::{Ddns, DdnsProvider, UrlParts};
 use latido_messages::{Message, msg};
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// Updates the addresses of host names; returns a result for each name.
@@ -39,7 +39,7 @@ pub(super) async fn tell(
 /// The indices of the names that share a request. deSEC accepts one domain per request and
 /// rate-limits each domain; the domain boundary can only be guessed.
 fn batches(ddns: &Ddns, names: &[&str]) -> Vec<Vec<usize>> {
-    let mut domains: SmallMap<Vec<&str>, Vec<usize>> = SmallMap::new();
+    let mut domains: BTreeMap<Vec<&str>, Vec<usize>> = BTreeMap::new();
     for (index, name) in names.iter().enumerate() {
         let labels = match ddns.provider {
             DdnsProvider::DeSec => 2 + usize::from(name.ends_with(".dedyn.io")),

@@ -26,9 +26,9 @@ use latido_api::{ControlReply, ControlRequest, DeskReport, Order};
 use latido_config::Ddns;
 use latido_core::io::Phase;
 use latido_messages::{Message, msg};
-use latido_platform::small_map::SmallMap;
 use latido_platform::thread::lock;
 use state::{DdnsLedger, DdnsName};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -58,7 +58,7 @@ pub const ASKED_AGAIN: &str = "ddns again";
 pub(super) struct DdnsState {
     tables: Mutex<Vec<Arc<DdnsTable>>>,
     /// By the place of their table: why the own address is not known.
-    unknown: Mutex<SmallMap<usize, Message>>,
+    unknown: Mutex<BTreeMap<usize, Message>>,
     place: PathBuf,
     clock: LedgerClock,
     book: Mutex<DdnsLedger>,

@@ -4,9 +4,9 @@ use super::NameReport;
 use super::provider::DdnsError;
 use latido_config::{Ddns, Durability, StateFile};
 use latido_messages::{Message, MessageSource, msg};
-use latido_platform::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::IpAddr;
 use std::path::Path;
@@ -64,7 +64,7 @@ fn short(bytes: &[u8]) -> String {
 pub(super) struct DdnsLedger {
     /// When it was written.
     pub(super) written: f64,
-    names: SmallMap<String, DdnsEntry>,
+    names: BTreeMap<String, DdnsEntry>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

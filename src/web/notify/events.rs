@@ -2,7 +2,6 @@
 use super::incident::{EventClass, EventWeight, IncidentEvent};
 use super::real_servers::{self, DOWN, UP};
 use latido_api::history::Record;
-use latido_platform::sort::SharedSort;
 
 /// The effect of an event on the incidents.
 #[derive(Clone, Debug, PartialEq)]
@@ -114,7 +113,7 @@ fn data(record: &Record) -> Option<IncidentEvent> {
 /// The subject for a link, identical at both ends. A local failure names only the affected node.
 fn link(record: &Record) -> String {
     let mut ends = [record.node.as_str(), record.peer.as_deref().unwrap_or_default()];
-    ends.shared_sort();
+    ends.sort();
     let ends = ends.join(" ");
     format!("link:{}/{}", ends.trim(), record.link.as_deref().unwrap_or_default())
 }

@@ -7,7 +7,6 @@ use super::real_servers;
 use super::snapshot::ServingSnapshot;
 use latido_api::health::{HealthState, is_planned};
 use latido_messages::{Message, msg};
-use latido_platform::sort::SharedSort;
 
 /// The headline and its importance.
 pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance, Message) {
@@ -129,7 +128,7 @@ fn node(part: &IncidentUpdate, node: &str, scene: &ServingSnapshot) -> Message {
     let mut owners: Vec<&str> = moved.iter().filter_map(|one| one.server()).collect();
     // Skip the dead node: it served these groups between an earlier failure and this one.
     owners.retain(|owner| *owner != node || incident.ended.is_some());
-    owners.shared_sort();
+    owners.sort();
     owners.dedup();
     let runs = owners.iter().map(|node| {
         let its = moved.iter().filter(|one| one.server() == Some(node));

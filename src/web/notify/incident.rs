@@ -2,8 +2,8 @@
 use super::outage::OutageFacts;
 use latido_api::history::Record;
 use latido_messages::{Message, MessageSource};
-use latido_platform::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// Most lines that one incident keeps; what is in the middle is left out.
 const LINES: usize = 20;
@@ -27,14 +27,14 @@ pub(super) struct Incident {
     /// What the log says of it.
     pub(super) lines: Vec<IncidentLine>,
     /// For how long clients were without a group, in milliseconds.
-    pub(super) lost: SmallMap<String, f64>,
+    pub(super) lost: BTreeMap<String, f64>,
     /// It is an outage of the group that its subject names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) outage: Option<OutageFacts>,
     /// Who takes care of it.
     pub(super) acknowledged: Option<String>,
     /// What people know of it, by each way.
-    pub(super) said: SmallMap<String, Notified>,
+    pub(super) said: BTreeMap<String, Notified>,
 }
 
 /// What people know of an incident by one way.

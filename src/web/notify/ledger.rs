@@ -7,8 +7,8 @@ use super::snapshot::StatusView;
 use super::{ChannelReport, NotifiedReport};
 use latido_api::history::{HEALTH_EVENT, Record};
 use latido_messages::{Message, msg};
-use latido_platform::small_map::SmallMap;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// Most incidents that are kept.
 const INCIDENTS: usize = 100;
@@ -33,11 +33,11 @@ const OLD: f64 = 7.0 * 86_400.0;
 pub(super) struct IncidentLog {
     pub(super) incidents: Vec<Incident>,
     /// Of each node, the number of the last record that stands in here.
-    pub(super) seen: SmallMap<String, u64>,
+    pub(super) seen: BTreeMap<String, u64>,
     /// When this desk first heard of each node: what happened before that is no news.
-    pub(super) begun: SmallMap<String, f64>,
+    pub(super) begun: BTreeMap<String, f64>,
     /// How each way has fared.
-    pub(super) courses: SmallMap<String, DeliveryState>,
+    pub(super) courses: BTreeMap<String, DeliveryState>,
     /// When this was written.
     pub(super) written: f64,
 }

@@ -8,7 +8,6 @@ use super::snapshot::ServingSnapshot;
 use latido_config::format_duration;
 use latido_messages::{Language, Message, msg};
 use latido_platform::calendar::Calendar;
-use latido_platform::sort::SharedSort;
 use std::cmp::Reverse;
 use std::time::{Duration, SystemTime};
 
@@ -91,7 +90,7 @@ pub(super) fn write(
     let language = Language::of(&way.notify.language).unwrap_or_default();
     let mut heads: Vec<_> = parts.iter().map(|part| (headline::of(part, scene), part)).collect();
     // The worst first, and outages before their causes; what is equal stays in its order.
-    heads.shared_sort_by_key(|((importance, _), part)| {
+    heads.sort_by_key(|((importance, _), part)| {
         Reverse((*importance == Importance::Urgent, part.incident.outage.is_some(), *importance))
     });
     let importance = heads.iter().map(|((importance, _), _)| *importance).max().unwrap_or_default();

@@ -3,7 +3,7 @@
 //! What this node has published need not be there any more: another node may have written over it
 //! while the two were separated, and an earlier configuration may have left topics behind.
 use super::home_assistant::RetainedTopic;
-use latido_platform::small_map::SmallMap;
+use std::collections::BTreeMap;
 
 /// More topics than these are not remembered, whatever the broker sends.
 const TOPICS_MAX: usize = 2048;
@@ -11,8 +11,8 @@ const TOPICS_MAX: usize = 2048;
 /// One session with the broker.
 #[derive(Default)]
 pub(super) struct RetainedTopics {
-    sent: SmallMap<String, String>,
-    heard: SmallMap<String, String>,
+    sent: BTreeMap<String, String>,
+    heard: BTreeMap<String, String>,
 }
 
 impl RetainedTopics {

@@ -3,7 +3,6 @@ use super::html::daemon;
 use crate::view::View;
 use latido_api::balance::{BalanceReport, RealServerReport, RealServerState, VirtualServiceReport};
 use latido_messages::{Language, msg};
-use latido_platform::sort::SharedSort;
 use maud::{Markup, html};
 
 /// Maximum number of services listed. An open page is sent again at every change.
@@ -36,7 +35,7 @@ pub(super) fn section(view: &View, language: Language) -> Markup {
         return html! {};
     };
     let mut services: Vec<_> = report.services.iter().collect();
-    services.shared_sort_by_key(|it| (it.available > 0, it.servers.iter().map(rank).min()));
+    services.sort_by_key(|it| (it.available > 0, it.servers.iter().map(rank).min()));
     services.truncate(SERVICES_MAX);
     html! { section.balance {
         h2 { (say!(language, page_balance)) }
@@ -54,7 +53,7 @@ fn service(
     let VirtualServiceReport { name, group, available, director, .. } = service;
     let mut servers: Vec<_> = service.servers.iter().collect();
     let count = servers.iter().filter(|it| crate::balance::is_configured(it)).count();
-    servers.shared_sort_by_key(|it| rank(it));
+    servers.sort_by_key(|it| rank(it));
     servers.truncate(most);
     let unusual = servers.partition_point(|it| rank(it) != ServerRank::Normal);
     let (visible, folded) = servers.split_at(unusual.min(VISIBLE_MAX));

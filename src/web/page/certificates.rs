@@ -4,7 +4,6 @@ use super::times;
 use crate::tls::WARNING_S;
 use crate::view::View;
 use latido_messages::{Language, msg};
-use latido_platform::sort::SharedSort;
 use maud::{Markup, html};
 
 pub(super) fn section(view: &View, language: Language, groups: &[GroupView]) -> Markup {
@@ -12,7 +11,7 @@ pub(super) fn section(view: &View, language: Language, groups: &[GroupView]) -> 
     let checks = checks.filter_map(|it| Some((it.certificate_expires?, it.question.clone())));
     let own = view.certificate_expires.map(|at| (at, say!(language, page_this_page)));
     let mut all: Vec<(i64, String)> = checks.chain(own).collect();
-    all.shared_sort();
+    all.sort();
     all.dedup();
     html! { @if !all.is_empty() { section.certificates {
         h2 { (say!(language, page_certificates)) }

@@ -5,7 +5,6 @@ use crate::view::View;
 use latido_api::report::Report;
 use latido_api::{ConditionReport, Quality};
 use latido_messages::{Language, msg};
-use latido_platform::sort::SharedSort;
 use maud::{Markup, html};
 
 pub(super) fn section(view: &View, language: Language) -> Markup {
@@ -15,7 +14,7 @@ pub(super) fn section(view: &View, language: Language) -> Markup {
         })
     };
     let mut names: Vec<&str> = said().map(|(_, condition)| condition.name.as_str()).collect();
-    names.shared_sort();
+    names.sort();
     names.dedup();
     html! { @if !names.is_empty() { section.conditions {
         h2 { (say!(language, page_conditions)) }

@@ -4,7 +4,6 @@ use crate::view::View;
 use latido_api::problem_messages;
 use latido_api::report::Report;
 use latido_messages::{Argument, Message};
-use latido_platform::sort::SharedSort;
 
 /// Something that needs attention.
 pub(super) struct Problem<'a> {
@@ -21,7 +20,7 @@ pub(super) fn all(view: &View) -> Vec<Problem<'_>> {
     let mut nodes: Vec<(&Report, Vec<Message>)> =
         reports.map(|(report, _)| (report, problem_messages(report))).collect();
     // A node whose clients are without service comes first.
-    nodes.shared_sort_by_key(|(report, _)| {
+    nodes.sort_by_key(|(report, _)| {
         let mut own = report.groups.iter().filter(|it| it.owner.as_ref() == Some(&report.node));
         report.blocking.is_empty() && !own.any(|group| group.health.is_outage())
     });

@@ -1,6 +1,6 @@
 //! The companion that serves a witness's `/metrics`.
 use crate::routes::{WebResponse, plain};
-use crate::server::{BoxedFuture, accept, bind, serve_connection};
+use crate::server::{accept, bind, serve_connection};
 use hyper::body::{Bytes, Incoming};
 use hyper::{Request, StatusCode};
 use latido_api::witness::{PING, STATUS, request};
@@ -33,14 +33,12 @@ pub(super) async fn run(witness: UnixStream) -> io::Result<Infallible> {
         let listener = bind(address, addresses.iter().any(SocketAddr::is_ipv4))
             .map_err(|error| io::Error::other(msg!(witness_cannot_listen, address, error)))?;
         let (source, guests) = (source.clone(), guests.clone());
-        let attend = move |stream, permit, _| -> BoxedFuture<()> {
+        let attend = move |stream, permit, _| {
             let source = source.clone();
-            let route = move |request| -> BoxedFuture<WebResponse> {
-                Box::pin(std::future::ready(source.answer(&request)))
-            };
-            Box::pin(async move { serve_connection(Box::new(stream), permit, &route).await })
+            let route = move |request| std::future::ready(source.answer(&request));
+            serve_connection(stream, permit, route)
         };
-        tokio::spawn(async move { accept(listener, guests, &attend).await });
+        tokio::spawn(accept(listener, guests, attend));
     }
     loop {
         request::<Vec<SocketAddr>>(&source.witness, PING)?;

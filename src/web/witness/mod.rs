@@ -5,7 +5,6 @@ mod metrics;
 #[cfg(feature = "etcd")]
 mod seat;
 
-use crate::server::BoxedFuture;
 use std::convert::Infallible;
 use std::ffi::CStr;
 use std::io;
@@ -13,16 +12,16 @@ use std::os::unix::net::UnixStream;
 
 /// The entry point of `latido witness metrics`. Returns the exit code.
 pub fn serve_metrics() -> u8 {
-    main(c"latido-metrics", |witness| Box::pin(metrics::run(witness)))
+    main(c"latido-metrics", metrics::run)
 }
 
 /// The entry point of `latido witness etcd`. Returns the exit code.
 #[cfg(feature = "etcd")]
 pub fn hold_seat() -> u8 {
-    main(c"latido-etcd", |witness| Box::pin(seat::run(witness)))
+    main(c"latido-etcd", seat::run)
 }
 
-fn main(name: &CStr, run: fn(UnixStream) -> BoxedFuture<io::Result<Infallible>>) -> u8 {
+fn main(name: &CStr, run: impl AsyncFnOnce(UnixStream) -> io::Result<Infallible>) -> u8 {
     latido_api::companion::of_witness(name, |witness| {
         tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(run(witness))
     })

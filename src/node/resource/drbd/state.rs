@@ -1,8 +1,7 @@
 //! The kernel's state of DRBD resources, derived from the output of `drbdsetup events2`, which has
 //! the same format in DRBD 8.4 and 9.
 use latido_messages::{Message, msg};
-use latido_platform::small_map::SmallMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Connection states in which DRBD is connecting or the peer does not respond.
 const WAITING: [&str; 2] = ["Connecting", "Unconnected"];
@@ -10,7 +9,7 @@ const WAITING: [&str; 2] = ["Connecting", "Unconnected"];
 /// All local resources, according to the lines read so far. A line reports only what changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DrbdState {
-    objects: SmallMap<DrbdKey, SmallMap<String, String>>,
+    objects: BTreeMap<DrbdKey, BTreeMap<String, String>>,
     /// Resources with a split brain.
     split: BTreeSet<String>,
     /// The initial state has been read completely.
@@ -86,7 +85,7 @@ impl DrbdState {
     pub fn read(&mut self, line: &str) {
         let mut words = line.split_whitespace();
         let (Some(what), Some(kind)) = (words.next(), words.next()) else { return };
-        let fields: SmallMap<&str, &str> = words.filter_map(|word| word.split_once(':')).collect();
+        let fields: BTreeMap<&str, &str> = words.filter_map(|word| word.split_once(':')).collect();
         let field = |key| fields.get(key).copied().unwrap_or_default().to_owned();
         let place = [field("name"), kind.to_owned(), field("peer-node-id"), field("volume")];
         let name = &place[0];

@@ -1,11 +1,9 @@
 //! The processes that keep a file system busy with a working directory, open file or executable.
 use latido_messages::{Message, msg};
 use latido_platform::mount_table::{MountTable, Mounted};
-use latido_platform::small_map::SmallMap;
-use latido_platform::sort::CollectTree;
 use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use rustix::process::{Pid, Signal, kill_process};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// A process that keeps a mount busy.
@@ -40,7 +38,7 @@ pub(super) fn mount_of(path: &Path) -> Option<u64> {
 
 /// The processes that keep these mounts busy, or their copies in another namespace.
 pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
-    let mut ids: BTreeSet<u64> = mounts.iter().map(|one| one.id).collect_tree();
+    let mut ids: BTreeSet<u64> = mounts.iter().map(|one| one.id).collect();
     let processes = Processes::read();
     // A service with a private mount namespace has a copy of each mount; both must go together.
     for pid in processes.elsewhere.values().filter_map(|pids| pids.first()) {
@@ -51,7 +49,7 @@ pub(super) fn of(mounts: &[&Mounted]) -> Vec<MountHolder> {
         };
         ids.extend(table.iter().flat_map(MountTable::iter).filter(same).map(|one| one.id));
     }
-    let disks: BTreeSet<(u32, u32)> = mounts.iter().map(|one| one.disk).collect_tree();
+    let disks: BTreeSet<(u32, u32)> = mounts.iter().map(|one| one.disk).collect();
     let holder = |pid: &i32| Some(processes.holder(*pid, how(*pid, &ids, &disks)?));
     processes.all.iter().filter_map(holder).collect()
 }
@@ -95,7 +93,7 @@ fn how(pid: i32, mounts: &BTreeSet<u64>, disks: &BTreeSet<(u32, u32)>) -> Option
 struct Processes {
     all: Vec<i32>,
     /// Processes in other mount namespaces, by namespace.
-    elsewhere: SmallMap<PathBuf, Vec<i32>>,
+    elsewhere: BTreeMap<PathBuf, Vec<i32>>,
     /// This executable and the ancestors of this process.
     program: Option<PathBuf>,
     ancestors: Vec<i32>,
@@ -111,7 +109,7 @@ impl Processes {
         let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
         let pid = |entry: std::fs::DirEntry| entry.file_name().to_str()?.parse().ok();
         let all: Vec<i32> = entries.filter_map(pid).filter(|_| is_ours).collect();
-        let mut elsewhere = SmallMap::<PathBuf, Vec<i32>>::new();
+        let mut elsewhere = BTreeMap::<PathBuf, Vec<i32>>::new();
         for pid in &all {
             match std::fs::read_link(format!("/proc/{pid}/ns/mnt")) {
                 Ok(space) if own.as_ref() != Some(&space) => {
