@@ -3,17 +3,27 @@ use super::super::Mac;
 use super::super::latido::parse_route;
 use super::host::KeepalivedHost;
 use super::instance::VrrpInstance;
-use super::notes::fill;
-use super::syntax::{ConfStatement, is_one_of};
+use super::syntax::ConfStatement;
 use super::tables::NodeTable;
 use std::net::{IpAddr, Ipv4Addr};
 
-pub(super) const LISTS: &str = "virtual_ipaddress virtual_ipaddress_excluded";
-pub(super) const EXTRA_WORD: &str =
-    "keepalived ignores the `{}` on this line|remove it; each address needs its own line";
-const OPTIONS_LOST: &str = "brd broadcast scope peer preferred_lft track_group home -nodad \
-                            mngtmpaddr noprefixroute autojoin no_track";
-const OPTIONS_WITH_VALUE: &str = "dev label brd broadcast scope peer preferred_lft track_group";
+pub(super) const LISTS: &[&str] = &["virtual_ipaddress", "virtual_ipaddress_excluded"];
+const OPTIONS_LOST: &[&str] = &[
+    "brd",
+    "broadcast",
+    "scope",
+    "peer",
+    "preferred_lft",
+    "track_group",
+    "home",
+    "-nodad",
+    "mngtmpaddr",
+    "noprefixroute",
+    "autojoin",
+    "no_track",
+];
+const OPTIONS_WITH_VALUE: &[&str] =
+    &["dev", "label", "brd", "broadcast", "scope", "peer", "preferred_lft", "track_group"];
 
 fn prefixed(word: &str) -> Option<(IpAddr, u8)> {
     let (address, bits) = word.split_once('/').unwrap_or((word, ""));
@@ -25,7 +35,7 @@ fn prefixed(word: &str) -> Option<(IpAddr, u8)> {
 /// The address of an entry, its prefix length, and the index of its word.
 pub(super) fn address_in(line: &ConfStatement) -> Option<(IpAddr, u8, usize)> {
     let mut index = 0;
-    while is_one_of(line.word(index), OPTIONS_WITH_VALUE) {
+    while OPTIONS_WITH_VALUE.contains(&line.word(index)) {
         index += 2;
     }
     prefixed(line.word(index)).map(|(address, bits)| (address, bits, index))
@@ -35,20 +45,22 @@ pub(super) fn address_in(line: &ConfStatement) -> Option<(IpAddr, u8, usize)> {
 pub(super) fn read(instance: &mut VrrpInstance) {
     let (host, block) = (instance.host, instance.block);
     if let Some(line) = block.last("use_vmac") {
-        let text = "the virtual MAC address stays the same, but its interface gets a name that \
-                    starts with `latido`|update firewall rules and services that use the old name";
-        host.notes.warn(line.at, text, &[]);
+        let problem = "the virtual MAC address stays the same, but its interface gets a name that \
+                       starts with `latido`";
+        let fix = "update firewall rules and services that use the old name";
+        host.notes.warn(line.at, problem, fix);
     }
-    for list in LISTS.split(' ') {
+    for &list in LISTS {
         host.items(block, list).into_iter().for_each(|line| address(instance, line));
     }
     for line in host.items(block, "virtual_routes") {
         match route(instance, line) {
             Some(table) => instance.routes.push(table),
             None => {
-                let text = "the route `{}` is not converted|Latido's routes have `via`, `dev`, \
-                            `src`, `metric` and a numeric `table`; add it with a `script` resource";
-                host.notes.loss(line.at, text, &[&line.text]);
+                let problem = format!("the route `{}` is not converted", line.text);
+                let fix = "Latido's routes have `via`, `dev`, `src`, `metric` and a numeric \
+                           `table`; add it with a `script` resource";
+                host.notes.loss(line.at, problem, fix);
             }
         }
     }
@@ -57,7 +69,7 @@ pub(super) fn read(instance: &mut VrrpInstance) {
 /// Whether this is the name of the instance's macvlan interface.
 fn is_vmac(instance: &VrrpInstance, name: &str) -> bool {
     instance.block.last("use_vmac").is_some_and(|line| match line.word(1) {
-        "" => name == fill("vrrp.{}", &[&instance.id.to_string()]),
+        "" => name == format!("vrrp.{}", instance.id),
         own => name == own,
     })
 }
@@ -82,16 +94,16 @@ fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
             ("brd" | "broadcast", value, _) if value != "-" => broadcast = value.to_owned(),
             ("scope", "global", _) | ("nodad", ..) => {}
             ("use_vmac", ..) => has_vmac = true,
-            _ if is_one_of(word, OPTIONS_LOST) => lose_option(host, &table, word),
-            _ => host.notes.warn(line.at, EXTRA_WORD, &[word]),
+            _ if OPTIONS_LOST.contains(&word.as_str()) => lose_option(host, &table, word),
+            _ => report_extra_word(host, line, word),
         }
-        index += 1 + usize::from(is_one_of(word, OPTIONS_WITH_VALUE));
+        index += 1 + usize::from(OPTIONS_WITH_VALUE.contains(&word.as_str()));
     }
     if instance.interface.is_empty() {
         instance.interface = device;
     }
     instance.addresses.push(address);
-    table.text("address", &fill("{}/{}", &[&table.subject, &bits.to_string()]));
+    table.text("address", &format!("{}/{bits}", table.subject));
     table.text("interface", device);
     table.text("broadcast", &broadcast);
     has_vmac |= block.has("use_vmac") && device == instance.interface;
@@ -100,12 +112,13 @@ fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
         let usual = Mac([0, 0, 0x5e, 0, 1 + u8::from(instance.is_ipv6()), instance.id]);
         table.text("virtual_mac", &usual.to_string());
     }
-    if !has_vmac && address.is_ipv4() && label.starts_with(&fill("{}:", &[device])) {
+    if !has_vmac && address.is_ipv4() && label.starts_with(&format!("{device}:")) {
         table.text("label", label);
     } else if !label.is_empty() && label != device {
-        let text = "the label {} is not converted|Latido's labels have the form INTERFACE:NAME, \
-                    and are for IPv4 addresses without a virtual MAC";
-        host.notes.warn(line.at, text, &[label]);
+        let problem = format!("the label {label} is not converted");
+        let fix = "Latido's labels have the form INTERFACE:NAME, and are for IPv4 addresses \
+                   without a virtual MAC";
+        host.notes.warn(line.at, problem, fix);
     }
     let refresh = host.millis(&host.globals, "vrrp_garp_master_refresh");
     let refresh = host.millis(block, "garp_master_refresh").or(refresh);
@@ -113,9 +126,14 @@ fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
     instance.resources.push(table);
 }
 
+pub(super) fn report_extra_word(host: &KeepalivedHost, line: &ConfStatement, word: &str) {
+    let problem = format!("keepalived ignores the `{word}` on this line");
+    host.notes.warn(line.at, problem, "remove it; each address needs its own line");
+}
+
 fn lose_option(host: &KeepalivedHost, table: &NodeTable, option: &str) {
-    let text = "{} is converted without `{}`|if you need that option, use a `script` resource";
-    host.notes.loss(table.at, text, &[&table.subject, option]);
+    let problem = format!("{} is converted without `{option}`", table.subject);
+    host.notes.loss(table.at, problem, "if you need that option, use a `script` resource");
 }
 
 /// `None`: Latido has no such route.
@@ -123,7 +141,8 @@ fn route<'a>(instance: &VrrpInstance<'a>, line: &ConfStatement) -> Option<NodeTa
     let (mut kind, mut to, mut options) = ("", "", String::new());
     let mut is_ipv6 = line.word(0) == "inet6";
     let words = line.words.iter().map(String::as_str);
-    let mut words = words.filter(|word| !is_one_of(word, "to inet inet6 unicast no_track"));
+    let mut words =
+        words.filter(|&word| !matches!(word, "to" | "inet" | "inet6" | "unicast" | "no_track"));
     while let Some(word) = words.next() {
         match word {
             "blackhole" | "unreachable" | "prohibit" => kind = word,
@@ -134,22 +153,22 @@ fn route<'a>(instance: &VrrpInstance<'a>, line: &ConfStatement) -> Option<NodeTa
                 // The scope follows from `via`.
                 ("scope", "link" | "global") | ("table", "main") => {}
                 ("dev", name) if is_vmac(instance, name) => {}
-                ("gw", value) => options += &fill(" via {}", &[value]),
-                (_, value) => options += &fill(" {} {}", &[word, value]),
+                ("gw", value) => options += &format!(" via {value}"),
+                (_, value) => options += &format!(" {word} {value}"),
             },
         }
     }
-    let mut route = parse_route(fill("{} {}{}", &[kind, to, &options]).trim_ascii()).ok()?;
+    let mut route = parse_route(format!("{kind} {to}{options}").trim_ascii()).ok()?;
     // Latido takes the IP version of a default route from its gateway.
     if is_ipv6 && route.to.is_none() && route.via.is_none() {
         return None;
     }
-    let form =
-        if route.via.is_some_and(|via| via.is_ipv6()) { "IPv6 route {}" } else { "route {}" };
+    let prefix = if route.via.is_some_and(|via| via.is_ipv6()) { "IPv6 route" } else { "route" };
     let text = route.text();
     // The nodes' variants of a route could not all be added.
     (route.via, route.dev, route.src) = (None, None, None);
-    let mut table = NodeTable::new(instance.host, &fill(form, &[&route.text()]), line.at);
+    let subject = format!("{prefix} {}", route.text());
+    let mut table = NodeTable::new(instance.host, &subject, line.at);
     table.text("route", &text);
     Some(table)
 }

@@ -3,9 +3,10 @@ use super::super::toml_string;
 use super::groups::ConvertedGroup;
 use super::host::KeepalivedHost;
 use super::instance::VirtualRouter;
-use super::notes::{add_once, fill};
-use super::tables::{NodeTable, merge, string_array};
+use super::notes::add_once;
+use super::tables::{AllowedDifferences, NodeTable, host_and_port, merge, string_array};
 use latido_core::limits::LINKS_MAX;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The placeholder for the other node when only one file is given.
@@ -22,21 +23,26 @@ pub(super) fn tables(
     let mut rule = "assume-dead";
     if hosts.len() == 1 {
         nodes.push(UNKNOWN_PEER.to_owned());
-        let text = "one file does not show the other node's name, priority, interfaces, unicast \
-                    peers or scripts: `{}` is a placeholder, `prefer` is a guess, and every weight \
-                    is assumed to move the group|add --keepalived NODE=FILE for the other node";
-        notes.loss(at, text, &[UNKNOWN_PEER]);
+        let problem = format!(
+            "one file does not show the other node's name, priority, interfaces, unicast peers or \
+             scripts: `{UNKNOWN_PEER}` is a placeholder, `prefer` is a guess, and every weight is \
+             assumed to move the group"
+        );
+        notes.loss(at, problem, "add --keepalived NODE=FILE for the other node");
     } else if hosts.len() > 2 {
         rule = "majority";
-        let text = "with more than two nodes, Latido serves only while a majority is up; under \
-                    keepalived a lone survivor serves|see docs/rules.md";
-        notes.loss(at, text, &[]);
+        let problem = "with more than two nodes, Latido serves only while a majority is up; under \
+                       keepalived a lone survivor serves";
+        notes.loss(at, problem, "see docs/rules.md");
     }
-    let text = "\n[cluster]\nname = \"vrrp-{}\"\nnodes = {}\n{}\n[quorum]\nrule = \"{}\"\n\n\
-                [keys]\nfile = {}\n{}";
-    let (id, keys) = (routers[0][0].id.to_string(), toml_string(&keys.to_string_lossy()));
+    let (id, nodes) = (routers[0][0].id, string_array(&nodes));
+    let keys = toml_string(&keys.to_string_lossy());
     let (timing, links) = (timing(routers, groups), links(hosts, routers));
-    fill(text, &[&id, &string_array(&nodes), &timing, rule, &keys, &links])
+    format!(
+        "\n[cluster]\nname = \"vrrp-{id}\"\nnodes = {nodes}\n{timing}\
+         \n[quorum]\nrule = \"{rule}\"\n\
+         \n[keys]\nfile = {keys}\n{links}"
+    )
 }
 
 fn timing(routers: &[VirtualRouter], groups: &[ConvertedGroup]) -> String {
@@ -45,15 +51,15 @@ fn timing(routers: &[VirtualRouter], groups: &[ConvertedGroup]) -> String {
     let mut delays = groups.iter().filter_map(|group| Some(group.preempt_delay_ms?.max(dead)));
     let delay = delays.clone().fold(dead, u32::max);
     if routers.iter().any(|it| 3 * it[0].advert_ms != dead) || delays.any(|it| it != delay) {
-        let text = "`advert_int` or `preempt_delay` differs between instances; Latido uses the \
-                    longest for all groups|review [timing]";
-        routers[0][0].host.notes.warn(routers[0][0].block.at, text, &[]);
+        let problem = "`advert_int` or `preempt_delay` differs between instances; Latido uses the \
+                       longest for all groups";
+        routers[0][0].host.notes.warn(routers[0][0].block.at, problem, "review [timing]");
     }
     let mut table = NodeTable::default();
     table.millis("interval", (dead / 10).min(100), 0);
     table.millis("dead", dead, 0);
-    let advice = "{}  # 3 x advert_int; `latido advise` tells you how much less is safe";
-    table.raw("dead", &fill(advice, &[table.get("dead")]));
+    let advice = "3 x advert_int; `latido advise` tells you how much less is safe";
+    table.raw("dead", &format!("{}  # {advice}", table.get("dead")));
     table.millis("initial_dead", dead, 0);
     table.millis("failback_delay", delay, 0);
     table.under("[timing]")
@@ -61,30 +67,33 @@ fn timing(routers: &[VirtualRouter], groups: &[ConvertedGroup]) -> String {
 
 /// One link for each interface that carried advertisements between the nodes.
 fn links(hosts: &[KeepalivedHost], routers: &[VirtualRouter]) -> String {
-    let (mut text, mut used, mut count) = (String::new(), Vec::new(), 0);
+    let (mut text, mut used, mut count) = (String::new(), BTreeSet::new(), 0);
     let most = routers.iter().map(Vec::len).fold(0, usize::max);
     for router in routers {
-        let (mut peers, mut tables, mut is_new) = (Vec::new(), Vec::new(), true);
+        let (mut peers, mut tables, mut is_new) = (BTreeSet::new(), Vec::new(), true);
         for instance in router {
-            instance.peers.iter().for_each(|peer| _ = add_once(&mut peers, peer));
-            let own = instance.block.value("unicast_src_ip mcast_src_ip");
+            peers.extend(instance.peers.iter().cloned());
+            let own = instance.block.value(["unicast_src_ip", "mcast_src_ip"]);
             if let Some(own) = own.and_then(|own| own.parse::<std::net::IpAddr>().ok()) {
-                add_once(&mut peers, &own.to_string());
+                peers.insert(own.to_string());
             }
         }
-        peers.sort();
+        let peers = Vec::from_iter(peers);
         let (first, is_unicast) = (&router[0], router.iter().all(|it| !it.peers.is_empty()));
         if is_unicast && peers.len() != router.len().max(2) {
-            let text = "{} should have one unicast address for each node, but has {}|give the \
-                        files of all nodes, or correct `peers`";
-            first.host.notes.loss(first.block.at, text, &[first.name(), &peers.join(", ")]);
+            let problem = format!(
+                "{} should have one unicast address for each node, but has {}",
+                first.name(),
+                peers.join(", ")
+            );
+            let fix = "give the files of all nodes, or correct `peers`";
+            first.host.notes.loss(first.block.at, problem, fix);
         }
         if router.len() < most {
             continue;
         }
         for instance in router {
-            is_new &=
-                add_once(&mut used, &fill("{} {}", &[&instance.host.name, instance.interface]));
+            is_new &= used.insert((&instance.host.name, instance.interface));
             let mut table = NodeTable::new(instance.host, "", instance.block.at);
             table.text("udp", if is_unicast { "unicast" } else { "multicast" });
             table.text("interface", instance.interface);
@@ -99,7 +108,8 @@ fn links(hosts: &[KeepalivedHost], routers: &[VirtualRouter]) -> String {
         if is_new && count < LINKS_MAX {
             count += 1;
             let header = "[[link]]  # firewalls must let in UDP port 694";
-            text += &merge(hosts, &tables, 0, "interface")[0].under(header);
+            let merged = merge(hosts, &tables, 0, AllowedDifferences::Keys(&["interface"]));
+            text += &merged[0].under(header);
         }
     }
     text
@@ -111,15 +121,15 @@ pub(super) fn mail(hosts: &[KeepalivedHost]) -> String {
     for host in hosts {
         let (globals, mut is_wanted) = (&host.globals, false);
         for block in host.root.body.iter().chain([globals]) {
-            for keyword in "smtp_alert smtp_alert_vrrp smtp_alert_checker".split(' ') {
+            for keyword in ["smtp_alert", "smtp_alert_vrrp", "smtp_alert_checker"] {
                 is_wanted |= block.switch(keyword) == Some(true);
             }
             // Changes of real servers are mailed by default.
             is_wanted |= block.is("virtual_server")
                 && block.switch("smtp_alert").is_none()
-                && globals.switch("smtp_alert smtp_alert_checker").is_none();
+                && globals.switch(["smtp_alert", "smtp_alert_checker"]).is_none();
         }
-        let has = |keyword| globals.body.iter().any(|line| line.is(keyword));
+        let has = |keyword: &str| globals.body.iter().any(|line| line.is(keyword));
         if !(is_wanted && has("smtp_server") && has("notification_email")) {
             if host.root.body.iter().chain([globals]).any(|block| block.has("smtp_alert")) {
                 host.notes.unneeded("smtp_alert");
@@ -127,26 +137,28 @@ pub(super) fn mail(hosts: &[KeepalivedHost]) -> String {
             continue;
         }
         let Some(server) = globals.last("smtp_server") else { continue };
-        let address =
-            |word: &str| fill(if word.contains('@') { "{}" } else { "{}@localhost" }, &[word]);
+        let address = |word: &str| {
+            if word.contains('@') { word.to_owned() } else { format!("{word}@localhost") }
+        };
         for line in host.items(globals, "notification_email") {
-            line.words.iter().for_each(|word| _ = add_once(&mut recipients, &address(word)));
+            line.words.iter().for_each(|word| add_once(&mut recipients, &address(word)));
         }
         table.raw("mail", &string_array(&recipients));
         let before = table.inline();
-        let form = if server.word(1).contains(':') { "[{}]:{}" } else { "{}:{}" };
         let port = server.words.get(2).map_or("25", String::as_str);
         let was_set = !table.get("server").is_empty();
-        table.text("server", &fill(form, &[server.word(1), port]));
+        table.text("server", &host_and_port(server.word(1), port));
         table.text("security", "none");
         table.text(
             "from",
             &globals.value("notification_email_from").map(address).unwrap_or_default(),
         );
         if was_set && table.inline() != before {
-            let text = "the nodes differ in mail server or sender; all will use those of {}|review \
-                        [[notify]]";
-            host.notes.warn(server.at, text, &[&host.name]);
+            let problem = format!(
+                "the nodes differ in mail server or sender; all will use those of {}",
+                host.name
+            );
+            host.notes.warn(server.at, problem, "review [[notify]]");
         }
     }
     if recipients.is_empty() { String::new() } else { table.under("[[notify]]") }

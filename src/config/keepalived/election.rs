@@ -5,7 +5,6 @@
 //! exclude a node in both programs, so they need no comparison. In a set of trackers, bit N stands
 //! for an instance's Nth weighted one.
 use super::instance::{ADDRESS_OWNER, VrrpInstance};
-use super::notes::fill;
 use super::tables::NodeTable;
 use super::trackers::VrrpTracker;
 
@@ -59,16 +58,15 @@ impl VrrpCandidate<'_, '_> {
 
     fn describe(&self, failing: usize) -> String {
         let mut names = Vec::new();
-        for (bit, VrrpTracker { table, .. }) in self.weighted.iter().enumerate() {
+        for (bit, VrrpTracker { name, table, .. }) in self.weighted.iter().enumerate() {
             if failing >> bit & 1 == 1 {
-                let name = table.subject.split_once(' ').unwrap_or_default().1;
-                let form = if table.get("invert").is_empty() { "{}" } else { "inverted {}" };
-                names.push(fill(form, &[name]));
+                let is_inverted = !table.get("invert").is_empty();
+                names.push(if is_inverted { format!("inverted {name}") } else { name.clone() });
             }
         }
         let names = if failing == 0 { "nothing".to_owned() } else { names.join(" and ") };
-        let priority = self.priorities[failing].to_string();
-        fill("{} failing on {} (priority {})", &[&names, &self.instance.host.name, &priority])
+        let priority = self.priorities[failing];
+        format!("{names} failing on {} (priority {priority})", self.instance.host.name)
     }
 }
 
@@ -129,17 +127,16 @@ fn can_be_overtaken(all: &[VrrpCandidate]) -> bool {
 fn report_useless(all: &[VrrpCandidate], candidate: &VrrpCandidate, tracker: &VrrpTracker) {
     let priorities = Vec::from_iter(all.iter().map(|it| it.priorities[0].to_string()));
     let why = match all.iter().all(|it| it.instance.preempts) {
-        true => fill("at priorities {}", &[&priorities.join(" and ")]),
+        true => format!("at priorities {}", priorities.join(" and ")),
         false => "with `nopreempt`".to_owned(),
     };
-    let text = "{} on {} never moved anything and is not converted: weight {} has no effect {}|to \
-                use it, remove the weight or make it larger, and convert again";
-    let (table, weight) = (&tracker.table, tracker.weight.to_string());
-    candidate.instance.host.notes.warn(
-        table.at,
-        text,
-        &[&table.subject, table.node, &weight, &why],
+    let (subject, node, weight) = (&tracker.table.subject, tracker.table.node, tracker.weight);
+    let problem = format!(
+        "{subject} on {node} never moved anything and is not converted: weight {weight} has no \
+         effect {why}"
     );
+    let fix = "to use it, remove the weight or make it larger, and convert again";
+    candidate.instance.host.notes.warn(tracker.table.at, problem, fix);
 }
 
 /// Names the combination with the fewest failures in which the programs choose different owners.
@@ -163,13 +160,16 @@ fn report_difference(all: &[VrrpCandidate], fails_back: bool) {
         }
     }
     let Some((owner, here, standby, there, moves)) = simplest else { return };
-    let (instance, count) = (owner.instance, count.to_string());
+    let instance = owner.instance;
     let names = [&instance.host.name, &standby.instance.host.name];
     let (ours, theirs) = (names[usize::from(moves)], names[usize::from(!moves)]);
+    let (owner_name, group) = (names[0], instance.name());
     let (here, there) = (owner.describe(here), standby.describe(there));
-    let text = "if {} owns {}, with {} and {}, keepalived chooses {} but Latido chooses {} \
-                (combinations that differ: {})|Latido does not add up weights: it prefers a node \
-                where all checks pass. Review `track` and `failback`";
-    let arguments = [names[0], instance.name(), &here, &there, theirs, ours, &count];
-    instance.host.notes.loss(instance.block.at, text, &arguments);
+    let problem = format!(
+        "if {owner_name} owns {group}, with {here} and {there}, keepalived chooses {theirs} but \
+         Latido chooses {ours} (combinations that differ: {count})"
+    );
+    let fix = "Latido does not add up weights: it prefers a node where all checks pass. Review \
+               `track` and `failback`";
+    instance.host.notes.loss(instance.block.at, problem, fix);
 }

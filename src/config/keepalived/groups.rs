@@ -1,7 +1,7 @@
 //! The `[[group]]` tables: one for each sync group, and one for each instance outside of those.
 use super::host::KeepalivedHost;
 use super::instance::{VirtualRouter, VrrpInstance};
-use super::tables::{ANY_KEY, NodeTable, long_array, merge, string_array};
+use super::tables::{AllowedDifferences, NodeTable, long_array, merge, string_array};
 use super::{cluster, election, scripts};
 use std::net::IpAddr;
 
@@ -35,8 +35,8 @@ pub(super) fn convert(hosts: &[KeepalivedHost], routers: &[VirtualRouter]) -> Ve
         groups.extend(group(hosts, &members, name));
     }
     if groups.is_empty() {
-        let text = "no instance has anything to convert|add a `virtual_ipaddress`";
-        hosts[0].notes.error(hosts[0].root.at, text, &[]);
+        let problem = "no instance has anything to convert";
+        hosts[0].notes.error(hosts[0].root.at, problem, "add a `virtual_ipaddress`");
     }
     groups
 }
@@ -47,7 +47,8 @@ fn group(
     name: String,
 ) -> Option<ConvertedGroup> {
     let (first, notes, is_alone) = (members[0], hosts[0].notes, hosts.len() == 1);
-    let [mut resources, mut routes, mut track, mut notify] = [const { Vec::new() }; 4];
+    let (mut resources, mut routes) = (Vec::new(), Vec::new());
+    let (mut track, mut notify) = (Vec::new(), Vec::new());
     let mut group = ConvertedGroup::default();
     let mut outcome = election::map(first, is_alone, &mut track);
     for router in &members[1..] {
@@ -55,9 +56,13 @@ fn group(
         if election::map(router, is_alone, &mut track) != outcome
             || router.iter().zip(first).any(|(a, b)| sync(a).is_none() || sync(a) != sync(b))
         {
-            let text = "{} and {} differ in preferred node, preemption, weights or sync group; \
-                        Latido keeps them together and places them like the first|review group {}";
-            notes.loss(router[0].block.at, text, &[first[0].name(), router[0].name(), &name]);
+            let problem = format!(
+                "{} and {} differ in preferred node, preemption, weights or sync group; Latido \
+                 keeps them together and places them like the first",
+                first[0].name(),
+                router[0].name()
+            );
+            notes.loss(router[0].block.at, problem, format!("review group {name}"));
         }
     }
     for router in members {
@@ -80,8 +85,9 @@ fn group(
     // A route may need any of the addresses.
     resources.append(&mut routes);
     if resources.is_empty() && notify.is_empty() {
-        let text = "{} has no address, route or notify script, and is not converted|remove it";
-        notes.warn(first[0].block.at, text, &[&name]);
+        let problem =
+            format!("{name} has no address, route or notify script, and is not converted");
+        notes.warn(first[0].block.at, problem, "remove it");
         return None;
     }
     if is_alone {
@@ -92,12 +98,12 @@ fn group(
     table.text("name", &name);
     table.raw("prefer", &string_array(&outcome.prefer));
     table.text("failback", if outcome.fails_back { "" } else { "manual" });
-    for (key, entries, expected, local) in [
-        ("resources", &resources, first.len(), "interface label"),
-        ("track", &track, hosts.len(), ANY_KEY),
-        ("notify", &notify, hosts.len(), ANY_KEY),
+    for (key, entries, expected, allowed) in [
+        ("resources", &resources, first.len(), AllowedDifferences::Keys(&["interface", "label"])),
+        ("track", &track, hosts.len(), AllowedDifferences::Any),
+        ("notify", &notify, hosts.len(), AllowedDifferences::Any),
     ] {
-        let merged = merge(hosts, entries, expected, local);
+        let merged = merge(hosts, entries, expected, allowed);
         if !merged.is_empty() || key == "resources" {
             table.raw(key, &long_array(&Vec::from_iter(merged.iter().map(NodeTable::inline))));
         }

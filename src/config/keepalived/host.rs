@@ -1,7 +1,7 @@
 //! One node's files and the values in their statements.
 use super::super::files;
 use super::notes::ConversionNotes;
-use super::syntax::{self, ConfStatement};
+use super::syntax::{self, ConfStatement, KeywordSet};
 use super::{KeepalivedNode, lines};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -71,16 +71,16 @@ impl<'a> KeepalivedHost<'a> {
     }
 
     pub(super) fn invalid(&self, line: &ConfStatement) {
-        let text = "keepalived ignores the invalid `{}`, and so does the conversion|correct or \
-                    remove it";
-        self.notes.warn(line.at, text, &[&line.text]);
+        let problem =
+            format!("keepalived ignores the invalid `{}`, and so does the conversion", line.text);
+        self.notes.warn(line.at, problem, "correct or remove it");
     }
 
     /// The last valid whole number of one of the `keywords`.
     pub(super) fn number(
         &self,
         block: &ConfStatement,
-        keywords: &str,
+        keywords: impl KeywordSet,
         (least, most): (u32, u32),
     ) -> Option<u32> {
         let mut found = None;
@@ -94,7 +94,7 @@ impl<'a> KeepalivedHost<'a> {
     }
 
     /// The last valid time of up to a day, in milliseconds. Zero stands for the default.
-    pub(super) fn millis(&self, block: &ConfStatement, keywords: &str) -> Option<u32> {
+    pub(super) fn millis(&self, block: &ConfStatement, keywords: impl KeywordSet) -> Option<u32> {
         let mut found = None;
         for line in block.all(keywords) {
             match line.word(1).parse::<f64>() {
@@ -109,15 +109,15 @@ impl<'a> KeepalivedHost<'a> {
     pub(super) fn items<'s>(
         &self,
         block: &'s ConfStatement,
-        keywords: &str,
+        keywords: impl KeywordSet,
     ) -> Vec<&'s ConfStatement> {
         let mut items = Vec::new();
         for list in block.all(keywords) {
             list.mark_read();
             items.extend(&list.body);
             if items.len() > ITEMS_MAX {
-                let text = "`{}` has more than 256 entries|remove some";
-                self.notes.error(list.at, text, &[list.word(0)]);
+                let problem = format!("`{}` has more than 256 entries", list.word(0));
+                self.notes.error(list.at, problem, "remove some");
                 return Vec::new();
             }
         }

@@ -1,10 +1,10 @@
 //! VRRP instances, and their pairing across nodes.
 use super::addresses;
 use super::host::KeepalivedHost;
-use super::notes::add_once;
 use super::syntax::ConfStatement;
 use super::tables::NodeTable;
 use super::trackers::{self, VrrpTracker};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 /// The priority that weights do not change (RFC 5798, section 5.2.4).
@@ -25,7 +25,7 @@ pub(super) struct VrrpInstance<'a> {
     pub(super) preempts: bool,
     pub(super) preempt_delay_ms: u32,
     pub(super) advert_ms: u32,
-    pub(super) peers: Vec<String>,
+    pub(super) peers: BTreeSet<String>,
     pub(super) addresses: Vec<IpAddr>,
     /// One for each address.
     pub(super) resources: Vec<NodeTable<'a>>,
@@ -58,10 +58,10 @@ impl<'a> VrrpInstance<'a> {
             interface: block.value("interface").unwrap_or_default(),
             priority: priority.unwrap_or(if is_owner { ADDRESS_OWNER } else { 100 }),
             starts_as_master,
-            preempts: block.last("preempt nopreempt").is_none_or(|line| line.is("preempt")),
+            preempts: block.last(["preempt", "nopreempt"]).is_none_or(|line| line.is("preempt")),
             preempt_delay_ms: host.millis(block, "preempt_delay").unwrap_or(0),
             advert_ms: host.millis(block, "advert_int").unwrap_or(1000).max(10),
-            peers: Vec::new(),
+            peers: BTreeSet::new(),
             addresses: Vec::new(),
             resources: Vec::new(),
             routes: Vec::new(),
@@ -69,10 +69,10 @@ impl<'a> VrrpInstance<'a> {
         };
         for line in host.items(block, "unicast_peer") {
             if line.word(1).parse::<IpAddr>().is_ok() {
-                host.notes.warn(line.at, addresses::EXTRA_WORD, &[line.word(1)]);
+                addresses::report_extra_word(host, line, line.word(1));
             }
             match line.word(0).parse::<IpAddr>() {
-                Ok(peer) => _ = add_once(&mut instance.peers, &peer.to_string()),
+                Ok(peer) => _ = instance.peers.insert(peer.to_string()),
                 Err(_) => host.invalid(line),
             }
         }
@@ -80,9 +80,9 @@ impl<'a> VrrpInstance<'a> {
         addresses::read(&mut instance);
         instance.trackers = trackers::read(&instance);
         if instance.id == 0 || instance.interface.is_empty() || instance.name().is_empty() {
-            let text = "an instance needs a name, an `interface` and a `virtual_router_id` from 1 \
-                        to 255|add what is missing";
-            host.notes.error(block.at, text, &[]);
+            let problem =
+                "an instance needs a name, an `interface` and a `virtual_router_id` from 1 to 255";
+            host.notes.error(block.at, problem, "add what is missing");
         }
         instance
     }
@@ -92,24 +92,28 @@ impl<'a> VrrpInstance<'a> {
         let (block, notes) = (self.block, self.host.notes);
         let is_owner = self.priority == ADDRESS_OWNER;
         let is_strict = block.switch("strict_mode").unwrap_or(self.host.globals.has("vrrp_strict"));
-        let accepts = block.last("accept no_accept").map_or(!is_strict, |line| line.is("accept"));
+        let accepts =
+            block.last(["accept", "no_accept"]).map_or(!is_strict, |line| line.is("accept"));
         if !accepts && !is_owner {
-            let text = "with `vrrp_strict` or `no_accept`, keepalived drops packets for the \
-                        addresses of {}; Latido accepts them|add a firewall rule if you rely on it";
-            notes.loss(block.at, text, &[self.name()]);
+            let problem = format!(
+                "with `vrrp_strict` or `no_accept`, keepalived drops packets for the addresses of \
+                 {}; Latido accepts them",
+                self.name()
+            );
+            notes.loss(block.at, problem, "add a firewall rule if you rely on it");
         }
         self.starts_as_master &= is_owner || !is_strict;
         if !self.preempts && (self.starts_as_master || is_owner) {
             self.preempts = true;
-            let text = "`nopreempt` never worked with `state MASTER` or priority 255|to keep the \
-                        group where it is, set `failback = \"manual\"`";
-            notes.warn(block.at, text, &[]);
+            let problem = "`nopreempt` never worked with `state MASTER` or priority 255";
+            let fix = "to keep the group where it is, set `failback = \"manual\"`";
+            notes.warn(block.at, problem, fix);
         }
         if self.preempt_delay_ms > 0 && (self.starts_as_master || is_strict || !self.preempts) {
             self.preempt_delay_ms = 0;
-            let text = "`preempt_delay` never worked with `state MASTER`, `nopreempt` or strict \
-                        mode|to delay the failback, set `failback_delay`";
-            notes.warn(block.at, text, &[]);
+            let problem =
+                "`preempt_delay` never worked with `state MASTER`, `nopreempt` or strict mode";
+            notes.warn(block.at, problem, "to delay the failback, set `failback_delay`");
         }
     }
 
@@ -151,16 +155,18 @@ fn sync_group<'a>(host: &'a KeepalivedHost, name: &str) -> Option<&'a ConfStatem
 fn instances<'a>(host: &'a KeepalivedHost) -> Vec<VrrpInstance<'a>> {
     let (blocks, mut all) = (host.root.all("vrrp_instance"), Vec::<VrrpInstance>::new());
     if !(1..=INSTANCES_MAX).contains(&blocks.len()) {
-        let text = "found {} `vrrp_instance` blocks, but 1 to 128 are needed|check the path, and \
-                    that the node's name matches the file's `@` lines";
-        host.notes.error(host.root.at, text, &[&blocks.len().to_string()]);
+        let problem =
+            format!("found {} `vrrp_instance` blocks, but 1 to 128 are needed", blocks.len());
+        let fix = "check the path, and that the node's name matches the file's `@` lines";
+        host.notes.error(host.root.at, problem, fix);
         return all;
     }
     for block in blocks {
         if all.iter().any(|known| known.name() == block.word(1)) {
             block.mark_read();
-            let text = "keepalived ignores this second instance named {}|rename or remove it";
-            host.notes.warn(block.at, text, &[block.word(1)]);
+            let problem =
+                format!("keepalived ignores this second instance named {}", block.word(1));
+            host.notes.warn(block.at, problem, "rename or remove it");
         } else {
             all.push(VrrpInstance::read(host, block));
         }
@@ -187,9 +193,12 @@ pub(super) fn routers<'a>(hosts: &'a [KeepalivedHost]) -> Vec<VirtualRouter<'a>>
     for router in &routers {
         router.iter().for_each(|instance| compare(&router[0], instance));
         if router.len() < hosts.len() {
-            let text = "instance {} is not in every node's file, so only some nodes may own it|to \
-                        change that, add the others to `prefer`";
-            hosts[0].notes.warn(router[0].block.at, text, &[router[0].name()]);
+            let problem = format!(
+                "instance {} is not in every node's file, so only some nodes may own it",
+                router[0].name()
+            );
+            let fix = "to change that, add the others to `prefer`";
+            hosts[0].notes.warn(router[0].block.at, problem, fix);
         }
     }
     routers
@@ -203,9 +212,12 @@ fn compare(first: &VrrpInstance, other: &VrrpInstance) {
         (first.peers.is_empty() != other.peers.is_empty(), "unicast_peer"),
     ] {
         if differs {
-            let text = "the nodes disagree on `{}` of {}, so both may be MASTER now|check with `ip \
-                        address`; under Latido the group has one owner";
-            other.host.notes.warn(other.block.at, text, &[keyword, other.name()]);
+            let problem = format!(
+                "the nodes disagree on `{keyword}` of {}, so both may be MASTER now",
+                other.name()
+            );
+            let fix = "check with `ip address`; under Latido the group has one owner";
+            other.host.notes.warn(other.block.at, problem, fix);
         }
     }
 }

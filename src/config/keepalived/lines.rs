@@ -3,8 +3,9 @@ use super::super::diagnostic::At;
 use super::super::{PerlRegex, files};
 use super::KeepalivedNode;
 use super::host::NAMES_MAX;
-use super::notes::{ConversionNotes, fill};
-use super::syntax::{ConfStatement, is_one_of};
+use super::notes::ConversionNotes;
+use super::syntax::ConfStatement;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// Of `include`, and of definitions that use definitions.
@@ -17,11 +18,13 @@ const STATEMENTS_MAX: usize = 20_000;
 const STATEMENT_BYTES_MAX: usize = 2048;
 const DEFINITIONS_MAX: usize = 256;
 
+const INCLUDES: &[&str] = &["include", "includer", "includem", "includew", "includeb", "includea"];
+
 struct Preprocessor<'a> {
     node: &'a KeepalivedNode<'a>,
     id: &'a str,
     notes: &'a ConversionNotes,
-    definitions: Vec<(String, String)>,
+    definitions: BTreeMap<String, String>,
     output: ConfStatement,
     files: usize,
     bytes: usize,
@@ -39,12 +42,21 @@ fn limit(amount: usize, most: usize, what: &'static str) -> WithinLimits {
 /// A block with all statements of a node, not yet nested. Each brace is a statement.
 pub(super) fn read(node: &KeepalivedNode, notes: &ConversionNotes) -> ConfStatement {
     let id = node.id.as_deref().or(node.name.split('.').next()).unwrap_or_default();
-    let (definitions, output, at) = Default::default();
-    let mut reader = Preprocessor { node, id, notes, definitions, output, files: 0, bytes: 0, at };
+    let mut reader = Preprocessor {
+        node,
+        id,
+        notes,
+        definitions: BTreeMap::new(),
+        output: ConfStatement::default(),
+        files: 0,
+        bytes: 0,
+        at: At::default(),
+    };
     if let Err(what) = reader.file(&node.path, 0) {
-        let text = "the limit of {} is exceeded|shorten the configuration, and look for a file or \
-                    definition that refers to itself";
-        notes.error(reader.at, text, &[what]);
+        let problem = format!("the limit of {what} is exceeded");
+        let fix =
+            "shorten the configuration, and look for a file or definition that refers to itself";
+        notes.error(reader.at, problem, fix);
     }
     reader.output
 }
@@ -65,13 +77,13 @@ impl Preprocessor<'_> {
         }
         let text = String::from_utf8_lossy(content.as_deref().unwrap_or_default());
         self.spend(1, text.len())?;
-        let name = fill("{}:{}", &[&self.node.name, &path.to_string_lossy()]);
+        let name = format!("{}:{}", self.node.name, path.display());
         let file = self.notes.file(&name, &without_secrets(&text));
         if depth == 0 {
             self.output.at = At::file(file);
         }
         if let Err(why) = &content {
-            self.notes.error(At::file(file), "{}|name a readable keepalived.conf", &[why]);
+            self.notes.error(At::file(file), why, "name a readable keepalived.conf");
         }
         let dir = path.parent().unwrap_or(path);
         let (mut offset, mut pending) = (0, String::new());
@@ -109,8 +121,7 @@ impl Preprocessor<'_> {
     fn define(&mut self, line: &str) -> WithinLimits<bool> {
         let (name, rest) = identifier(line.strip_prefix('$').unwrap_or_default());
         let Some(value) = rest.trim_ascii().strip_prefix('=') else { return Ok(false) };
-        self.definitions.retain(|known| known.0 != name);
-        self.definitions.push((name.to_owned(), value.trim_ascii().to_owned()));
+        self.definitions.insert(name.to_owned(), value.trim_ascii().to_owned());
         limit(self.definitions.len(), DEFINITIONS_MAX, "256 `$` definitions").map(|()| true)
     }
 
@@ -127,9 +138,9 @@ impl Preprocessor<'_> {
             let (keyword, rest) = first_word(line);
             if self.define(line)? {
                 self.refuse("a definition within a definition");
-            } else if is_one_of(keyword, "~SEQ* ~LST*") {
+            } else if keyword.starts_with("~SEQ") || keyword.starts_with("~LST") {
                 self.refuse(&keyword[..4]);
-            } else if is_one_of(keyword, "include includer includem includew includeb includea") {
+            } else if INCLUDES.contains(&keyword) {
                 for path in self.glob(dir, rest.trim_matches('"'))? {
                     self.file(&path, depth + 1)?;
                 }
@@ -141,8 +152,8 @@ impl Preprocessor<'_> {
     }
 
     fn refuse(&self, what: &str) {
-        let text = "{} is not supported|write out what it stands for in a copy of the file";
-        self.notes.error(self.at, text, &[what]);
+        let problem = format!("{what} is not supported");
+        self.notes.error(self.at, problem, "write out what it stands for in a copy of the file");
     }
 
     fn expand(
@@ -161,8 +172,8 @@ impl Preprocessor<'_> {
                 Some(_) => rest.strip_prefix('}'),
                 None => rest.bytes().next().is_none_or(|c| b" \t\n,)".contains(&c)).then_some(rest),
             };
-            let value = match (self.definitions.iter().find(|known| known.0 == name), name) {
-                (Some(known), _) => Some(known.1.clone()),
+            let value = match (self.definitions.get(name), name) {
+                (Some(value), _) => Some(value.clone()),
                 (None, "_INSTANCE") => Some(self.id.to_owned()),
                 (None, "_PWD") => {
                     std::path::absolute(dir.join(".")).ok().map(|it| it.display().to_string())
@@ -247,9 +258,8 @@ impl Preprocessor<'_> {
             }
         }
         if paths.is_empty() {
-            let text =
-                "`include {}` matches no file|if this is a copy, copy the included files too";
-            self.notes.warn(self.at, text, &[pattern]);
+            let problem = format!("`include {pattern}` matches no file");
+            self.notes.warn(self.at, problem, "if this is a copy, copy the included files too");
         }
         Ok(paths)
     }

@@ -84,7 +84,7 @@ pub fn keepalived_addresses(node: &KeepalivedNode) -> Vec<IpAddr> {
 fn convert(nodes: &[KeepalivedNode], keys: &Path, notes: &ConversionNotes) -> Option<String> {
     let whole = At::file(notes.file("--keepalived", ""));
     if !(1..=latido_core::limits::VOTERS_MAX).contains(&nodes.len()) {
-        notes.error(whole, "a cluster has 2 to 8 nodes|give one NODE=FILE for each", &[]);
+        notes.error(whole, "a cluster has 2 to 8 nodes", "give one NODE=FILE for each");
         return None;
     }
     let mut nodes = Vec::from_iter(nodes);
@@ -92,9 +92,10 @@ fn convert(nodes: &[KeepalivedNode], keys: &Path, notes: &ConversionNotes) -> Op
     let mut hosts: Vec<KeepalivedHost> = Vec::new();
     for node in nodes {
         if let Err(fix) = values::node_name(&node.name) {
-            notes.error(whole, "`{}` is not a valid node name|{}", &[&node.name, &fix]);
+            notes.error(whole, format!("`{}` is not a valid node name", node.name), fix);
         } else if hosts.iter().any(|host| host.name.eq_ignore_ascii_case(&node.name)) {
-            notes.error(whole, "node {} appears twice|give one file for each node", &[&node.name]);
+            let problem = format!("node {} appears twice", node.name);
+            notes.error(whole, problem, "give one file for each node");
         }
         hosts.push(KeepalivedHost::read(node, notes));
     }
@@ -107,7 +108,9 @@ fn convert(nodes: &[KeepalivedNode], keys: &Path, notes: &ConversionNotes) -> Op
     }
     let groups = groups::convert(&hosts, &routers);
     let mut text = cluster::tables(&hosts, &routers, &groups, keys);
-    groups.iter().for_each(|group| text += &group.text);
+    for group in &groups {
+        text += &group.text;
+    }
     text += &virtual_server::tables(&hosts, &groups);
     text += &cluster::mail(&hosts);
     for host in &hosts {

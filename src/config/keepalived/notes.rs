@@ -1,8 +1,7 @@
 //! The errors, warnings and losses of a conversion.
-//!
-//! Texts have the form `problem|fix`, with `{}` for each argument; that is smaller than `format!`.
 use super::super::diagnostic::{At, Diagnostic, Diagnostics};
 use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// The most notes of each kind.
@@ -10,7 +9,7 @@ const NOTES_MAX: usize = 60;
 /// The same including repetitions, each of which costs a search for its line number.
 const ATTEMPTS_MAX: usize = 4000;
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum NoteKind {
     Error,
     Loss,
@@ -23,30 +22,23 @@ pub(super) struct ConversionNotes(RefCell<CollectedNotes>);
 #[derive(Default)]
 struct CollectedNotes {
     report: Diagnostics,
-    /// Each message with its line number, so that what is in all nodes' files is said once.
-    said: [Vec<String>; 3],
-    attempts: [usize; 3],
+    by_kind: BTreeMap<NoteKind, NoteTally>,
     losses: Vec<String>,
     unneeded: Vec<String>,
 }
 
-/// Replaces each `{}` by the next argument.
-pub(super) fn fill(template: &str, arguments: &[&str]) -> String {
-    let mut text = String::new();
-    for (index, part) in template.split("{}").enumerate() {
-        text += arguments.get(index.wrapping_sub(1)).unwrap_or(&"");
-        text += part;
-    }
-    text
+#[derive(Default)]
+struct NoteTally {
+    /// Line numbers and problems, so that what is in all nodes' files is reported once.
+    reported: BTreeSet<(usize, String)>,
+    attempts: usize,
 }
 
-/// Appends `item` unless the list has it; returns whether it is new.
-pub(super) fn add_once(list: &mut Vec<String>, item: &str) -> bool {
-    let is_new = list.iter().all(|known| known != item);
-    if is_new {
+/// Appends `item` unless the list has it. For lists that are shown in the order of their input.
+pub(super) fn add_once(list: &mut Vec<String>, item: &str) {
+    if list.iter().all(|known| known != item) {
         list.push(item.to_owned());
     }
-    is_new
 }
 
 /// Text that can neither end a comment nor control a terminal.
@@ -59,41 +51,39 @@ impl ConversionNotes {
         self.0.borrow_mut().report.file(Path::new(&printable(name)), text)
     }
 
-    pub(super) fn error(&self, at: At, text: &str, arguments: &[&str]) {
-        self.add(NoteKind::Error, &at, text, arguments);
+    pub(super) fn error(&self, at: At, problem: impl AsRef<str>, fix: impl AsRef<str>) {
+        self.add(NoteKind::Error, at, problem.as_ref(), fix.as_ref());
     }
 
     /// A warning about a change in who owns a group or in what clients get.
-    pub(super) fn loss(&self, at: At, text: &str, arguments: &[&str]) {
-        self.add(NoteKind::Loss, &at, text, arguments);
+    pub(super) fn loss(&self, at: At, problem: impl AsRef<str>, fix: impl AsRef<str>) {
+        self.add(NoteKind::Loss, at, problem.as_ref(), fix.as_ref());
     }
 
-    pub(super) fn warn(&self, at: At, text: &str, arguments: &[&str]) {
-        self.add(NoteKind::Warning, &at, text, arguments);
+    pub(super) fn warn(&self, at: At, problem: impl AsRef<str>, fix: impl AsRef<str>) {
+        self.add(NoteKind::Warning, at, problem.as_ref(), fix.as_ref());
     }
 
-    fn add(&self, kind: NoteKind, at: &At, mut text: &str, arguments: &[&str]) {
+    fn add(&self, kind: NoteKind, at: At, mut problem: &str, mut fix: &str) {
         let notes = &mut *self.0.borrow_mut();
-        let said = &mut notes.said[kind as usize];
-        let attempts = &mut notes.attempts[kind as usize];
-        *attempts = attempts.saturating_add(1);
-        if said.len() > NOTES_MAX || *attempts > ATTEMPTS_MAX {
+        let tally = notes.by_kind.entry(kind).or_default();
+        tally.attempts = tally.attempts.saturating_add(1);
+        if tally.reported.len() > NOTES_MAX || tally.attempts > ATTEMPTS_MAX {
             return;
-        } else if said.len() == NOTES_MAX || *attempts == ATTEMPTS_MAX {
-            text = "more messages are not shown|correct the others, and convert again";
+        } else if tally.reported.len() == NOTES_MAX || tally.attempts == ATTEMPTS_MAX {
+            problem = "more messages are not shown";
+            fix = "correct the others, and convert again";
         }
-        let (problem, fix) = text.split_once('|').unwrap_or((text, ""));
-        let rest = arguments.get(problem.split("{}").count() - 1..).unwrap_or_default();
-        let (problem, fix) = (printable(&fill(problem, arguments)), printable(&fill(fix, rest)));
-        if !add_once(said, &(notes.report.line(*at).to_string() + &problem)) {
+        let (problem, fix) = (printable(problem), printable(fix));
+        if !tally.reported.insert((notes.report.line(at), problem.clone())) {
             return;
         }
         if kind == NoteKind::Loss {
             add_once(&mut notes.losses, &problem);
         }
         match kind {
-            NoteKind::Error => notes.report.error(*at, problem, fix),
-            NoteKind::Loss | NoteKind::Warning => notes.report.warning(*at, problem, fix),
+            NoteKind::Error => notes.report.error(at, problem, fix),
+            NoteKind::Loss | NoteKind::Warning => notes.report.warning(at, problem, fix),
         }
     }
 
@@ -112,9 +102,11 @@ impl ConversionNotes {
         let mut text =
             "# Converted from keepalived.conf. Use the same file on every node.\n".to_owned();
         for keywords in notes.unneeded.chunks(4) {
-            text += &fill("# Not needed: {}\n", &[&keywords.join(", ")]);
+            text += &format!("# Not needed: {}\n", keywords.join(", "));
         }
-        notes.losses.iter().for_each(|loss| text += &fill("# Warning: {}\n", &[loss]));
+        for loss in &notes.losses {
+            text += &format!("# Warning: {loss}\n");
+        }
         text
     }
 

@@ -1,12 +1,12 @@
 //! The commands and users of scripts, and the conversion of `notify…`.
 use super::host::KeepalivedHost;
-use super::notes::fill;
-use super::syntax::{ConfStatement, is_one_of, split_words};
+use super::syntax::{ConfStatement, split_words};
 use super::tables::{NodeTable, string_array};
 use std::path::Path;
 
 /// The PATH that systemd gives keepalived.
-const PATH: &str = "/usr/local/sbin /usr/local/bin /usr/sbin /usr/bin /sbin /bin";
+const PATH: &[&str] =
+    &["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
 /// The program and arguments of a statement such as `script "…"`, and the words after them.
 pub(super) fn command(
@@ -21,49 +21,66 @@ pub(super) fn command(
         host.invalid(line);
         return None;
     };
-    if !rest.is_empty() && !line.is("notify*") {
-        let text = "keepalived runs {} without the unquoted arguments, and so will Latido|put the \
-                    whole command in quotes";
-        notes.warn(line.at, text, &[program]);
+    if !rest.is_empty() && !line.word(0).starts_with("notify") {
+        let problem =
+            format!("keepalived runs {program} without the unquoted arguments, and so will Latido");
+        notes.warn(line.at, problem, "put the whole command in quotes");
     }
     if program.starts_with('<') {
-        let text = "this command runs in /bin/sh, which knows /dev/tcp only if it is bash|use a \
-                    check such as `{ tcp = \"127.0.0.1:80\" }`";
-        notes.warn(line.at, text, &[]);
+        let problem = "this command runs in /bin/sh, which knows /dev/tcp only if it is bash";
+        notes.warn(line.at, problem, "use a check such as `{ tcp = \"127.0.0.1:80\" }`");
         return Some((vec!["/bin/sh".to_owned(), "-c".to_owned(), written.to_owned()], rest));
     }
     // keepalived's working directory is the root.
-    let (dirs, usual) = if program.contains('/') { ("/", "/") } else { (PATH, "/usr/bin") };
+    let (dirs, usual) = if program.contains('/') { (&["/"][..], "/") } else { (PATH, "/usr/bin") };
     let path = |dir: &str| Path::new(dir).join(&*program);
-    let found = dirs.split(' ').find(|dir| host.files.is_program(&path(dir)));
+    let found = dirs.iter().copied().find(|dir| host.files.is_program(&path(dir)));
     *program = path(found.unwrap_or(usual)).to_string_lossy().into_owned();
     if found.is_none() {
-        let text = "{} is missing or not executable; keepalived ignores such a script, Latido does \
-                    not|make sure that it exists on the node, or remove it";
-        notes.loss(line.at, text, &[program]);
+        let problem = format!(
+            "{program} is missing or not executable; keepalived ignores such a script, Latido does \
+             not"
+        );
+        notes.loss(line.at, problem, "make sure that it exists on the node, or remove it");
     }
     let content = found.and_then(|_| host.files.read(Path::new(program)).ok()).unwrap_or_default();
     if controls_keepalived(written) || controls_keepalived(&String::from_utf8_lossy(&content)) {
-        let text = "{} seems to stop or start keepalived, which moves nothing under Latido|let a \
-                    tracked script exit with 1 instead, and remove its weight";
-        notes.loss(line.at, text, &[program]);
+        let problem = format!(
+            "{program} seems to stop or start keepalived, which moves nothing under Latido"
+        );
+        let fix = "let a tracked script exit with 1 instead, and remove its weight";
+        notes.loss(line.at, problem, fix);
     }
-    if let Some(word) = command.iter().find(|word| is_one_of(word, "| || && ; & >* 2>* &>*")) {
-        let text = "`{}` is passed as an argument, because scripts run without a shell|move the \
-                    command into a script file";
-        notes.warn(line.at, text, &[word]);
+    if let Some(word) = command.iter().find(|word| is_shell_syntax(word)) {
+        let problem =
+            format!("`{word}` is passed as an argument, because scripts run without a shell");
+        notes.warn(line.at, problem, "move the command into a script file");
     }
     Some((command, rest))
 }
 
+/// Whether a shell would take this word for an operator or a redirection.
+fn is_shell_syntax(word: &str) -> bool {
+    matches!(word, "|" | "||" | "&&" | ";" | "&")
+        || [">", "2>", "&>"].iter().any(|redirection| word.starts_with(redirection))
+}
+
 /// Many scripts cause a failover by stopping keepalived, whatever their exit code and weight.
 fn controls_keepalived(script: &str) -> bool {
+    let names_keepalived = |word: &str| {
+        word == "keepalived.service"
+            || word.ends_with("keepalived")
+            || word.ends_with("keepalived.pid")
+    };
+    let is_action = |word: &str| {
+        matches!(word, "stop" | "start" | "restart")
+            || word.ends_with("kill")
+            || word.ends_with("killall")
+    };
     script.split('\n').any(|line| {
         let code = line.split('#').next().unwrap_or_default();
         let words = code.split(|c: char| !c.is_ascii_alphanumeric() && !"/._-".contains(c));
-        let has = |list| words.clone().any(|word| is_one_of(word, list));
-        has("*keepalived keepalived.service *keepalived.pid")
-            && has("stop start restart *kill *killall")
+        words.clone().any(names_keepalived) && words.clone().any(is_action)
     })
 }
 
@@ -81,9 +98,9 @@ fn account<'a>(host: &'a KeepalivedHost, own: &'a [String]) -> (&'a str, &'a str
 pub(super) fn set_user(host: &KeepalivedHost, block: &ConfStatement, table: &mut NodeTable) {
     let (user, group) = account(host, block.last("user").map_or(&[], |line| &line.words[1..]));
     if !group.is_empty() && group != user {
-        let text = "this check will run with the groups of user {}, not with group {}|add the user \
-                    to that group";
-        host.notes.warn(block.at, text, &[user, group]);
+        let problem =
+            format!("this check will run with the groups of user {user}, not with group {group}");
+        host.notes.warn(block.at, problem, "add the user to that group");
     }
     table.text("user", user);
 }
@@ -96,23 +113,25 @@ pub(super) fn notify<'a>(
     (source, group, priority): (&str, &str, u32),
     entries: &mut Vec<NodeTable<'a>>,
 ) {
-    for keyword in "notify_master notify_backup notify_fault notify_stop notify".split(' ') {
+    for keyword in ["notify_master", "notify_backup", "notify_fault", "notify_stop", "notify"] {
         let lines = block.all(keyword);
         let Some(line) = lines.first() else { continue };
         if let Some(second) = lines.get(1) {
-            let text = "keepalived runs only the first `{}`|Latido can run several: add this one \
-                        to `notify`";
-            host.notes.warn(second.at, text, &[keyword]);
+            let problem = format!("keepalived runs only the first `{keyword}`");
+            host.notes.warn(second.at, problem, "Latido can run several: add this one to `notify`");
         }
         let Some((command, rest)) = command(host, line) else { continue };
         let (user, user_group) = account(host, &rest);
         if !rest.is_empty() && !host.files.has_user(user) {
-            let text = "`{}` is not converted: keepalived takes `{}` for a user, finds none and \
-                        never runs the script|put the whole command in quotes, or create the user";
-            host.notes.loss(line.at, text, &[keyword, user]);
+            let problem = format!(
+                "`{keyword}` is not converted: keepalived takes `{user}` for a user, finds none \
+                 and never runs the script"
+            );
+            let fix = "put the whole command in quotes, or create the user";
+            host.notes.loss(line.at, problem, fix);
             continue;
         }
-        let mut table = NodeTable::new(host, &fill("{} of {}", &[keyword, source]), line.at);
+        let mut table = NodeTable::new(host, &format!("{keyword} of {source}"), line.at);
         table.text("on", keyword.strip_prefix("notify_").unwrap_or_default());
         table.raw("exec", &string_array(&command));
         if user != "root" || !matches!(user_group, "" | "root") {

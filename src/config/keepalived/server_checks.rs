@@ -1,13 +1,14 @@
 //! The conversion of a real server's checkers.
 use super::super::PerlRegex;
 use super::host::KeepalivedHost;
-use super::notes::fill;
 use super::scripts;
 use super::syntax::ConfStatement;
-use super::tables::{NodeTable, string_array};
+use super::tables::{NodeTable, host_and_port, string_array};
 use std::net::SocketAddr;
 
-const CHECKERS: &str = "TCP_CHECK HTTP_GET SSL_GET MISC_CHECK SMTP_CHECK DNS_CHECK PING_CHECK";
+const CHECKERS: &[&str] =
+    &["TCP_CHECK", "HTTP_GET", "SSL_GET", "MISC_CHECK", "SMTP_CHECK", "DNS_CHECK", "PING_CHECK"];
+const HTTP_CHECKERS: &[&str] = &["HTTP_GET", "SSL_GET"];
 
 /// The settings that inner blocks inherit. Times are in milliseconds.
 #[derive(Clone, Copy, Default)]
@@ -22,7 +23,8 @@ pub(super) struct CheckerSettings<'a> {
 impl<'a> CheckerSettings<'a> {
     /// These settings, overridden by those of a block.
     pub(super) fn with(self, host: &KeepalivedHost, block: &'a ConfStatement) -> Self {
-        let retry = if block.is("*_GET") { "retry nb_get_retry" } else { "retry" };
+        let retry: &[&str] =
+            if block.is(HTTP_CHECKERS) { &["retry", "nb_get_retry"] } else { &["retry"] };
         CheckerSettings {
             delay: host.millis(block, "delay_loop").or(self.delay),
             timeout: host.millis(block, "connect_timeout").or(self.timeout),
@@ -61,8 +63,8 @@ pub(super) fn convert(
         (inherited.with(host, server), address.ip().to_string(), Vec::new());
     for checker in server.all(CHECKERS) {
         let settings = inherited.with(host, checker);
-        let mut parts = checker.all("url host");
-        if parts.is_empty() && checker.is("*_GET") {
+        let mut parts = checker.all(["url", "host"]);
+        if parts.is_empty() && checker.is(HTTP_CHECKERS) {
             checker.mark_read();
             host.invalid(checker);
         } else if parts.is_empty() {
@@ -77,8 +79,7 @@ pub(super) fn convert(
                 number if number == 0 || number == u32::from(port) => "{port}".to_owned(),
                 number => number.to_string(),
             };
-            let place =
-                fill(if name.contains(':') { "[{}]:{}" } else { "{}:{}" }, &[name, &number]);
+            let place = host_and_port(name, &number);
             let settings = settings.with(host, part);
             match checker.word(0) {
                 "TCP_CHECK" => table.text("tcp", &place),
@@ -104,7 +105,11 @@ pub(super) fn convert(
             checks.push(table.inline());
         }
     }
-    fill(["false", "{}", "[{}]"][checks.len().min(2)], &[&checks.join(", ")])
+    match &checks[..] {
+        [] => "false".to_owned(),
+        [only] => only.clone(),
+        _ => format!("[{}]", checks.join(", ")),
+    }
 }
 
 fn dns(host: &KeepalivedHost, checker: &ConfStatement, place: &str, table: &mut NodeTable) {
@@ -113,9 +118,9 @@ fn dns(host: &KeepalivedHost, checker: &ConfStatement, place: &str, table: &mut 
         return table.text("name", name);
     }
     table.text("tcp", place);
-    let text = "a DNS_CHECK without `type A` and a `name` becomes a TCP connection check|Latido's \
-                `dns` check asks for an address: name a host that the server knows";
-    host.notes.loss(checker.at, text, &[]);
+    let problem = "a DNS_CHECK without `type A` and a `name` becomes a TCP connection check";
+    let fix = "Latido's `dns` check asks for an address: name a host that the server knows";
+    host.notes.loss(checker.at, problem, fix);
 }
 
 fn http(
@@ -126,10 +131,8 @@ fn http(
     table: &mut NodeTable,
 ) {
     let (scheme, path) = (if is_tls { "https" } else { "http" }, url.value("path").unwrap_or("/"));
-    table.text(
-        scheme,
-        &fill("{}://{}/{}", &[scheme, place, path.strip_prefix('/').unwrap_or(path)]),
-    );
+    let path = path.strip_prefix('/').unwrap_or(path);
+    table.text(scheme, &format!("{scheme}://{place}/{path}"));
     if is_tls {
         table.raw("verify", "false");
     }
@@ -140,19 +143,22 @@ fn http(
                 table.number("status", code, 0)
             }
             _ => {
-                let text = "`{}` is not converted: any status below 400 will pass|set one `status`";
-                host.notes.loss(line.at, text, &[&line.text]);
+                let problem =
+                    format!("`{}` is not converted: any status below 400 will pass", line.text);
+                host.notes.loss(line.at, problem, "set one `status`");
             }
         }
     }
     if let Some(line) = url.last("regex") {
         let words = super::syntax::split_words(&line.text, true);
-        match words.get(1).filter(|it| !url.has("regex_*") && PerlRegex::new(it, "").is_ok()) {
+        let has_options = || !url.all_where(|keyword| keyword.starts_with("regex_")).is_empty();
+        match words.get(1).filter(|it| !has_options() && PerlRegex::new(it, "").is_ok()) {
             Some(regex) => table.text("matches", regex),
             None => {
-                let text = "`{}` is not converted|Latido's `matches` has no look-around, \
-                            backreferences or `regex_…` options; use an `exec` check";
-                host.notes.loss(line.at, text, &[&line.text]);
+                let problem = format!("`{}` is not converted", line.text);
+                let fix = "Latido's `matches` has no look-around, backreferences or `regex_…` \
+                           options; use an `exec` check";
+                host.notes.loss(line.at, problem, fix);
             }
         }
     }

@@ -3,36 +3,90 @@ use super::super::diagnostic::At;
 use super::notes::ConversionNotes;
 use std::cell::Cell;
 
-/// For each kind of block, the keywords that open another. No kind leads back to itself, which
-/// limits the depth.
-const BLOCKS: [(&str, &str); 9] = [
-    (
-        "/",
-        "global_defs vrrp_instance vrrp_sync_group vrrp_script vrrp_track_process track_file \
-         vrrp_track_file virtual_server virtual_server_group static_ipaddress static_routes \
-         static_rules track_group garp_group linkbeat_interfaces interface_up_down_delays \
-         bfd_instance SSL",
-    ),
-    ("global_defs", "notification_email"),
-    ("vrrp_sync_group track_group garp_group", "group interfaces"),
-    (
-        "vrrp_instance vrrp_sync_group",
-        "track_script track_interface track_process track_file track_bfd",
-    ),
-    (
-        "vrrp_instance",
-        "authentication unicast_peer virtual_ipaddress virtual_ipaddress_excluded virtual_routes \
-         virtual_rules",
-    ),
-    ("virtual_server", "real_server"),
-    (
-        "real_server",
-        "TCP_CHECK HTTP_GET SSL_GET MISC_CHECK SMTP_CHECK DNS_CHECK PING_CHECK UDP_CHECK \
-         FILE_CHECK BFD_CHECK",
-    ),
-    ("HTTP_GET SSL_GET", "url"),
-    ("SMTP_CHECK", "host"),
+/// The keywords that open a block at the top level.
+const TOP_LEVEL_BLOCKS: &[&str] = &[
+    "global_defs",
+    "vrrp_instance",
+    "vrrp_sync_group",
+    "vrrp_script",
+    "vrrp_track_process",
+    "track_file",
+    "vrrp_track_file",
+    "virtual_server",
+    "virtual_server_group",
+    "static_ipaddress",
+    "static_routes",
+    "static_rules",
+    "track_group",
+    "garp_group",
+    "linkbeat_interfaces",
+    "interface_up_down_delays",
+    "bfd_instance",
+    "SSL",
 ];
+
+/// For kinds of blocks, the keywords that open another in them. No kind leads back to itself, which
+/// limits the depth.
+const INNER_BLOCKS: &[(&[&str], &[&str])] = &[
+    (&["global_defs"], &["notification_email"]),
+    (&["vrrp_sync_group", "track_group", "garp_group"], &["group", "interfaces"]),
+    (
+        &["vrrp_instance", "vrrp_sync_group"],
+        &["track_script", "track_interface", "track_process", "track_file", "track_bfd"],
+    ),
+    (
+        &["vrrp_instance"],
+        &[
+            "authentication",
+            "unicast_peer",
+            "virtual_ipaddress",
+            "virtual_ipaddress_excluded",
+            "virtual_routes",
+            "virtual_rules",
+        ],
+    ),
+    (&["virtual_server"], &["real_server"]),
+    (
+        &["real_server"],
+        &[
+            "TCP_CHECK",
+            "HTTP_GET",
+            "SSL_GET",
+            "MISC_CHECK",
+            "SMTP_CHECK",
+            "DNS_CHECK",
+            "PING_CHECK",
+            "UDP_CHECK",
+            "FILE_CHECK",
+            "BFD_CHECK",
+        ],
+    ),
+    (&["HTTP_GET", "SSL_GET"], &["url"]),
+    (&["SMTP_CHECK"], &["host"]),
+];
+
+/// A keyword, or an array or slice of alternatives. Words are compared exactly.
+pub(super) trait KeywordSet: Copy {
+    fn includes(self, word: &str) -> bool;
+}
+
+impl KeywordSet for &str {
+    fn includes(self, word: &str) -> bool {
+        self == word
+    }
+}
+
+impl KeywordSet for &[&str] {
+    fn includes(self, word: &str) -> bool {
+        self.contains(&word)
+    }
+}
+
+impl<const N: usize> KeywordSet for [&str; N] {
+    fn includes(self, word: &str) -> bool {
+        self.contains(&word)
+    }
+}
 
 /// A keyword with its words and its block, or an entry of a list.
 #[derive(Default)]
@@ -46,15 +100,6 @@ pub(super) struct ConfStatement {
     pub(super) position: usize,
     pub(super) body: Vec<ConfStatement>,
     pub(super) was_read: Cell<bool>,
-}
-
-/// Whether a space-separated list has the word. An entry may start or end with `*`.
-pub(super) fn is_one_of(word: &str, list: &str) -> bool {
-    list.as_bytes().split(|byte| *byte == b' ').any(|entry| match entry {
-        [start @ .., b'*'] => word.as_bytes().starts_with(start),
-        [b'*', end @ ..] => word.as_bytes().ends_with(end),
-        _ => word.as_bytes() == entry,
-    })
 }
 
 /// Splits text into words. Only commands know single quotes and backslashes.
@@ -103,36 +148,41 @@ impl ConfStatement {
         self.words.get(index).map_or("", String::as_str)
     }
 
-    pub(super) fn is(&self, keywords: &str) -> bool {
-        is_one_of(self.word(0), keywords)
+    pub(super) fn is(&self, keywords: impl KeywordSet) -> bool {
+        keywords.includes(self.word(0))
     }
 
     /// The statements of this block that have one of the keywords. They now count as read.
-    pub(super) fn all(&self, keywords: &str) -> Vec<&Self> {
-        let found = self.body.iter().filter(|line| line.is(keywords));
+    pub(super) fn all(&self, keywords: impl KeywordSet) -> Vec<&Self> {
+        self.all_where(|keyword| keywords.includes(keyword))
+    }
+
+    /// Like [`Self::all`], for the keywords that pass a test.
+    pub(super) fn all_where(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<&Self> {
+        let found = self.body.iter().filter(|line| is_wanted(line.word(0)));
         found.inspect(|line| line.was_read.set(true)).collect()
     }
 
-    pub(super) fn last(&self, keywords: &str) -> Option<&Self> {
+    pub(super) fn last(&self, keywords: impl KeywordSet) -> Option<&Self> {
         self.all(keywords).pop()
     }
 
-    pub(super) fn has(&self, keywords: &str) -> bool {
+    pub(super) fn has(&self, keywords: impl KeywordSet) -> bool {
         self.last(keywords).is_some()
     }
 
     /// The word after the last of these keywords.
-    pub(super) fn value(&self, keywords: &str) -> Option<&str> {
+    pub(super) fn value(&self, keywords: impl KeywordSet) -> Option<&str> {
         Some(self.last(keywords)?.word(1)).filter(|word| !word.is_empty())
     }
 
     /// A keyword that may be followed by `on` or `off`.
-    pub(super) fn switch(&self, keywords: &str) -> Option<bool> {
-        Some(!is_one_of(self.last(keywords)?.word(1), "off false no"))
+    pub(super) fn switch(&self, keywords: impl KeywordSet) -> Option<bool> {
+        Some(!matches!(self.last(keywords)?.word(1), "off" | "false" | "no"))
     }
 
     /// The first block of this kind and name.
-    pub(super) fn named(&self, keywords: &str, name: &str) -> Option<&Self> {
+    pub(super) fn named(&self, keywords: impl KeywordSet, name: &str) -> Option<&Self> {
         let found = self.body.iter().find(|block| block.word(1) == name && block.is(keywords));
         found.inspect(|block| block.was_read.set(true))
     }
@@ -151,34 +201,48 @@ pub(super) fn nest(mut root: ConfStatement, notes: &ConversionNotes) -> ConfStat
     root
 }
 
+/// Whether `line` opens a block within `parent`, or at the top level if there is none.
+fn opens_block(line: &ConfStatement, parent: Option<&ConfStatement>) -> bool {
+    match parent {
+        None => line.is(TOP_LEVEL_BLOCKS),
+        Some(parent) => {
+            INNER_BLOCKS.iter().any(|&(outer, inner)| parent.is(outer) && line.is(inner))
+        }
+    }
+}
+
 /// `rest` has the next statement at its end.
 fn body_of(
     block: Option<&ConfStatement>,
     rest: &mut Vec<ConfStatement>,
     notes: &ConversionNotes,
 ) -> Vec<ConfStatement> {
-    let (kind, mut body) = (block.map_or("/", |block| block.word(0)), Vec::new());
+    let mut body = Vec::new();
     while let Some(mut line) = rest.pop() {
         if line.is("}") && block.is_some() {
             return body;
-        } else if line.is("{ }") {
-            let text = "keepalived ignores this `{}`, so a block may end too early|check the \
-                        braces and the keywords before it";
-            notes.warn(line.at, text, &[line.word(0)]);
+        } else if line.is(["{", "}"]) {
+            let problem =
+                format!("keepalived ignores this `{}`, so a block may end too early", line.word(0));
+            notes.warn(line.at, problem, "check the braces and the keywords before it");
             continue;
         }
-        if BLOCKS.iter().any(|(outer, inner)| is_one_of(kind, outer) && line.is(inner)) {
+        if opens_block(&line, block) {
             if rest.pop_if(|next| next.is("{")).is_none() {
-                let text = "`{}` has no `{`, so keepalived takes the lines up to the next `}` as \
-                            its content|add the braces";
-                notes.warn(line.at, text, &[line.word(0)]);
+                let problem = format!(
+                    "`{}` has no `{{`, so keepalived takes the lines up to the next `}}` as its \
+                     content",
+                    line.word(0)
+                );
+                notes.warn(line.at, problem, "add the braces");
             }
             line.body = body_of(Some(&line), rest, notes);
         }
         body.push(line);
     }
     if let Some(block) = block {
-        notes.warn(block.at, "`{}` has no `}`, so it ends with the file|add the brace", &[kind]);
+        let problem = format!("`{}` has no `}}`, so it ends with the file", block.word(0));
+        notes.warn(block.at, problem, "add the brace");
     }
     body
 }

@@ -3,8 +3,7 @@ use super::super::diagnostic::At;
 use super::super::latido::per_node::toml_key;
 use super::super::{format_duration, toml_string};
 use super::host::KeepalivedHost;
-use super::notes::{add_once, fill};
-use super::syntax::is_one_of;
+use super::notes::add_once;
 use std::time::Duration;
 
 #[derive(Clone, Default)]
@@ -13,18 +12,27 @@ pub(super) struct NodeTable<'a> {
     /// Tables of different nodes with the same subject are merged. Messages show it.
     pub(super) subject: String,
     pub(super) at: At,
-    /// Keys, and values in TOML.
+    /// Keys, and values in TOML, in the order in which they are written.
     entries: Vec<(&'static str, String)>,
 }
 
 /// A TOML array of strings.
 pub(super) fn string_array(items: &[String]) -> String {
-    fill("[{}]", &[&Vec::from_iter(items.iter().map(|item| toml_string(item))).join(", ")])
+    format!("[{}]", Vec::from_iter(items.iter().map(|item| toml_string(item))).join(", "))
 }
 
 /// A TOML array of values, each on its own line if there are several.
 pub(super) fn long_array(values: &[String]) -> String {
-    fill(if values.len() < 2 { "[{}]" } else { "[\n  {},\n]" }, &[&values.join(",\n  ")])
+    match values {
+        [] => "[]".to_owned(),
+        [only] => format!("[{only}]"),
+        _ => format!("[\n  {},\n]", values.join(",\n  ")),
+    }
+}
+
+/// `host:port`, with an IPv6 address in brackets.
+pub(super) fn host_and_port(host: &str, port: &str) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 
 impl<'a> NodeTable<'a> {
@@ -73,12 +81,12 @@ impl<'a> NodeTable<'a> {
     }
 
     fn joined(&self, separator: &str) -> String {
-        let lines = self.entries.iter().map(|(key, value)| fill("{} = {}", &[key, value]));
+        let lines = self.entries.iter().map(|(key, value)| format!("{key} = {value}"));
         Vec::from_iter(lines).join(separator)
     }
 
     pub(super) fn inline(&self) -> String {
-        fill("{ {} }", &[&self.joined(", ")])
+        format!("{{ {} }}", self.joined(", "))
     }
 
     /// The only value, or else the inline table.
@@ -87,7 +95,7 @@ impl<'a> NodeTable<'a> {
     }
 
     pub(super) fn under(&self, header: &str) -> String {
-        fill("\n{}\n{}\n", &[header, &self.joined("\n")])
+        format!("\n{header}\n{}\n", self.joined("\n"))
     }
 
     fn has_keys_of(&self, other: &Self) -> bool {
@@ -96,23 +104,38 @@ impl<'a> NodeTable<'a> {
     }
 }
 
-/// For [`merge`]: any value may differ, and a table can be limited to some `nodes`.
-pub(super) const ANY_KEY: &str = "*";
+/// The differences between nodes that a merged table can express.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum AllowedDifferences {
+    /// These keys can have a value for each node.
+    Keys(&'static [&'static str]),
+    /// Every key can, and the table can be limited to some `nodes`.
+    Any,
+}
 
-/// Merges the tables of each subject, which `expected` nodes should have. The keys in `local` get
-/// per-node values; any other difference is a loss.
+impl AllowedDifferences {
+    fn includes(self, key: &str) -> bool {
+        match self {
+            Self::Keys(keys) => keys.contains(&key),
+            Self::Any => true,
+        }
+    }
+}
+
+/// Merges the tables of each subject, which `expected` nodes should have. A difference that is not
+/// `allowed` is a loss.
 pub(super) fn merge<'a>(
     hosts: &[KeepalivedHost],
     tables: &[NodeTable<'a>],
     expected: usize,
-    local: &str,
+    allowed: AllowedDifferences,
 ) -> Vec<NodeTable<'a>> {
     let (mut rest, mut result) = (Vec::from_iter(tables), Vec::new());
     while let Some(&first) = rest.first() {
         let (mut same, mut nodes) = (Vec::new(), Vec::new());
         rest.retain(|table| {
-            let belongs =
-                table.subject == first.subject && (local != ANY_KEY || table.has_keys_of(first));
+            let belongs = table.subject == first.subject
+                && (allowed != AllowedDifferences::Any || table.has_keys_of(first));
             let is_copy = |it: &&NodeTable| it.node == table.node && it.entries == table.entries;
             if belongs && !same.iter().any(is_copy) {
                 add_once(&mut nodes, table.node);
@@ -126,28 +149,33 @@ pub(super) fn merge<'a>(
         for (key, value) in &mut merged.entries {
             if same.iter().all(|table| table.get(key) == value) {
                 continue;
-            } else if !is_one_of(key, local) || hosts.len() == 1 || same.len() > nodes.len() {
+            } else if !allowed.includes(key) || hosts.len() == 1 || same.len() > nodes.len() {
                 differs = true;
                 continue;
             }
             let values = hosts.iter().map(|host| {
                 let own = same.iter().find(|table| table.node == host.name).unwrap_or(&first);
-                fill("{} = {}", &[&toml_key(&host.name), own.get(key)])
+                format!("{} = {}", toml_key(&host.name), own.get(key))
             });
-            *value = fill("{ {} }", &[&Vec::from_iter(values).join(", ")]);
+            *value = format!("{{ {} }}", Vec::from_iter(values).join(", "));
         }
         let notes = hosts[0].notes;
         if differs {
-            let text = "{} has differing definitions; all nodes get the first, from {}|make them \
-                        agree, or edit the result";
-            notes.loss(first.at, text, &[&first.subject, first.node]);
+            let problem = format!(
+                "{} has differing definitions; all nodes get the first, from {}",
+                first.subject, first.node
+            );
+            notes.loss(first.at, problem, "make them agree, or edit the result");
         }
-        if nodes.len() < expected && local == ANY_KEY {
+        if nodes.len() < expected && allowed == AllowedDifferences::Any {
             merged.raw("nodes", &string_array(&nodes));
         } else if nodes.len() < expected {
-            let text = "{} is configured only on {}; Latido uses it on all nodes|make the files \
-                        agree, or edit the result";
-            notes.loss(first.at, text, &[&first.subject, &nodes.join(", ")]);
+            let problem = format!(
+                "{} is configured only on {}; Latido uses it on all nodes",
+                first.subject,
+                nodes.join(", ")
+            );
+            notes.loss(first.at, problem, "make the files agree, or edit the result");
         }
         result.push(merged);
     }

@@ -1,7 +1,6 @@
 //! The conversion of `track_script`, `track_process`, `track_file` and `track_interface`.
 use super::host::KeepalivedHost;
 use super::instance::{ADDRESS_OWNER, VrrpInstance};
-use super::notes::fill;
 use super::scripts;
 use super::syntax::ConfStatement;
 use super::tables::{NodeTable, string_array};
@@ -14,19 +13,38 @@ enum TrackerKind {
     Interface,
 }
 
-/// The keyword of each list, and those of the blocks that its entries refer to.
-const KINDS: [(TrackerKind, &str, &str); 4] = [
-    (TrackerKind::Script, "track_script", "vrrp_script"),
-    (TrackerKind::Process, "track_process", "vrrp_track_process"),
-    (TrackerKind::File, "track_file", "track_file vrrp_track_file"),
-    (TrackerKind::Interface, "track_interface", ""),
-];
+impl TrackerKind {
+    const ALL: [Self; 4] = [Self::Script, Self::Process, Self::File, Self::Interface];
+
+    /// The keyword of the list.
+    fn list(self) -> &'static str {
+        match self {
+            Self::Script => "track_script",
+            Self::Process => "track_process",
+            Self::File => "track_file",
+            Self::Interface => "track_interface",
+        }
+    }
+
+    /// The keywords of the blocks that the list's entries refer to.
+    fn definitions(self) -> &'static [&'static str] {
+        match self {
+            Self::Script => &["vrrp_script"],
+            Self::Process => &["vrrp_track_process"],
+            Self::File => &["track_file", "vrrp_track_file"],
+            Self::Interface => &[],
+        }
+    }
+}
+
 /// Of one instance.
 const TRACKERS_MAX: usize = 32;
 /// The election is computed for every combination of their results.
 const WEIGHTED_MAX: usize = 8;
 
 pub(super) struct VrrpTracker<'a> {
+    /// The name of its definition or interface.
+    pub(super) name: String,
     /// Its entry in `track`.
     pub(super) table: NodeTable<'a>,
     /// Positive: added while that entry passes. Negative: added while it fails. Zero: required.
@@ -38,8 +56,8 @@ pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
     let (host, mut all) = (instance.host, Vec::<VrrpTracker>::new());
     let mut count = 0;
     for block in [Some(instance.block), instance.sync].into_iter().flatten() {
-        for kind in &KINDS {
-            for item in host.items(block, kind.1) {
+        for kind in TrackerKind::ALL {
+            for item in host.items(block, kind.list()) {
                 count += 1;
                 if count > TRACKERS_MAX {
                     break;
@@ -54,14 +72,14 @@ pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
         }
     }
     if count > TRACKERS_MAX || all.iter().filter(|it| it.weight != 0).count() > WEIGHTED_MAX {
-        let text = "an instance can track at most 32 things, 8 of them weighted|combine scripts";
-        host.notes.error(instance.block.at, text, &[]);
+        let problem = "an instance can track at most 32 things, 8 of them weighted";
+        host.notes.error(instance.block.at, problem, "combine scripts");
         return Vec::new();
     }
     // Latido watches only the interfaces that have an address of the group, and an owner without a
     // carrier keeps its group until it hears a successor. Notify scripts expect FAULT at once.
     let notifies = |block: &ConfStatement| {
-        ["notify", "notify_master", "notify_fault"].iter().any(|it| block.has(it))
+        ["notify", "notify_master", "notify_fault"].iter().any(|&it| block.has(it))
     };
     let needs_fault = notifies(instance.block) || instance.sync.is_some_and(notifies);
     let mut table = NodeTable::new(host, "", instance.block.at);
@@ -71,9 +89,9 @@ pub(super) fn read<'a>(instance: &VrrpInstance<'a>) -> Vec<VrrpTracker<'a>> {
         && !instance.block.has("dont_track_primary")
         && !all.iter().any(|known| is_it(&known.table))
     {
-        table.subject = fill("track_interface {}", &[instance.interface]);
+        table.subject = format!("track_interface {}", instance.interface);
         table.flag("required", true);
-        all.push(VrrpTracker { table, weight: 0 });
+        all.push(VrrpTracker { name: instance.interface.to_owned(), table, weight: 0 });
     }
     all
 }
@@ -82,20 +100,23 @@ fn tracker<'a>(
     instance: &VrrpInstance<'a>,
     block: &ConfStatement,
     item: &ConfStatement,
-    &(kind, list, definitions): &(TrackerKind, &str, &str),
+    kind: TrackerKind,
 ) -> Option<VrrpTracker<'a>> {
     let (host, name) = (instance.host, item.word(0));
-    let mut table = NodeTable::new(host, &fill("{} {}", &[list, name]), item.at);
+    let mut table = NodeTable::new(host, &format!("{} {name}", kind.list()), item.at);
     let mut setting = (i32::from(kind == TrackerKind::File), false);
     if kind == TrackerKind::Interface {
         table.text("interface", name);
     } else {
-        let found = host.root.named(definitions, name);
+        let found = host.root.named(kind.definitions(), name);
         let Some(definition) = found.filter(|it| it.position < item.position) else {
             found.inspect(|it| it.mark_read());
-            let text = "{} never worked and is not converted: it is not defined before this \
-                        line|to use it, define it above this block and convert again";
-            host.notes.warn(item.at, text, &[&table.subject]);
+            let problem = format!(
+                "{} never worked and is not converted: it is not defined before this line",
+                table.subject
+            );
+            let fix = "to use it, define it above this block and convert again";
+            host.notes.warn(item.at, problem, fix);
             return None;
         };
         let plain = |c: char| if c.is_ascii_alphanumeric() || ".-".contains(c) { c } else { '_' };
@@ -123,15 +144,18 @@ fn tracker<'a>(
         weight = -weight;
     }
     if kind == TrackerKind::File && weight != 0 {
-        let text = "{} is converted as if the file held only 0 or 1; keepalived multiplies the \
-                    number by the weight|use `weight 0`, or check the result";
-        host.notes.loss(item.at, text, &[&table.subject]);
+        let problem = format!(
+            "{} is converted as if the file held only 0 or 1; keepalived multiplies the number by \
+             the weight",
+            table.subject
+        );
+        host.notes.loss(item.at, problem, "use `weight 0`, or check the result");
         invert = weight > 0;
         weight = if weight == -254 { 0 } else { weight };
     }
     table.flag("invert", invert);
     table.flag("required", weight == 0);
-    Some(VrrpTracker { table, weight })
+    Some(VrrpTracker { name: name.to_owned(), table, weight })
 }
 
 /// Reads `N [reverse|noreverse]` from the word at `index` on.
@@ -170,7 +194,9 @@ fn effective_weight(
     let of_group = block.is("vrrp_sync_group");
     let unweighted_member = !of_group
         && kind != TrackerKind::Process
-        && instance.sync.is_some_and(|it| !it.has("sync_group_tracking_weight global_tracking"));
+        && instance
+            .sync
+            .is_some_and(|it| !it.has(["sync_group_tracking_weight", "global_tracking"]));
     if weight == 0 || !(unweighted_member || instance.priority == ADDRESS_OWNER) {
         return Some(weight);
     }
@@ -181,9 +207,11 @@ fn effective_weight(
         return Some(0);
     }
     let why = if unweighted_member { "in a member of a sync group" } else { "at priority 255" };
-    let text = "{} never moved anything and is not converted: keepalived ignores weighted tracking \
-                {}|to use it, remove its weight and convert again";
-    instance.host.notes.warn(table.at, text, &[&table.subject, why]);
+    let problem = format!(
+        "{} never moved anything and is not converted: keepalived ignores weighted tracking {why}",
+        table.subject
+    );
+    instance.host.notes.warn(table.at, problem, "to use it, remove its weight and convert again");
     None
 }
 
@@ -198,7 +226,7 @@ fn check(
     if kind == TrackerKind::Script {
         table.raw("exec", &string_array(&scripts::command(host, block.last("script")?)?.0));
         scripts::set_user(host, block, table);
-        let seconds = |keyword| host.number(block, keyword, (1, 86_400)).map(|it| it * 1000);
+        let seconds = |keyword: &str| host.number(block, keyword, (1, 86_400)).map(|it| it * 1000);
         let every = seconds("interval").unwrap_or(1000);
         table.millis("every", every, 1000);
         table.millis("timeout", seconds("timeout").unwrap_or(every), 2000);
@@ -206,8 +234,8 @@ fn check(
             ["fall", "rise"].map(|it| host.number(block, it, (1, u32::MAX)).unwrap_or(1));
     } else if kind == TrackerKind::Process {
         process(block, table)?;
-        fall += host.millis(block, "delay terminate_delay").unwrap_or(0).div_ceil(1000);
-        rise += host.millis(block, "delay fork_delay").unwrap_or(0).div_ceil(1000);
+        fall += host.millis(block, ["delay", "terminate_delay"]).unwrap_or(0).div_ceil(1000);
+        rise += host.millis(block, ["delay", "fork_delay"]).unwrap_or(0).div_ceil(1000);
     } else {
         table.text("file", block.value("file")?);
     }
@@ -220,13 +248,14 @@ fn process(block: &ConfStatement, table: &mut NodeTable) -> Option<()> {
     let words = &block.all("process").first()?.words[1..];
     table.text("process", words.first()?.rsplit('/').next()?);
     let (is_full, mode) = (block.has("full_command"), block.last("param_match"));
+    let command = regex_lite::escape(&words.join(" "));
     let pattern = match mode.map(|line| line.word(1)) {
-        Some("partial") if words.len() > 1 => "^{}",
-        Some("initial" | "partial") => "^{}( |$)",
-        None if words.len() == 1 && is_full => "^{}( |$)",
-        None if words.len() == 1 => "",
-        _ => "^{}$",
+        Some("partial") if words.len() > 1 => format!("^{command}"),
+        Some("initial" | "partial") => format!("^{command}( |$)"),
+        None if words.len() == 1 && is_full => format!("^{command}( |$)"),
+        None if words.len() == 1 => String::new(),
+        _ => format!("^{command}$"),
     };
-    table.text("matches", &fill(pattern, &[&regex_lite::escape(&words.join(" "))]));
+    table.text("matches", &pattern);
     Some(())
 }

@@ -3,10 +3,9 @@ use super::super::balance::SERVICES_MAX;
 use super::super::files::FILE_MAX;
 use super::groups::ConvertedGroup;
 use super::host::KeepalivedHost;
-use super::notes::fill;
 use super::server_checks;
 use super::syntax::ConfStatement;
-use super::tables::{NodeTable, long_array, merge};
+use super::tables::{AllowedDifferences, NodeTable, long_array, merge};
 use latido_platform::ipvs::ServiceKey;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
@@ -20,8 +19,8 @@ pub(super) fn tables(hosts: &[KeepalivedHost], groups: &[ConvertedGroup]) -> Str
                 bytes += table.inline().len();
                 services.push(table);
                 if services.len() - before > SERVICES_MAX || bytes as u64 > FILE_MAX {
-                    let problem = "more than 256 virtual services, or too many servers|remove some";
-                    host.notes.error(block.at, problem, &[]);
+                    let problem = "more than 256 virtual services, or too many servers";
+                    host.notes.error(block.at, problem, "remove some");
                     return text;
                 }
             }
@@ -34,13 +33,15 @@ pub(super) fn tables(hosts: &[KeepalivedHost], groups: &[ConvertedGroup]) -> Str
         let mut table = NodeTable::new(host, "lvs_sync_daemon", host.root.at);
         table.raw("sync", "false");
         for block in host.root.body.iter().chain([&host.globals]) {
-            let interface = block.value("lvs_sync_daemon lvs_sync_daemon_interface");
+            let interface = block.value(["lvs_sync_daemon", "lvs_sync_daemon_interface"]);
             table.text("sync", interface.unwrap_or_default());
         }
         syncs.push(table);
     }
-    merge(hosts, &services, hosts.len(), "").iter().for_each(|it| text += &it.under("[[balance]]"));
-    text + &merge(hosts, &syncs, 0, "sync")[0].under("[ipvs]")
+    for service in merge(hosts, &services, hosts.len(), AllowedDifferences::Keys(&[])) {
+        text += &service.under("[[balance]]");
+    }
+    text + &merge(hosts, &syncs, 0, AllowedDifferences::Keys(&["sync"]))[0].under("[ipvs]")
 }
 
 fn socket(address: &str, port: &str) -> Option<SocketAddr> {
@@ -63,9 +64,10 @@ fn service_keys(host: &KeepalivedHost, block: &ConfStatement) -> Vec<ServiceKey>
     if complete.is_none() || keys.is_empty() {
         block.mark_read();
         keys.clear();
-        let text = "`{}` is not converted|it needs TCP or UDP, and a valid address and port, \
-                    `fwmark` or `virtual_server_group`";
-        host.notes.loss(block.at, text, &[&block.text]);
+        let problem = format!("`{}` is not converted", block.text);
+        let fix =
+            "it needs TCP or UDP, and a valid address and port, `fwmark` or `virtual_server_group`";
+        host.notes.loss(block.at, problem, fix);
     }
     keys
 }
@@ -90,7 +92,7 @@ fn add_keys(
     let mut listen = socket(first, number).filter(|_| index > 0 || !what.contains('/'))?;
     // The end of a range is a whole address, or only its last part.
     let stem = &first[..=first.rfind(['.', ':'])?];
-    let last = socket(last, number).or(socket(&fill("{}{}", &[stem, last]), number))?;
+    let last = socket(last, number).or(socket(&format!("{stem}{last}"), number))?;
     while listen.ip() <= last.ip() && keys.len() <= SERVICES_MAX {
         keys.push(match &*protocol {
             "TCP" => ServiceKey::Tcp(listen),
@@ -111,7 +113,7 @@ fn service<'a>(
     key: ServiceKey,
     groups: &[ConvertedGroup],
 ) -> NodeTable<'a> {
-    let mut table = NodeTable::new(host, &fill("virtual_server {}", &[&key.to_string()]), block.at);
+    let mut table = NodeTable::new(host, &format!("virtual_server {key}"), block.at);
     match key {
         ServiceKey::Tcp(it) | ServiceKey::Udp(it) => table.text("listen", &it.to_string()),
         ServiceKey::Mark(mark) => table.number("fwmark", mark, 0),
@@ -123,15 +125,17 @@ fn service<'a>(
     });
     if let Some(group) = groups.first().filter(|_| !has_group) {
         table.text("group", &group.name);
-        let text = "{} has no address of an instance; it will exist only on the owner of {}|check \
-                    `group` in its [[balance]]";
-        host.notes.loss(block.at, text, &[&table.subject, &group.name]);
+        let problem = format!(
+            "{} has no address of an instance; it will exist only on the owner of {}",
+            table.subject, group.name
+        );
+        host.notes.loss(block.at, problem, "check `group` in its [[balance]]");
     }
-    let scheduler = block.value("lb_algo lvs_sched").unwrap_or("wlc");
+    let scheduler = block.value(["lb_algo", "lvs_sched"]).unwrap_or("wlc");
     table.text("scheduler", scheduler);
     // Latido always needs the fallback flag, because it keeps failed servers in the table.
-    if matches!(scheduler, "sh" | "mh") && block.has("sh-port mh-port flag-2") {
-        table.raw("scheduler_flags", &fill("[\"{}-fallback\", \"{}-port\"]", &[scheduler; 2]));
+    if matches!(scheduler, "sh" | "mh") && block.has(["sh-port", "mh-port", "flag-2"]) {
+        table.raw("scheduler_flags", &format!("[\"{scheduler}-fallback\", \"{scheduler}-port\"]"));
     }
     let netmask = block.value("persistence_granularity");
     if block.has("persistence_timeout") || netmask.is_some() {
@@ -153,8 +157,8 @@ fn method(
 ) -> &'static str {
     let Some(line) = line else { return usual };
     if !matches!(line.word(3), "" | "ipip") {
-        let text = "`{}` becomes an IP-in-IP tunnel|configure the real servers for that";
-        host.notes.loss(line.at, text, &[&line.text]);
+        let problem = format!("`{}` becomes an IP-in-IP tunnel", line.text);
+        host.notes.loss(line.at, problem, "configure the real servers for that");
     }
     match line.word(1) {
         "NAT" => "nat",
@@ -169,13 +173,13 @@ fn method(
 
 /// Sets the keys that depend on the real servers and the sorry server.
 fn servers(host: &KeepalivedHost, block: &ConfStatement, key: ServiceKey, table: &mut NodeTable) {
-    let usual = method(host, block.last("lb_kind lvs_method"), "nat");
+    let usual = method(host, block.last(["lb_kind", "lvs_method"]), "nat");
     table.text("method", usual);
     let (mut servers, mut checks, mut inhibited) = (Vec::<NodeTable>::new(), Vec::new(), 0);
     let weight = host.number(block, "weight", (0, u32::MAX)).unwrap_or(1);
     let inhibits = block.switch("inhibit_on_failure").unwrap_or(false);
     let defaults = server_checks::CheckerSettings::default().with(host, block);
-    for line in block.all("real_server sorry_server") {
+    for line in block.all(["real_server", "sorry_server"]) {
         let is_sorry = line.is("sorry_server");
         let written = socket(line.word(1), line.word(2));
         let is_repeated = servers.iter().any(|known| known.subject == line.text);
@@ -202,7 +206,7 @@ fn servers(host: &KeepalivedHost, block: &ConfStatement, key: ServiceKey, table:
             table.raw("fallback", &server.shortest());
             continue;
         }
-        let number = |keyword| host.number(line, keyword, (0, u32::MAX));
+        let number = |keyword: &str| host.number(line, keyword, (0, u32::MAX));
         server.number("weight", number("weight").unwrap_or(weight), 1);
         server.number("max_connections", number("uthreshold").unwrap_or(0), 0);
         server.number("resume_connections", number("lthreshold").unwrap_or(0), 0);
@@ -211,8 +215,9 @@ fn servers(host: &KeepalivedHost, block: &ConfStatement, key: ServiceKey, table:
         servers.push(server);
     }
     if inhibited > 0 && inhibited < servers.len() {
-        let text = "`inhibit_on_failure` will apply to all servers of {}|review `quiescent`";
-        host.notes.warn(block.at, text, &[&table.subject]);
+        let problem =
+            format!("`inhibit_on_failure` will apply to all servers of {}", table.subject);
+        host.notes.warn(block.at, problem, "review `quiescent`");
     }
     table.flag("quiescent", inhibited > 0);
     match checks.first().filter(|first| checks.iter().all(|check| check == *first)) {

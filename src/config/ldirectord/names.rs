@@ -11,14 +11,41 @@ use std::time::{Duration, Instant};
 /// For all names together. During a reload, the daemon answers no other command.
 const LOOKUP_TIME: Duration = Duration::from_secs(3);
 const LOOKUP_STACK: usize = 256 << 10;
-/// The values of `service` and their ports, in the format of services(5).
-const SERVICES: &str = "ftp 21\nsmtp 25 mail\ndns 53 domain\nhttp 80 www\npop 110 pop3 pop-3\n\
-    nntp 119\nimap 143 imap2\nldap 389\nhttps 443\nsubmission 587\nldaps 636\nimaps 993\n\
-    pops 995 pop3s\noracle 1521\nradius 1812\nhttp_proxy 3128 squid\nmysql 3306\nsip 5060\n\
-    pgsql 5432 postgresql postgres";
+/// Ports and their names. The first name is the value of `service`.
+const SERVICES: &[(u16, &[&str])] = &[
+    (21, &["ftp"]),
+    (25, &["smtp", "mail"]),
+    (53, &["dns", "domain"]),
+    (80, &["http", "www"]),
+    (110, &["pop", "pop3", "pop-3"]),
+    (119, &["nntp"]),
+    (143, &["imap", "imap2"]),
+    (389, &["ldap"]),
+    (443, &["https"]),
+    (587, &["submission"]),
+    (636, &["ldaps"]),
+    (993, &["imaps"]),
+    (995, &["pops", "pop3s"]),
+    (1521, &["oracle"]),
+    (1812, &["radius"]),
+    (3128, &["http_proxy", "squid"]),
+    (3306, &["mysql"]),
+    (5060, &["sip"]),
+    (5432, &["pgsql", "postgresql", "postgres"]),
+];
 /// More ports for machines without /etc/services.
-const OTHER_PORTS: &str = "ftp-data 20\nssh 22\ntelnet 23\ntftp 69\nntp 123\nsmtps 465 ssmtp \
-    submissions\nsyslog 514\nradius-acct 1813\nredis 6379\nhttp-alt 8080 webcache";
+const OTHER_PORTS: &[(u16, &[&str])] = &[
+    (20, &["ftp-data"]),
+    (22, &["ssh"]),
+    (23, &["telnet"]),
+    (69, &["tftp"]),
+    (123, &["ntp"]),
+    (465, &["smtps", "ssmtp", "submissions"]),
+    (514, &["syslog"]),
+    (1813, &["radius-acct"]),
+    (6379, &["redis"]),
+    (8080, &["http-alt", "webcache"]),
+];
 
 /// Returns the addresses of a host name within the given time, or none.
 pub type HostLookup = fn(&str, Duration) -> Vec<IpAddr>;
@@ -38,8 +65,7 @@ pub fn system_lookup(name: &str, limit: Duration) -> Vec<IpAddr> {
 
 /// The value of `service` that a virtual port implies.
 pub(super) fn service_of(port: u16) -> Option<&'static str> {
-    let mut names = SERVICES.lines().filter_map(|line| line.split(' ').next());
-    names.find(|name| port_of(name) == Some(port))
+    SERVICES.iter().find(|(known, _)| *known == port).map(|(_, names)| names[0])
 }
 
 /// The default port for a value of `service`.
@@ -47,8 +73,14 @@ pub(super) fn port_of(service: &str) -> Option<u16> {
     port_in(SERVICES, service)
 }
 
-fn port_in(table: &str, name: &str) -> Option<u16> {
-    table.lines().find_map(|line| {
+fn port_in(table: &[(u16, &[&str])], name: &str) -> Option<u16> {
+    let has_name = |names: &[&str]| names.iter().any(|known| known.eq_ignore_ascii_case(name));
+    table.iter().find(|(_, names)| has_name(names)).map(|(port, _)| *port)
+}
+
+/// Looks a name up in text that has the format of services(5).
+fn port_in_services_file(text: &str, name: &str) -> Option<u16> {
+    text.lines().find_map(|line| {
         let mut words = line.split('#').next()?.split_whitespace();
         words.clone().find(|word| word.eq_ignore_ascii_case(name))?;
         words.nth(1)?.split('/').next()?.parse().ok()
@@ -72,7 +104,7 @@ pub(super) fn split_port<'a>(
     let port = name.parse().ok().or_else(|| port_of(name)).or_else(|| port_in(OTHER_PORTS, name));
     let port = port.or_else(|| {
         let content = files::read_up_to(Path::new("/etc/services"), 1 << 20).ok()?;
-        port_in(&String::from_utf8_lossy(&content.bytes), name)
+        port_in_services_file(&String::from_utf8_lossy(&content.bytes), name)
     });
     if port.is_none() {
         report.error(at, format!("unknown port `{name}`"), "write a number up to 65535");
