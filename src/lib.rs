@@ -9,6 +9,15 @@
 //!
 //! The other modules are the inside of the `latido` program. Their released names keep compiling,
 //! but they are hidden here. ARCHITECTURE.md in the repository is the map of all crates.
+//!
+//! # Stability
+//!
+//! A program written for 0.2.0 or a later release keeps compiling. Every public name keeps its path
+//! and its type. A struct that a program can build gains no field and an enum gains no variant,
+//! unless it is `#[non_exhaustive]`. New things come as new methods and new types. The values of
+//! constants may change.
+//!
+//! The promise covers only this crate. The `latido-*` crates behind it have no stable interface.
 #![cfg_attr(not(feature = "std"), no_std)]
 
 #[cfg(feature = "std")]

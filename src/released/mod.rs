@@ -3,7 +3,11 @@
 //! This is the one place for old names. A renamed struct is a deprecated alias. A renamed enum,
 //! tuple struct or function is a plain re-export, because an alias would not let a program import
 //! a variant or call a constructor. New items are not added here: they are in their crates.
-//! `tests/released` holds every name and its type.
+//!
+//! A released type keeps its shape: a struct gains no field and an enum no variant. Put new things
+//! into a new method or a new `#[non_exhaustive]` type. Where a type of the program must grow, and
+//! only then, this module keeps a copy of its released shape under the released name.
+//! `tests/released` pins every name, type and shape.
 #![allow(deprecated, reason = "what was deprecated is re-exported, too")]
 
 /// `Old = path::New;` makes a deprecated alias.

@@ -16,7 +16,7 @@ constant!(cli::FAILED: u8);
 constant!(cli::NOT_RUNNING: u8);
 constant!(cli::UNKNOWN: u8);
 constant!(cli::USAGE: u8);
-signature!(cli::definition: fn() -> _);
+signature!(cli::definition: fn() -> clap::Command);
 signature!(cli::main: fn() -> ExitCode);
 
 fields!(cli::RunArgs {
@@ -40,11 +40,13 @@ fields!(cli::check::Args {
     incron: Vec<PathBuf>,
     lsyncd: Vec<PathBuf>,
     mon: Option<PathBuf>,
+    ldirectord: Option<PathBuf>,
     prefer_scripts: bool,
     node: Option<String>,
     now: bool,
     json: bool,
 });
+default!(cli::check::Args);
 
 fields!(cli::check::Outcome {
     checked: Vec<(config::Source, config::Loaded)>,
@@ -59,10 +61,11 @@ signature!(cli::check::Outcome::json: fn(&cli::check::Outcome) -> serde_json::Va
 signature!(cli::check::Outcome::text: fn(&cli::check::Outcome, bool) -> String);
 
 variants!(cli::check::Tried { Not(&'static str), Works, Missing(String), Elsewhere });
+default!(cli::check::Tried);
 
 signature!(cli::demo::run: fn(&cli::demo::Args) -> ExitCode);
 
-fields!(cli::demo::Args {});
+open_fields!(cli::demo::Args {});
 
 signature!(cli::keygen::generate: fn(&Path, bool) -> Result<(), String>);
 signature!(cli::keygen::run: fn(cli::keygen::Args) -> ExitCode);
@@ -79,8 +82,17 @@ fields!(cli::migrate::Args {
     place: Option<PathBuf>,
     keys: Option<PathBuf>,
     force: bool,
+    keepalived: Vec<String>,
     incron: Vec<PathBuf>,
     lsyncd: Vec<PathBuf>,
     mon: Option<PathBuf>,
+    ldirectord: Option<PathBuf>,
     group: Option<String>,
 });
+
+alias!(cli::DaemonArgs = cli::Where);
+alias!(cli::check::CheckArgs = cli::check::Args);
+alias!(cli::check::ConfigCheck = cli::check::Outcome);
+alias!(cli::demo::DemoArgs = cli::demo::Args);
+alias!(cli::keygen::KeygenArgs = cli::keygen::Args);
+alias!(cli::migrate::MigrateArgs = cli::migrate::Args);

@@ -1,11 +1,14 @@
 //! The released names of `latido::config`.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::fs::File;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use latido::{config, core};
+
+use crate::unnamed;
 
 use latido::config as _;
 use latido::config::lease as _;
@@ -61,6 +64,7 @@ fields!(config::Address {
 signature!(config::Address::new: fn(IpAddr) -> config::Address);
 
 fields!(config::Announcing { every: Duration, check: bool, neighbours: Vec<Ipv4Addr> });
+default!(config::Announcing);
 
 fields!(config::Bus {
     direction: config::Direction,
@@ -76,8 +80,10 @@ fields!(config::Check {
     timeout: Duration,
     rise: u32,
     fall: u32,
+    options: unnamed::CheckOptions,
 });
 signature!(config::Check::new: fn(config::Question) -> config::Check);
+signature!(config::Check::for_host: fn(&config::Check, &str, Option<u16>) -> config::Check);
 
 fields!(config::Config {
     source: config::Source,
@@ -100,12 +106,14 @@ fields!(config::Config {
     desk: config::Desk,
     syncs: Vec<config::FileSync>,
     uplinks: Vec<config::Uplink>,
+    balance: unnamed::BalanceConfig,
     monitor: config::monitor::Plan,
     keys: config::Keys,
     links: Vec<config::Link>,
     groups: Vec<config::Group>,
     log: config::Log,
     realtime: Option<u8>,
+    shared_digest: Option<u32>,
 });
 signature!(config::Config::cluster_tag: fn(&config::Config) -> u32);
 signature!(config::Config::voters: fn(&'a config::Config) -> impl Iterator<Item = &'a str>);
@@ -132,13 +140,21 @@ signature!(config::Config::outline: fn(&config::Config) -> core::Outline);
 signature!(config::Config::reset_takes: fn(&config::Config) -> Option<Duration>);
 signature!(config::Config::addresses:
     fn(&'a config::Config) -> impl Iterator<Item = &'a config::Address>);
+signature!(config::Config::find_node: fn(&config::Config, Option<&str>) -> Result<usize, String>);
+signature!(config::Config::notify_programs:
+    fn(&config::Config, &'a config::Group, usize) -> Vec<&'a unnamed::NotifyProgram>);
+signature!(config::Config::outline_text: fn(&config::Config) -> String);
+signature!(config::Config::tracked_checks:
+    fn(&config::Config, usize) -> Vec<unnamed::TrackedCheck>);
 
 fields!(config::Copied { syncs: Vec<config::FileSync>, diagnostics: Vec<config::Diagnostic> });
 signature!(config::Copied::tables: fn(&config::Copied, Option<&str>) -> String);
+default!(config::Copied);
 
 variants!(config::Copier { Incron, Lsyncd });
 
 variants!(config::Cost { Nodes, Rule, Times, References, Group, Nothing });
+signature!(config::Cost::word: fn(config::Cost) -> &'static str);
 
 fields!(config::Ddns {
     provider: config::DdnsProvider,
@@ -157,6 +173,8 @@ variants!(config::DdnsFamily { V4, V6, Both });
 
 variants!(config::DdnsProvider { NoIp, DynDns, DeSec, DynDns2, DuckDns, Cloudflare, NameServer });
 signature!(config::DdnsProvider::word: fn(config::DdnsProvider) -> &'static str);
+signature!(config::DdnsProvider::own_parameters:
+    fn(config::DdnsProvider) -> &'static [&'static str]);
 
 fields!(config::Deaf { difference: config::Disagreement, alone: bool, word: String });
 
@@ -167,6 +185,7 @@ fields!(config::Desk {
     ddns: Vec<config::Ddns>,
 });
 signature!(config::Desk::is_wanted: fn(&config::Desk) -> bool);
+default!(config::Desk);
 
 fields!(config::Device {
     nodes: Vec<usize>,
@@ -183,6 +202,7 @@ signature!(config::Device::counts: fn(&config::Device) -> bool);
 signature!(config::Device::proves_by_reset: fn(&config::Device) -> bool);
 signature!(config::Device::is_taken_on_trust: fn(&config::Device) -> bool);
 signature!(config::Device::longest: fn(&config::Device) -> Duration);
+signature!(config::Device::why_no_proof: fn(&config::Device) -> Option<unnamed::Message>);
 
 variants!(config::DeviceKind {
     Command(Vec<String>),
@@ -211,6 +231,7 @@ signature!(config::Diagnostic::is_about_permissions: fn(&config::Diagnostic) -> 
 signature!(config::Diagnostic::json: fn(&config::Diagnostic) -> serde_json::Value);
 
 variants!(config::Direction { Auto, Rts });
+default!(config::Direction);
 
 fields!(config::Disagreement { what: String, cure: String });
 
@@ -223,6 +244,7 @@ fields!(config::Fencing {
     delay: Duration,
     own: Option<config::SelfFence>,
 });
+default!(config::Fencing);
 
 fields!(config::FileSync {
     group: String,
@@ -233,9 +255,17 @@ fields!(config::FileSync {
     kept_for: Duration,
     kept_mib: u32,
     hosts: Vec<String>,
+    when_unsure: unnamed::WhenUnsure,
+    bwlimit: Option<u32>,
 });
+signature!(config::FileSync::of: fn(PathBuf) -> config::FileSync);
+signature!(config::FileSync::condition: fn(&str) -> String);
+signature!(config::FileSync::copies_note: fn(&str) -> String);
+signature!(config::FileSync::copied_from: fn(&Path, &str) -> Option<String>);
+signature!(config::FileSync::copies: fn(&Path, &str) -> PathBuf);
 
 variants!(config::Flow { None, RtsCts });
+default!(config::Flow);
 
 fields!(config::Group {
     name: String,
@@ -243,10 +273,13 @@ fields!(config::Group {
     failback: config::Failback,
     resources: Vec<config::Resource>,
     needs: Vec<String>,
+    tracks: Vec<unnamed::Track>,
+    notify: Vec<unnamed::NotifyProgram>,
     objective: Option<f64>,
 });
 signature!(config::Group::has_address: fn(&config::Group) -> bool);
 signature!(config::Group::kill_times: fn(&config::Group) -> (Duration, Duration));
+signature!(config::Group::conditions: fn(&config::Group) -> Vec<String>);
 
 fields!(config::Health {
     temperature: Option<u32>,
@@ -258,10 +291,11 @@ fields!(config::Health {
     lasts: Duration,
     recovers: Duration,
 });
+default!(config::Health);
 
 fields!(config::Hooks { program: Vec<String>, timeout: Duration, events: Vec<String> });
 
-fields!(config::KeyFile {});
+open_fields!(config::KeyFile {});
 signature!(config::KeyFile::of: fn(&config::Source) -> Result<config::KeyFile, String>);
 signature!(config::KeyFile::path: fn(&config::KeyFile) -> &Path);
 signature!(config::KeyFile::active: fn(&config::KeyFile) -> u8);
@@ -274,8 +308,12 @@ signature!(config::KeyFile::add: fn(&mut config::KeyFile, &str) -> Result<u8, St
 signature!(config::KeyFile::choose: fn(&mut config::KeyFile, u8) -> Result<(), String>);
 signature!(config::KeyFile::retire: fn(&mut config::KeyFile, u8) -> Result<(), String>);
 signature!(config::KeyFile::store: fn(&mut config::KeyFile) -> Result<(), String>);
+signature!(config::KeyFile::of_node:
+    fn(&config::Source, Option<&str>) -> Result<config::KeyFile, String>);
 
 fields!(config::Keys { authenticated: bool, active: u8, keys: Vec<(u8, [u8; 32])> });
+signature!(config::Keys::derived:
+    fn(&config::Keys, fn(&[u8; 32]) -> [u8; 32]) -> Vec<(u8, [u8; 32])>);
 
 variants!(config::Kind {
     Address(config::Address),
@@ -287,14 +325,22 @@ variants!(config::Kind {
     Drbd(String),
     Route(config::Route),
     Source(IpAddr),
+    Ipvs(unnamed::IpvsPart),
 });
 
 fields!(config::Line { flow: config::Flow, modem: config::Modem, bus: Option<config::Bus> });
+default!(config::Line);
 
-fields!(config::Link { name: String, medium: config::Medium, direct: bool });
+fields!(config::Link {
+    name: String,
+    medium: config::Medium,
+    direct: bool,
+    witness: Option<String>,
+});
 signature!(config::Link::new: fn(&'a str, config::Medium) -> config::Link);
 
 fields!(config::Loaded { config: Option<config::Config>, diagnostics: Vec<config::Diagnostic> });
+signature!(config::Loaded::for_reload: fn(config::Loaded, &config::Config) -> config::Loaded);
 
 fields!(config::Log {
     file: Option<PathBuf>,
@@ -303,10 +349,11 @@ fields!(config::Log {
     debug: u8,
     heartbeat: bool,
 });
+default!(config::Log);
 
 fields!(config::Login { user: String, password_file: PathBuf, password: String });
 
-fields!(config::Mac {});
+open_fields!(config::Mac {});
 signature!(config::Mac::octets: fn(config::Mac) -> [u8; 6]);
 
 fields!(config::Mail {
@@ -330,10 +377,13 @@ signature!(config::Medium::every: fn(&config::Medium, Duration) -> u8);
 signature!(config::Medium::interface: fn(&config::Medium) -> Option<&str>);
 
 variants!(config::Method { Off, Reset });
+default!(config::Method);
 
 fields!(config::Metrics { listen: Vec<SocketAddr> });
+default!(config::Metrics);
 
 variants!(config::Modem { Device, Off, File(PathBuf) });
+default!(config::Modem);
 
 fields!(config::Monitoring {
     every: Option<Duration>,
@@ -341,9 +391,11 @@ fields!(config::Monitoring {
     restarts: u32,
     window: Duration,
     failure_timeout: Duration,
+    on_failure: unnamed::OnFailure,
     stray: config::Stray,
     kill_timeout: Option<Duration>,
 });
+default!(config::Monitoring);
 
 fields!(config::Mount {
     directory: PathBuf,
@@ -352,6 +404,7 @@ fields!(config::Mount {
     options: String,
     fsck: bool,
 });
+default!(config::Mount);
 
 fields!(config::Mqtt {
     broker: String,
@@ -380,9 +433,11 @@ fields!(config::Ocf {
     promotable: bool,
 });
 signature!(config::Ocf::title: fn(&config::Ocf) -> String);
+default!(config::Ocf);
 
 fields!(config::Options { 0: Vec<(String, String)> });
 signature!(config::Options: fn(Vec<(String, String)>) -> config::Options);
+default!(config::Options);
 
 fields!(config::Pace { stations: u8, byte: u64, frame: u64, slot: u64 });
 signature!(config::Pace::turn: fn(&config::Pace) -> Duration);
@@ -397,6 +452,7 @@ fields!(config::Page {
     nodes: Vec<String>,
 });
 constant!(config::Page::USERS: &'static str);
+signature!(config::Page::usual_listen: fn() -> Vec<SocketAddr>);
 
 fields!(config::Panel {
     owner: Option<String>,
@@ -406,6 +462,7 @@ fields!(config::Panel {
 });
 signature!(config::Panel::is_empty: fn(&config::Panel) -> bool);
 signature!(config::Panel::pins: fn(&config::Panel) -> [(&'static str, &Option<String>); 4]);
+default!(config::Panel);
 
 variants!(config::Parameters { Options(config::Options), Line(String), File(PathBuf) });
 
@@ -422,6 +479,9 @@ variants!(config::Question {
     Icmp { host: String },
     Dns { host: String, port: u16, name: String, answer: Option<String> },
     Exec { command: Vec<String>, user: Option<String> },
+    Process(String),
+    Interface(String),
+    File(String),
 });
 signature!(config::Question::text: fn(&config::Question) -> String);
 
@@ -432,6 +492,7 @@ fields!(config::References {
     settle: Option<Duration>,
 });
 signature!(config::References::name: fn(&config::References, usize) -> String);
+default!(config::References);
 
 fields!(config::Relay {
     pin: String,
@@ -454,6 +515,8 @@ signature!(config::Resource::address: fn(&config::Resource) -> Option<&config::A
 signature!(config::Resource::is_address: fn(&config::Resource) -> bool);
 signature!(config::Resource::ends_by_kill: fn(&config::Resource) -> bool);
 signature!(config::Resource::kill_timeout: fn(&config::Resource) -> Option<Duration>);
+signature!(config::Resource::is_ipvs: fn(&config::Resource) -> bool);
+signature!(config::Resource::outlasts_daemon: fn(&config::Resource) -> bool);
 
 fields!(config::Route {
     to: Option<(IpAddr, u8)>,
@@ -462,6 +525,7 @@ fields!(config::Route {
     metric: Option<u32>,
     src: Option<IpAddr>,
     table: Option<u32>,
+    drops: Option<unnamed::DropRoute>,
 });
 signature!(config::Route::text: fn(&config::Route) -> String);
 
@@ -475,6 +539,7 @@ fields!(config::Run {
     env: Vec<(String, String)>,
     limits: Vec<(String, u64)>,
 });
+default!(config::Run);
 
 variants!(config::Security { StartTls, Tls, None });
 
@@ -511,6 +576,7 @@ fields!(config::Uplink {
     name: String,
     interface: String,
     gateway: Option<Ipv4Addr>,
+    gateway6: Option<Ipv6Addr>,
     address: Option<(Ipv4Addr, u8)>,
     group: Option<String>,
     nodes: Vec<String>,
@@ -528,7 +594,13 @@ fields!(config::Uplink {
 });
 signature!(config::Uplink::new: fn(&'a str, &'a str) -> config::Uplink);
 
-fields!(config::Ward { cluster: String, file: PathBuf, keys: config::Keys });
+fields!(config::Ward {
+    cluster: String,
+    file: PathBuf,
+    keys: config::Keys,
+    labels: unnamed::ClusterLabels,
+});
+signature!(config::Ward::shares_a_key: fn(&config::Ward, &config::Ward) -> bool);
 
 fields!(config::Watchdog {
     device: PathBuf,
@@ -537,6 +609,7 @@ fields!(config::Watchdog {
     gpio: Option<String>,
     enable: Option<String>,
 });
+default!(config::Watchdog);
 
 variants!(config::Way {
     Mail(config::Mail),
@@ -553,6 +626,9 @@ fields!(config::Webhook {
     secret: Option<config::Enclosed>,
     ca: Option<config::Enclosed>,
 });
+signature!(config::Webhook::has_header: fn(&config::Webhook, &str) -> bool);
+signature!(config::Webhook::token_header: fn(&config::Webhook) -> Option<&'static str>);
+signature!(config::Webhook::ignores: fn(&config::Webhook, &str) -> bool);
 
 fields!(config::Wire { drive: String, watch: String });
 
@@ -560,6 +636,11 @@ fields!(config::WitnessConfig {
     name: String,
     clusters: Vec<config::Ward>,
     links: Vec<config::Link>,
+    listen: Vec<SocketAddr>,
+    cluster_dir: Option<PathBuf>,
+    refused: Vec<unnamed::RefusedCluster>,
+    metrics: Vec<SocketAddr>,
+    etcd: Option<unnamed::EtcdConfig>,
 });
 signature!(config::WitnessConfig::load: fn(
     Option<&Path>,
@@ -567,6 +648,11 @@ signature!(config::WitnessConfig::load: fn(
     &[(String, PathBuf)],
     &[config::Medium],
 ) -> (Result<config::WitnessConfig, String>, Vec<config::Diagnostic>));
+default!(config::WitnessConfig);
+signature!(config::WitnessConfig::diagnose:
+    fn(&Path) -> (Option<config::WitnessConfig>, Vec<config::Diagnostic>));
+signature!(config::WitnessConfig::cluster_summary: fn(&config::WitnessConfig) -> String);
+signature!(config::WitnessConfig::link_summary: fn(&config::WitnessConfig) -> String);
 
 constant!(config::lease::KERNEL_LIFETIME: Duration);
 signature!(config::lease::whole_ms: fn(Duration) -> Duration);
@@ -642,6 +728,7 @@ fields!(config::monitor::Auth {
 signature!(config::monitor::Auth::of:
     fn(&config::monitor::Plan) -> (Option<config::monitor::Auth>, Vec<config::Diagnostic>));
 signature!(config::monitor::Auth::allows: fn(&config::monitor::Auth, Option<&str>, &str) -> bool);
+default!(config::monitor::Auth);
 
 fields!(config::monitor::Builtin {
     monitor: config::monitor::Monitor,
@@ -661,6 +748,7 @@ fields!(config::monitor::Dns {
     every_master: bool,
     queries: Vec<(String, u16, Option<String>)>,
 });
+default!(config::monitor::Dns);
 
 fields!(config::monitor::Moment {
     year: i32,
@@ -672,6 +760,7 @@ fields!(config::monitor::Moment {
     minute: i32,
     second: i32,
 });
+default!(config::monitor::Moment);
 
 variants!(config::monitor::Monitor {
     Ping { any: bool, slowest: Option<Duration> },
@@ -706,6 +795,7 @@ signature!(config::monitor::Period::exits:
     fn(&config::monitor::Period) -> Option<RangeInclusive<i32>>);
 signature!(config::monitor::Period::alerts:
     fn(&'a config::monitor::Period, &'a str, i32) -> impl Iterator<Item = &'a str>);
+default!(config::monitor::Period);
 
 fields!(config::monitor::Plan {
     settings: config::monitor::Settings,
@@ -731,6 +821,9 @@ signature!(config::monitor::Plan::services: fn(
 signature!(config::monitor::Plan::on:
     fn(&'a config::monitor::Plan, &'a config::monitor::Service) -> config::monitor::On<'a>);
 signature!(config::monitor::Plan::path: fn(&config::monitor::Plan, &str) -> PathBuf);
+default!(config::monitor::Plan);
+signature!(config::monitor::Plan::monitor_program:
+    fn(&config::monitor::Plan, &str) -> Result<(PathBuf, Vec<String>, bool), String>);
 
 variants!(config::monitor::Sameness { Summary, Detail, Outage, Strict });
 
@@ -746,8 +839,9 @@ signature!(config::monitor::Service::dependency:
     fn(&config::monitor::Service, config::monitor::Dependency) -> Option<&str>);
 signature!(config::monitor::Service::alerts:
     fn(&'a config::monitor::Service) -> impl Iterator<Item = &'a str>);
+default!(config::monitor::Service);
 
-fields!(config::monitor::Settings {});
+open_fields!(config::monitor::Settings {});
 signature!(config::monitor::Settings::text:
     fn(&'a config::monitor::Settings, &str) -> Option<&'a str>);
 signature!(config::monitor::Settings::all:
@@ -755,9 +849,70 @@ signature!(config::monitor::Settings::all:
 signature!(config::monitor::Settings::seconds: fn(&config::monitor::Settings, &str) -> Option<u64>);
 signature!(config::monitor::Settings::count: fn(&config::monitor::Settings, &str) -> Option<u64>);
 signature!(config::monitor::Settings::is_on: fn(&config::monitor::Settings, &str) -> bool);
+default!(config::monitor::Settings);
 
 fields!(config::monitor::Watch {
     name: String,
     hosts: Vec<String>,
     services: Vec<config::monitor::Service>,
+});
+default!(config::monitor::Watch);
+
+alias!(config::AddressConfig = config::Address);
+alias!(config::BusTiming = config::Pace);
+alias!(config::ClusterKeys = config::Keys);
+alias!(config::ConfigSource = config::Source);
+variants!(config::ConfigSource { Latido(PathBuf), Heartbeat(PathBuf), HeartbeatScripts(PathBuf) });
+alias!(config::DeviceOptions = config::Options);
+fields!(config::DeviceOptions { 0: Vec<(String, String)> });
+alias!(config::FenceDevice = config::Device);
+alias!(config::GroupConfig = config::Group);
+alias!(config::HealthLimits = config::Health);
+alias!(config::InlinedFile = config::Enclosed);
+alias!(config::LinkMismatch = config::Deaf);
+alias!(config::NodeConfig = config::Config);
+alias!(config::NotifyMethod = config::Way);
+variants!(config::NotifyMethod {
+    Mail(config::Mail),
+    Webhook(config::Webhook),
+    Mqtt(config::Mqtt),
+    Exec { command: Vec<String> },
+    Ping { url: String, every: Duration },
+});
+alias!(config::ResourceSpec = config::Kind);
+variants!(config::ResourceSpec {
+    Address(config::Address),
+    Service { name: String, script_dirs: Vec<PathBuf> },
+    Script { script: PathBuf, args: Vec<String>, script_dirs: Vec<PathBuf> },
+    Run(config::Run),
+    Ocf(config::Ocf),
+    Mount(config::Mount),
+    Drbd(String),
+    Route(config::Route),
+    Source(IpAddr),
+    Ipvs(unnamed::IpvsPart),
+});
+alias!(config::RunSpec = config::Run);
+alias!(config::SerialLine = config::Line);
+alias!(config::ServedCluster = config::Ward);
+alias!(config::WatchdogConfig = config::Watchdog);
+alias!(config::WebConfig = config::Desk);
+alias!(config::lease::TimePart = config::lease::Part);
+alias!(config::line::BusTiming = config::Pace);
+alias!(config::line::SerialLine = config::Line);
+alias!(config::monitor::MonPlan = config::monitor::Plan);
+alias!(config::monitor::MonSettings = config::monitor::Settings);
+open_fields!(config::monitor::MonSettings {});
+alias!(config::monitor::MonitorKind = config::monitor::Monitor);
+variants!(config::monitor::MonitorKind {
+    Ping { any: bool, slowest: Option<Duration> },
+    Greeting(config::Protocol),
+    Http { path: String, agent: String, pattern: Option<String> },
+    Https(String),
+    Telnet(String),
+    Dns(config::monitor::Dns),
+    Echo { datagrams: u64, slowest: Option<Duration> },
+    Snmp(String),
+    Processes,
+    Room { mounted: bool },
 });

@@ -3,14 +3,18 @@
 use std::fs::File;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::ops::Deref;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use latido::{
     config, control, core, fence, history, link, platform, quality, reference, resource, tell,
 };
+
+use crate::unnamed;
 
 use latido::control as _;
 use latido::control::Port as _;
@@ -39,13 +43,24 @@ fields!(control::Answer {
     cure: Option<String>,
     note: Option<String>,
     restarts: bool,
+    messages: unnamed::MessageTable,
 });
 signature!(control::Answer::done: fn(Option<String>) -> control::Answer);
 signature!(control::Answer::no: fn(&'a str, &'a str) -> control::Answer);
+default!(control::Answer);
+signature!(control::Answer::noted: fn(&unnamed::Message) -> control::Answer);
+signature!(control::Answer::refused: fn(unnamed::Message, unnamed::Message) -> control::Answer);
+signature!(control::Answer::refusal: fn(&control::Answer) -> unnamed::Message);
 
-fields!(control::ChecksReport { ok: bool, checks: Vec<control::checks::PlacedCheck> });
+fields!(control::ChecksReport {
+    ok: bool,
+    checks: Vec<control::checks::PlacedCheck>,
+    balance: String,
+    tracked: Vec<unnamed::TrackingTask>,
+});
+default!(control::ChecksReport);
 
-fields!(control::Client {});
+open_fields!(control::Client {});
 signature!(control::Client::connect: fn(&Path) -> Result<control::Client, control::ClientError>);
 signature!(control::Client::inherited: fn(UnixStream) -> control::Client);
 signature!(control::Client::restricted:
@@ -102,6 +117,13 @@ signature!(control::Client::settled_status:
     fn(&mut control::Client) -> Result<control::report::Report, control::ClientError>);
 signature!(control::Client::measured:
     fn(&mut control::Client) -> Result<control::MeasuredReport, control::ClientError>);
+signature!(control::Client::into_stream: fn(control::Client) -> UnixStream);
+signature!(control::Client::warn:
+    fn(&mut control::Client, &unnamed::Message) -> Result<(), control::ClientError>);
+signature!(control::Client::all_checks:
+    fn(&mut control::Client) -> Result<control::ChecksReport, control::ClientError>);
+signature!(control::Client::balance:
+    fn(&mut control::Client) -> Result<unnamed::BalanceReport, control::ClientError>);
 
 variants!(control::ClientError {
     NotRunning(PathBuf),
@@ -116,9 +138,11 @@ fields!(control::ConditionReport {
     why: String,
     since_s: u64,
     needed_by: Vec<String>,
+    required: Option<bool>,
 });
+default!(control::ConditionReport);
 
-fields!(control::Conditions {});
+open_fields!(control::Conditions {});
 signature!(control::Conditions::tell:
     fn(&control::Conditions, &str, bool, &str, Option<core::time::Duration>) -> Result<(), String>);
 signature!(control::Conditions::forget: fn(&control::Conditions, &str));
@@ -135,16 +159,26 @@ signature!(control::Conditions::maintained:
 signature!(control::Conditions::wait: fn(&control::Conditions, u64) -> u64);
 signature!(control::Conditions::save: fn(&control::Conditions) -> Vec<u8>);
 signature!(control::Conditions::recall: fn(&control::Conditions, &[u8]));
+default!(control::Conditions);
+signature!(control::Conditions::set: fn(
+    &control::Conditions,
+    &str,
+    bool,
+    &unnamed::Message,
+    Option<core::time::Duration>,
+) -> Result<(), unnamed::Message>);
 
-fields!(control::CopySender {});
+open_fields!(control::CopySender {});
 signature!(control::CopySender::note: fn(&control::CopySender, reference::Origin));
+default!(control::CopySender);
 
-fields!(control::Defects {});
+open_fields!(control::Defects {});
 signature!(control::Defects::add: fn(&control::Defects, &'static str, String) -> bool);
 signature!(control::Defects::block: fn(&control::Defects, &'static str, String) -> bool);
 signature!(control::Defects::remove: fn(&control::Defects, &'static str));
 signature!(control::Defects::list: fn(&control::Defects) -> Vec<String>);
 signature!(control::Defects::blocking: fn(&control::Defects) -> Vec<String>);
+default!(control::Defects);
 
 fields!(control::DeskReport {
     ok: bool,
@@ -158,7 +192,10 @@ fields!(control::DeskReport {
     place: PathBuf,
     watches: bool,
     troubles: Vec<String>,
+    certificate_error: Option<unnamed::Message>,
+    messages: unnamed::MessageTable,
 });
+default!(control::DeskReport);
 
 fields!(control::DeviceReport {
     name: String,
@@ -167,6 +204,7 @@ fields!(control::DeviceReport {
     tested_ago_ms: Option<u64>,
     power: Option<control::words::Word<control::words::PowerState>>,
 });
+default!(control::DeviceReport);
 
 fields!(control::DifferenceReport {
     what: String,
@@ -174,8 +212,9 @@ fields!(control::DifferenceReport {
     there: Option<String>,
     effect: control::words::Word<config::Cost>,
 });
+default!(control::DifferenceReport);
 
-fields!(control::EnginePort {});
+open_fields!(control::EnginePort {});
 signature!(control::EnginePort::hush: fn(&control::EnginePort));
 signature!(control::EnginePort::take:
     fn(&mut control::EnginePort) -> Option<(u32, core::io::Command)>);
@@ -184,6 +223,7 @@ signature!(control::EnginePort::restarts: fn(&control::EnginePort) -> bool);
 signature!(control::EnginePort::wanted: fn(&control::EnginePort) -> bool);
 signature!(control::EnginePort::publish: fn(&mut control::EnginePort, &control::Snapshot));
 signature!(control::EnginePort::ask_reload: fn(&control::EnginePort));
+signature!(control::EnginePort::obey: fn(&mut control::EnginePort, unnamed::ClusterOrder));
 
 fields!(control::EventsReport {
     ok: bool,
@@ -192,6 +232,7 @@ fields!(control::EventsReport {
     last: u64,
     place: PathBuf,
 });
+default!(control::EventsReport);
 
 fields!(control::FenceReport {
     devices: Vec<control::DeviceReport>,
@@ -201,6 +242,7 @@ fields!(control::FenceReport {
     count: u32,
     last: Option<control::LastReport>,
 });
+default!(control::FenceReport);
 
 fields!(control::Hooks {
     reload: Box<dyn FnMut(bool) -> Result<control::Reloaded, control::Answer> + Send>,
@@ -218,9 +260,12 @@ fields!(control::LastReport {
     text: String,
     stays_off: Option<String>,
 });
+default!(control::LastReport);
 
 fields!(control::LinesReport { wired: Vec<String>, up: Vec<String>, ignored: Vec<String> });
 signature!(control::LinesReport::line: fn(&control::LinesReport, &str) -> String);
+default!(control::LinesReport);
+signature!(control::LinesReport::message: fn(&control::LinesReport, &str) -> unnamed::Message);
 
 fields!(control::MeasuredReport {
     ok: bool,
@@ -231,6 +276,7 @@ fields!(control::MeasuredReport {
     times: quality::Now,
     measured: quality::Measured,
 });
+default!(control::MeasuredReport);
 
 variants!(control::Order {
     Status,
@@ -264,16 +310,26 @@ variants!(control::Order {
     Told,
     UseUplink,
     Monitor,
+    Force,
+    CallOff,
+    Balance,
+    Drain,
+    Enable,
+    AllChecks,
+    ServerChecked,
+    Tracked,
+    Warn,
 });
 signature!(control::Order::word: fn(control::Order) -> &'static str);
 
-fields!(control::OtherFiles {});
+open_fields!(control::OtherFiles {});
 signature!(control::OtherFiles::reserve: fn(&control::OtherFiles, usize));
 signature!(control::OtherFiles::put:
     fn(&control::OtherFiles, core::id::NodeId, core::outline::Piece<'_>));
+default!(control::OtherFiles);
 
 alias!(control::Port = control::EnginePort);
-fields!(control::Port {});
+open_fields!(control::Port {});
 signature!(control::Port::hush: fn(&control::EnginePort));
 signature!(control::Port::take: fn(&mut control::EnginePort) -> Option<(u32, core::io::Command)>);
 signature!(control::Port::answer: fn(&mut control::EnginePort, u32, core::io::Reply));
@@ -299,6 +355,7 @@ fields!(control::Request {
     state: Option<String>,
     why: Option<String>,
     for_ms: Option<u64>,
+    everywhere: bool,
     finding: Option<control::checks::Finding>,
     since: Option<u64>,
     follow: bool,
@@ -307,8 +364,10 @@ fields!(control::Request {
     sync: Option<control::SyncReport>,
     uplinks: Option<control::UplinksReport>,
     watches: Option<control::watched::WatchesReport>,
+    messages: unnamed::MessageTable,
 });
 signature!(control::Request::of: fn(control::Order) -> control::Request);
+signature!(control::Request::fitted: fn(control::Request) -> control::Request);
 
 fields!(control::RivalReport {
     group: String,
@@ -318,8 +377,9 @@ fields!(control::RivalReport {
     last_ms: u64,
     gateway: bool,
 });
+default!(control::RivalReport);
 
-fields!(control::Server {});
+open_fields!(control::Server {});
 signature!(control::Server::start: fn(
     &Path,
     control::facts::Facts,
@@ -335,6 +395,7 @@ fields!(control::Snapshot {
     quality: quality::Qualities,
     sources: [Option<SocketAddr>; 8],
 });
+default!(control::Snapshot);
 
 fields!(control::SyncPeerReport {
     node: String,
@@ -344,6 +405,7 @@ fields!(control::SyncPeerReport {
     files: u64,
     bytes: u64,
 });
+default!(control::SyncPeerReport);
 
 fields!(control::SyncReport {
     group: String,
@@ -352,7 +414,9 @@ fields!(control::SyncReport {
     kept: u64,
     troubles: Vec<String>,
     behind: Option<String>,
+    unverified: bool,
 });
+default!(control::SyncReport);
 
 variants!(control::SyncRole { Sends, Receives, Waits });
 
@@ -367,19 +431,22 @@ fields!(control::SyncSettings {
     place: PathBuf,
     runtime: PathBuf,
 });
+default!(control::SyncSettings);
 
-fields!(control::Told {});
+open_fields!(control::Told {});
 signature!(control::Told::watches: fn(&control::Told) -> Option<control::watched::WatchesReport>);
 signature!(control::Told::syncs: fn(&control::Told) -> Vec<control::SyncReport>);
 signature!(control::Told::uplinks: fn(&control::Told) -> Option<control::UplinksReport>);
+default!(control::Told);
 
-fields!(control::Trouble { why: String, cure: String });
+fields!(control::Trouble { why: String, cure: String, message: unnamed::Message });
 
-fields!(control::Troubles {});
+open_fields!(control::Troubles {});
 signature!(control::Troubles::note:
     fn(&control::Troubles, core::id::LinkId, Option<control::Trouble>));
 signature!(control::Troubles::of:
     fn(&control::Troubles, core::id::LinkId) -> Option<control::Trouble>);
+default!(control::Troubles);
 
 fields!(control::UplinkReport {
     name: String,
@@ -390,6 +457,7 @@ fields!(control::UplinkReport {
     why: String,
     since_s: u64,
 });
+default!(control::UplinkReport);
 
 fields!(control::UplinkSettings {
     ok: bool,
@@ -397,6 +465,7 @@ fields!(control::UplinkSettings {
     uplinks: Vec<config::Uplink>,
     by_hand: Option<String>,
 });
+default!(control::UplinkSettings);
 
 variants!(control::UplinkState { Up, Down, Unknown });
 
@@ -409,7 +478,9 @@ fields!(control::UplinksReport {
     none: Option<String>,
     name_server: Option<Ipv4Addr>,
     troubles: Vec<String>,
+    notes: Vec<String>,
 });
+default!(control::UplinksReport);
 
 fields!(control::board::BoardReport {
     firmware: String,
@@ -418,6 +489,9 @@ fields!(control::board::BoardReport {
     cause: String,
     millivolts: Option<u16>,
 });
+default!(control::board::BoardReport);
+signature!(control::board::BoardReport::of:
+    fn(core::witness::health::Health, &mut unnamed::MessageTable) -> control::board::BoardReport);
 
 fields!(control::checks::Finding {
     place: control::checks::Place,
@@ -425,10 +499,15 @@ fields!(control::checks::Finding {
     text: String,
     well: bool,
     failed: bool,
+    bad_for_ms: Option<u64>,
+    times_us: Vec<Option<u32>>,
+    certificate_expires: Option<i64>,
 });
+default!(control::checks::Finding);
 
 fields!(control::checks::Place { 0: usize, 1: usize, 2: usize });
 signature!(control::checks::Place: fn(usize, usize, usize) -> control::checks::Place);
+default!(control::checks::Place);
 
 fields!(control::checks::PlacedCheck {
     group: String,
@@ -445,7 +524,8 @@ signature!(control::facts::takeovers:
 
 fields!(control::facts::Facts {
     names: tell::Names,
-    cards: Vec<Option<_>>,
+    cards: Vec<Option<unnamed::LinkInterface>>,
+    link_witnesses: [Option<core::id::NodeId>; 8],
     source: String,
     digest: String,
     authenticated: bool,
@@ -471,7 +551,9 @@ fields!(control::facts::Facts {
     unfit: platform::health::Unfit,
     conditions: control::Conditions,
     needs: Vec<(String, Vec<String>)>,
+    tracked: Vec<unnamed::TrackedCheck>,
     resource_board: resource::Board,
+    obstacles: _,
     orders: Option<resource::Orders>,
     checks: Vec<control::checks::PlacedCheck>,
     defects: control::Defects,
@@ -479,6 +561,8 @@ fields!(control::facts::Facts {
     files: control::OtherFiles,
     copy: control::CopySender,
     told: control::Told,
+    balancer: Option<Arc<unnamed::Balancer>>,
+    messages: unnamed::MessageTable,
 });
 signature!(control::facts::Facts::of: fn(
     &config::Config,
@@ -486,12 +570,14 @@ signature!(control::facts::Facts::of: fn(
     control::report::Realtime,
     core::time::Instant,
 ) -> control::facts::Facts);
+default!(control::facts::Facts);
 
 variants!(control::facts::GateFact {
     Unneeded,
     Off(String),
     On { ungated: platform::gate::Ungated, outside: Vec<String> },
 });
+default!(control::facts::GateFact);
 
 fields!(control::quorum::Quorum {
     rule: control::words::Word<config::Rule>,
@@ -501,6 +587,8 @@ fields!(control::quorum::Quorum {
     urgent: Vec<String>,
     in_force: bool,
 });
+default!(control::quorum::Quorum);
+signature!(control::quorum::Quorum::counts_majority: fn(&control::quorum::Quorum) -> bool);
 
 constant!(control::report::SCHEMA: u32);
 signature!(control::report::report: fn(
@@ -512,9 +600,17 @@ signature!(control::report::report: fn(
 signature!(control::report::takeovers:
     fn(&config::Config, config::lease::Silencer) -> Vec<Duration>);
 
-fields!(control::report::CheckReport { text: String, ok: bool });
+fields!(control::report::CheckReport {
+    text: String,
+    ok: bool,
+    question: String,
+    times_us: Vec<Option<u32>>,
+    certificate_expires: Option<i64>,
+});
+default!(control::report::CheckReport);
 
 fields!(control::report::ConfigReport { source: String, digest: String, heartbeat: bool });
+default!(control::report::ConfigReport);
 
 fields!(control::report::CounterReport {
     sent: u64,
@@ -529,6 +625,7 @@ fields!(control::report::CounterReport {
     replaced: u64,
     outdated_reports: u64,
 });
+default!(control::report::CounterReport);
 
 fields!(control::report::EventReport {
     time: String,
@@ -537,11 +634,13 @@ fields!(control::report::EventReport {
     text: String,
     cause: Option<control::words::Word<reference::Cause>>,
 });
+default!(control::report::EventReport);
 
 alias!(control::report::Facts = control::facts::Facts);
 fields!(control::report::Facts {
     names: tell::Names,
-    cards: Vec<Option<_>>,
+    cards: Vec<Option<unnamed::LinkInterface>>,
+    link_witnesses: [Option<core::id::NodeId>; 8],
     source: String,
     digest: String,
     authenticated: bool,
@@ -567,7 +666,9 @@ fields!(control::report::Facts {
     unfit: platform::health::Unfit,
     conditions: control::Conditions,
     needs: Vec<(String, Vec<String>)>,
+    tracked: Vec<unnamed::TrackedCheck>,
     resource_board: resource::Board,
+    obstacles: _,
     orders: Option<resource::Orders>,
     checks: Vec<control::checks::PlacedCheck>,
     defects: control::Defects,
@@ -575,6 +676,8 @@ fields!(control::report::Facts {
     files: control::OtherFiles,
     copy: control::CopySender,
     told: control::Told,
+    balancer: Option<Arc<unnamed::Balancer>>,
+    messages: unnamed::MessageTable,
 });
 signature!(control::report::Facts::of: fn(
     &config::Config,
@@ -591,18 +694,20 @@ variants!(control::report::GateFact {
 });
 
 fields!(control::report::GateReport { active: bool, why: String });
+default!(control::report::GateReport);
 
 fields!(control::report::GroupReport {
     name: String,
     owner: Option<String>,
     state: control::words::Word<core::io::Phase>,
+    health: unnamed::HealthReport,
     term: control::report::TermReport,
     local: control::words::Word<core::io::Phase>,
     lease_left_ms: Option<u64>,
     takeover_ms: Option<u64>,
     blind_left_ms: Option<u64>,
     failed_here: bool,
-    held_back: Option<_>,
+    held_back: Option<unnamed::HeldBack>,
     pinned: bool,
     stopped_by_hand: bool,
     may_still_run_on: Vec<String>,
@@ -612,9 +717,14 @@ fields!(control::report::GroupReport {
     candidates: Vec<String>,
     prefer: Vec<String>,
     resources: Vec<control::report::ResourceReport>,
+    obstacles: Vec<String>,
+    copies: Vec<unnamed::CopyReport>,
     objective: Option<f64>,
     waits_for: Option<String>,
 });
+default!(control::report::GroupReport);
+signature!(control::report::GroupReport::copy_on:
+    fn(&'a control::report::GroupReport, &str) -> Option<&'a unnamed::CopyReport>);
 
 fields!(control::report::LinkReport {
     name: String,
@@ -623,14 +733,17 @@ fields!(control::report::LinkReport {
     direct: bool,
     modem: Option<control::LinesReport>,
 });
+default!(control::report::LinkReport);
 
 fields!(control::report::MaintenanceReport { left_s: Option<u64> });
+default!(control::report::MaintenanceReport);
 
 fields!(control::report::NodeReport {
     name: String,
     state: control::words::Word<core::io::NodeState>,
     me: bool,
     standby: bool,
+    maintenance: bool,
     silence_ms: Option<u64>,
     config_differs: bool,
     differences: Vec<control::DifferenceReport>,
@@ -647,6 +760,7 @@ fields!(control::report::NodeReport {
 });
 signature!(control::report::NodeReport::is_heard: fn(&control::report::NodeReport) -> bool);
 signature!(control::report::NodeReport::is_accounted_for: fn(&control::report::NodeReport) -> bool);
+default!(control::report::NodeReport);
 
 fields!(control::report::PeerLinkReport {
     name: String,
@@ -661,6 +775,7 @@ fields!(control::report::PeerLinkReport {
     lost: u64,
     last_ms: Option<u64>,
 });
+default!(control::report::PeerLinkReport);
 
 alias!(control::report::Quorum = control::quorum::Quorum);
 fields!(control::report::Quorum {
@@ -673,6 +788,7 @@ fields!(control::report::Quorum {
 });
 
 fields!(control::report::Realtime { priority: Option<u8>, locked: bool, warnings: Vec<String> });
+default!(control::report::Realtime);
 
 fields!(control::report::Report {
     ok: bool,
@@ -686,6 +802,7 @@ fields!(control::report::Report {
     log_trouble: Option<String>,
     problems: Vec<String>,
     ready: bool,
+    cut_off: bool,
     shutting_down: bool,
     uptime_s: u64,
     config: control::report::ConfigReport,
@@ -698,7 +815,7 @@ fields!(control::report::Report {
     nodes: Vec<control::report::NodeReport>,
     witnesses: Vec<control::report::NodeReport>,
     links: Vec<control::report::LinkReport>,
-    references: Vec<_>,
+    references: Vec<unnamed::ReferenceReport>,
     groups: Vec<control::report::GroupReport>,
     counters: control::report::CounterReport,
     gate: control::report::GateReport,
@@ -709,12 +826,16 @@ fields!(control::report::Report {
     syncs: Vec<control::SyncReport>,
     uplinks: Option<control::UplinksReport>,
     watches: Option<control::watched::WatchesReport>,
+    balance: Option<unnamed::BalanceSummary>,
     rivals: Vec<control::RivalReport>,
     blocking: Vec<String>,
     defects: Vec<String>,
     realtime: control::report::Realtime,
     events: Vec<control::report::EventReport>,
+    messages: unnamed::MessageTable,
 });
+default!(control::report::Report);
+signature!(control::report::Report::awaits_comparison: fn(&control::report::Report, &str) -> bool);
 
 fields!(control::report::ResourceReport {
     name: String,
@@ -729,10 +850,13 @@ fields!(control::report::ResourceReport {
     last_failure_time: Option<String>,
     checks: Vec<control::report::CheckReport>,
 });
+default!(control::report::ResourceReport);
 
 fields!(control::report::TermReport { count: u32, node: String });
+default!(control::report::TermReport);
 
 fields!(control::report::TrialReport { key: u8, opened: Vec<String>, over: bool });
+default!(control::report::TrialReport);
 
 fields!(control::report::WatchdogReport {
     kind: control::words::Word<control::words::WatchdogKind>,
@@ -753,8 +877,18 @@ signature!(control::report::WatchdogReport::line:
     fn(&control::report::WatchdogReport) -> Option<String>);
 signature!(control::report::WatchdogReport::lines:
     fn(&'a control::report::WatchdogReport) -> impl Iterator<Item = (&'static str, String)>);
+default!(control::report::WatchdogReport);
+signature!(control::report::WatchdogReport::of:
+    fn(&platform::watchdog::WatchdogStatus) -> control::report::WatchdogReport);
+signature!(control::report::WatchdogReport::summary:
+    fn(&control::report::WatchdogReport, &unnamed::MessageTable) -> Option<unnamed::Message>);
+signature!(control::report::WatchdogReport::summaries: fn(
+    &'a control::report::WatchdogReport,
+    &'a unnamed::MessageTable,
+) -> impl Iterator<Item = unnamed::Message>);
 
 fields!(control::report::WhyReport { cause: control::words::Word<reference::Cause>, text: String });
+default!(control::report::WhyReport);
 
 signature!(control::safety::judge:
     fn(&control::safety::Evidence<'_>) -> control::safety::Judgement);
@@ -769,6 +903,7 @@ fields!(control::safety::Basis {
     watchdog: bool,
     cycled: bool,
     hollow: Vec<(String, &'static str)>,
+    messages: unnamed::MessageTable,
 });
 signature!(control::safety::Basis::of:
     fn(&config::Config, config::lease::Silencer) -> control::safety::Basis);
@@ -777,8 +912,10 @@ signature!(control::safety::Basis::as_configured: fn(
     &config::Config,
     control::safety::Gate,
 ) -> control::safety::Judgement);
+default!(control::safety::Basis);
 
 fields!(control::safety::Doubts { lied: bool, elsewhere: bool, twins: bool });
+default!(control::safety::Doubts);
 
 fields!(control::safety::Evidence<'a> {
     basis: &'a control::safety::Basis,
@@ -788,6 +925,7 @@ fields!(control::safety::Evidence<'a> {
     power: Vec<control::safety::Power>,
     in_force: bool,
     unsaved: bool,
+    messages: unnamed::MessageTable,
 });
 
 variants!(control::safety::Gate { Unneeded, Everywhere, Gaps(Vec<String>), Missing(String) });
@@ -797,7 +935,9 @@ fields!(control::safety::Judgement {
     why: String,
     warnings: Vec<String>,
     urgent: Vec<String>,
+    messages: unnamed::MessageTable,
 });
+default!(control::safety::Judgement);
 
 fields!(control::safety::Power { node: String, devices: Vec<fence::DeviceState> });
 
@@ -825,12 +965,14 @@ fields!(control::watched::CrossRow {
     failed: Vec<String>,
     unknown: Vec<String>,
 });
+default!(control::watched::CrossRow);
 
 fields!(control::watched::CrossView {
     name: String,
     description: String,
     services: Vec<control::watched::CrossRow>,
 });
+default!(control::watched::CrossView);
 
 fields!(control::watched::MonitorSettings {
     ok: bool,
@@ -843,6 +985,7 @@ fields!(control::watched::MonitorSettings {
     place: PathBuf,
     runtime: PathBuf,
 });
+default!(control::watched::MonitorSettings);
 
 fields!(control::watched::Overview {
     now: u64,
@@ -851,12 +994,14 @@ fields!(control::watched::Overview {
     cross_views: Vec<control::watched::CrossView>,
     history: Vec<control::watched::PastAlert>,
     troubles: Vec<String>,
+    messages: unnamed::MessageTable,
 });
 signature!(control::watched::Overview::of: fn(&Path) -> Result<control::watched::Overview, String>);
 signature!(control::watched::Overview::read:
     fn(&str) -> Result<control::watched::Overview, String>);
 signature!(control::watched::Overview::in_order:
     fn(&control::watched::Overview) -> Vec<&control::watched::WatchReport>);
+default!(control::watched::Overview);
 
 fields!(control::watched::PastAlert {
     kind: String,
@@ -865,6 +1010,7 @@ fields!(control::watched::PastAlert {
     time: u64,
     summary: String,
 });
+default!(control::watched::PastAlert);
 
 variants!(control::watched::Standing { Well, Failing, Untested, Unknown });
 
@@ -878,6 +1024,7 @@ fields!(control::watched::WatchReport {
 signature!(control::watched::WatchReport::is_failing: fn(&control::watched::WatchReport) -> bool);
 signature!(control::watched::WatchReport::in_order:
     fn(&control::watched::WatchReport) -> Vec<&control::watched::WatchedService>);
+default!(control::watched::WatchReport);
 
 fields!(control::watched::WatchedService {
     name: String,
@@ -892,7 +1039,10 @@ fields!(control::watched::WatchedService {
     acknowledged: Option<String>,
     dependency_fails: bool,
     node: Option<String>,
+    times_us: Vec<Option<u32>>,
+    certificate_expires: Option<i64>,
 });
+default!(control::watched::WatchedService);
 
 fields!(control::watched::WatchesReport {
     services: usize,
@@ -900,7 +1050,9 @@ fields!(control::watched::WatchesReport {
     unattended: usize,
     first: Vec<String>,
     troubles: Vec<String>,
+    messages: unnamed::MessageTable,
 });
+default!(control::watched::WatchesReport);
 
 variants!(control::words::Mismatch { Key, Cluster, Nodes, Name });
 
@@ -916,6 +1068,7 @@ variants!(control::words::ResourceKind {
     Drbd,
     Route,
     Source,
+    Ipvs,
 });
 
 variants!(control::words::ResourceState {
@@ -937,6 +1090,28 @@ signature!(control::words::Word::known:
     fn(&control::words::Word<core::io::NodeState>) -> Option<core::io::NodeState>);
 signature!(control::words::Word::is_unsaid: fn(&control::words::Word<core::io::NodeState>) -> bool);
 signature!(control::words::Word::as_str: fn(&control::words::Word<core::io::NodeState>) -> &str);
+default!(control::words::Word<u8>);
+alias!(<control::words::Word<core::io::NodeState> as Deref>::Target = str);
 
 const _: &[core::io::NodeState] = control::words::Worded::ALL;
 signature!(control::words::Worded::word: fn(core::io::NodeState) -> &'static str);
+const _: () = {
+    #[derive(Clone, Copy, PartialEq)]
+    struct Own;
+    impl control::words::Worded for Own {
+        const ALL: &'static [Self] = &[];
+        fn word(self) -> &'static str {
+            crate::any()
+        }
+    }
+};
+
+alias!(control::ControlReply = control::Answer);
+alias!(control::ControlRequest = control::Request);
+alias!(control::checks::CheckFinding = control::checks::Finding);
+alias!(control::checks::CheckId = control::checks::Place);
+fields!(control::checks::CheckId { 0: usize, 1: usize, 2: usize });
+alias!(control::watched::ServiceHealth = control::watched::Standing);
+variants!(control::watched::ServiceHealth { Well, Failing, Untested, Unknown });
+alias!(control::words::StateWord<u8> = control::words::Word<u8>);
+variants!(control::words::StateWord<u8> { Known(u8), Other(String) });

@@ -1,8 +1,12 @@
 //! The released names of `latido::core`.
 
+use std::hash::DefaultHasher;
+use std::ops::Deref;
 use std::vec;
 
 use latido::{config, core};
+
+use crate::unnamed;
 
 use latido::core as _;
 use latido::core::config as _;
@@ -35,7 +39,7 @@ signature!(core::rename_groups:
 signature!(core::seal_for_replay:
     fn(&core::wire::Header, &[u8], &mut core::wire::FrameBuf) -> Option<usize>);
 
-fields!(core::Cluster {});
+open_fields!(core::Cluster {});
 signature!(core::Cluster::new:
     fn(core::Config, &core::Identity<'_>, core::time::Instant) -> core::Cluster);
 signature!(core::Cluster::handle: fn(&mut core::Cluster, core::time::Instant, core::io::Input<'_>));
@@ -46,7 +50,8 @@ signature!(core::Cluster::poll:
 signature!(core::Cluster::deadline: fn(&core::Cluster) -> core::io::Deadline);
 signature!(core::Cluster::not_stopped:
     fn(&core::Cluster) -> (core::id::GroupSet, core::id::GroupSet));
-signature!(core::Cluster::recall_leases: fn(&mut core::Cluster, &[core::time::Duration; 32], bool));
+signature!(core::Cluster::recall_leases:
+    fn(&mut core::Cluster, &[core::time::Duration; core::limits::GROUPS_MAX], bool));
 signature!(core::Cluster::longest_lease:
     fn(&core::Cluster, core::id::GroupId) -> core::time::Duration);
 signature!(core::Cluster::leases_settled: fn(&core::Cluster) -> bool);
@@ -79,8 +84,35 @@ signature!(core::Cluster::must_end:
     fn(&core::Cluster, core::id::GroupId, core::time::Instant) -> Option<core::time::Instant>);
 signature!(core::Cluster::wishes: fn(&core::Cluster) -> core::Wishes);
 signature!(core::Cluster::recall_wishes: fn(&mut core::Cluster, &core::Wishes));
+signature!(core::Cluster::balance_of:
+    fn(&core::Cluster, core::id::NodeId) -> (core::io::NodeState, Option<unnamed::BalanceNote>));
+signature!(core::Cluster::inspect: fn(&core::Cluster, core::id::GroupId) -> unnamed::Inspected);
+signature!(core::Cluster::me: fn(&core::Cluster) -> core::id::NodeId);
+signature!(core::Cluster::incarnation: fn(&core::Cluster) -> core::id::Incarnation);
+signature!(core::Cluster::predecessor: fn(&core::Cluster) -> Option<core::id::Incarnation>);
+signature!(core::Cluster::counts:
+    fn(&core::Cluster, core::id::GroupId, core::id::NodeId, core::time::Instant) -> bool);
+signature!(core::Cluster::is_true_to: fn(
+    &core::Cluster,
+    core::id::GroupId,
+    (core::id::NodeId, core::id::Incarnation),
+    core::time::Instant,
+) -> bool);
+signature!(core::Cluster::hears: fn(&core::Cluster, core::id::NodeId) -> bool);
+signature!(core::Cluster::is_leaving: fn(&core::Cluster) -> bool);
+signature!(core::Cluster::is_ready: fn(&core::Cluster) -> bool);
+signature!(core::Cluster::identify: fn(&core::Cluster, &mut DefaultHasher));
+signature!(core::Cluster::inherit_groups:
+    fn(&mut core::Cluster, core::id::GroupSet, core::id::GroupSet));
+signature!(core::Cluster::disks: fn(&core::Cluster) -> &_);
+signature!(core::Cluster::role:
+    fn(&core::Cluster, core::id::GroupId) -> Option<unnamed::GroupRole>);
+signature!(core::Cluster::seal_for_witness:
+    fn(&core::Cluster, core::id::NodeId, &[u8], &'a mut core::wire::FrameBuf) -> Option<&'a [u8]>);
+signature!(core::Cluster::admit_from_witness:
+    fn(&core::Cluster, core::id::NodeId, &mut core::wire::FrameBuf, usize) -> Option<usize>);
 
-fields!(core::Config {});
+open_fields!(core::Config {});
 signature!(core::Config::new: fn(core::Settings) -> Result<core::Config, core::ConfigError>);
 signature!(core::Config::with_outline: fn(core::Config, core::Outline) -> core::Config);
 signature!(core::Config::outline: fn(&core::Config) -> &core::Outline);
@@ -103,6 +135,7 @@ signature!(core::Config::stop_budget: fn(&core::Config, core::id::GroupId) -> co
 signature!(core::Config::ask_window: fn(&core::Config) -> core::time::Duration);
 signature!(core::Config::ask_window_for: fn(core::time::Duration) -> core::time::Duration);
 signature!(core::Config::others_needed: fn(&core::Config) -> usize);
+alias!(<core::Config as Deref>::Target = core::Settings);
 
 variants!(core::ConfigError { Voters, Node, Reset, Times, Link });
 
@@ -114,15 +147,19 @@ fields!(core::GroupSettings {
     ask: bool,
     reset: bool,
 });
+elements!(core::GroupSettings { prefer: core::id::NodeId });
 
 fields!(core::Identity<'a> {
     incarnation: core::id::Incarnation,
     memory: Option<&'a [u8]>,
-    held_until: [core::time::Instant; 32],
+    held_until: [core::time::Instant; core::limits::GROUPS_MAX],
     seed: u64,
 });
 
 fields!(core::Outline { nodes: _, references: u32, groups: _, text: &'static str });
+default!(core::Outline);
+elements!(core::Outline { nodes: core::wire::NameHash });
+elements!(core::Outline { groups: core::outline::GroupOutline });
 
 alias!(core::Rule = config::Rule);
 variants!(core::Rule { AssumeDead, Fencing, Majority });
@@ -155,16 +192,20 @@ fields!(core::Settings {
     voters_digest: u32,
     keys: core::seal::Keys,
 });
+elements!(core::Settings { witnesses: core::wire::NameHash });
+elements!(core::Settings { groups: core::GroupSettings });
+elements!(core::Settings { every: u8 });
 
 alias!(core::StopFailure = config::StopFailure);
 variants!(core::StopFailure { Release, Block, Reset, Fence });
 
-fields!(core::Wishes { standby: bool });
+open_fields!(core::Wishes { standby: bool });
 signature!(core::Wishes::is_empty: fn(&core::Wishes) -> bool);
 signature!(core::Wishes::encode: fn(&core::Wishes, &mut [u8]) -> Option<usize>);
 signature!(core::Wishes::decode: fn(&[u8]) -> Option<core::Wishes>);
+default!(core::Wishes);
 
-fields!(core::Witness<4> {});
+open_fields!(core::Witness<4> {});
 signature!(core::Witness::new: fn(
     core::wire::NameHash,
     &[core::witness::Key],
@@ -187,9 +228,25 @@ signature!(core::Witness::set_health:
 signature!(core::Witness::switch: fn(&mut core::Witness<4>, [bool; 2]) -> [bool; 2]);
 signature!(core::Witness::deadline: fn(&core::Witness<4>) -> core::time::Instant);
 signature!(core::Witness::counters: fn(&core::Witness<4>) -> &core::witness::Counters);
+signature!(core::Witness::identify: fn(&core::Witness<4>, &mut DefaultHasher));
+signature!(core::Witness::nodes:
+    fn(&'a core::Witness<1>) -> impl Iterator<Item = unnamed::WitnessedNode>);
+signature!(core::Witness::votes: fn(
+    &'a core::Witness<1>,
+    core::time::Instant,
+) -> impl Iterator<Item = (core::wire::NameHash, Option<core::id::NodeId>)>);
+signature!(core::Witness::is_blind: fn(&core::Witness<1>, core::time::Instant) -> bool);
+signature!(core::Witness::readmit: fn(&mut core::Witness<1>, core::time::Instant));
+signature!(core::Witness::rekey:
+    fn(&mut core::Witness<1>, &[core::witness::Key]) -> Result<(), core::witness::KeyError>);
+signature!(core::Witness::poll_addressed: fn(
+    &mut core::Witness<4>,
+    &mut core::wire::FrameBuf,
+    Box<dyn FnMut(core::id::Incarnation) -> Option<u16> + 'a>,
+) -> Option<core::witness::Output>);
 
 alias!(core::config::Config = core::Config);
-fields!(core::config::Config {});
+open_fields!(core::config::Config {});
 signature!(core::config::Config::new:
     fn(core::Settings) -> Result<core::Config, core::ConfigError>);
 signature!(core::config::Config::with_outline: fn(core::Config, core::Outline) -> core::Config);
@@ -235,7 +292,7 @@ alias!(core::config::Identity<'a> = core::Identity<'a>);
 fields!(core::config::Identity<'a> {
     incarnation: core::id::Incarnation,
     memory: Option<&'a [u8]>,
-    held_until: [core::time::Instant; 32],
+    held_until: [core::time::Instant; core::limits::GROUPS_MAX],
     seed: u64,
 });
 
@@ -278,9 +335,10 @@ variants!(core::config::StopFailure { Release, Block, Reset, Fence });
 constant!(core::framing::ENCODED_MAX: usize);
 constant!(core::framing::FRAME_AT: usize);
 signature!(core::framing::encode: fn(&[u8], &mut [u8]) -> Option<usize>);
-signature!(core::framing::encode_in_place: fn(&mut [u8; 1292], usize) -> Option<usize>);
+signature!(core::framing::encode_in_place:
+    fn(&mut [u8; core::framing::ENCODED_MAX], usize) -> Option<usize>);
 
-fields!(core::framing::Deframer {});
+open_fields!(core::framing::Deframer {});
 signature!(core::framing::Deframer::new: fn() -> core::framing::Deframer);
 signature!(core::framing::Deframer::push:
     fn(&'a mut core::framing::Deframer, &mut &[u8]) -> Option<&'a [u8]>);
@@ -288,13 +346,16 @@ signature!(core::framing::Deframer::push_mut:
     fn(&'a mut core::framing::Deframer, &mut &[u8]) -> Option<&'a mut [u8]>);
 signature!(core::framing::Deframer::last: fn(&core::framing::Deframer) -> &[u8]);
 signature!(core::framing::Deframer::tally: fn(&core::framing::Deframer) -> core::framing::Tally);
+default!(core::framing::Deframer);
 
 fields!(core::framing::Tally { good: u64, damaged: u64 });
+default!(core::framing::Tally);
 
-fields!(core::id::GroupId {});
+open_fields!(core::id::GroupId {});
 signature!(core::id::GroupId::new: fn(usize) -> Option<core::id::GroupId>);
 signature!(core::id::GroupId::index: fn(core::id::GroupId) -> usize);
 signature!(core::id::GroupId::all: fn() -> impl Iterator<Item = core::id::GroupId>);
+default!(core::id::GroupId);
 
 fields!(core::id::GroupSet { 0: u32 });
 signature!(core::id::GroupSet: fn(u32) -> core::id::GroupSet);
@@ -310,17 +371,21 @@ signature!(core::id::GroupSet::len: fn(core::id::GroupSet) -> u32);
 signature!(core::id::GroupSet::is_empty: fn(core::id::GroupSet) -> bool);
 signature!(core::id::GroupSet::iter:
     fn(core::id::GroupSet) -> impl Iterator<Item = core::id::GroupId>);
+default!(core::id::GroupSet);
 
 fields!(core::id::Incarnation { 0: u64 });
 signature!(core::id::Incarnation: fn(u64) -> core::id::Incarnation);
+default!(core::id::Incarnation);
 
 fields!(core::id::JobId { 0: u32 });
 signature!(core::id::JobId: fn(u32) -> core::id::JobId);
+default!(core::id::JobId);
 
-fields!(core::id::LinkId {});
+open_fields!(core::id::LinkId {});
 signature!(core::id::LinkId::new: fn(usize) -> Option<core::id::LinkId>);
 signature!(core::id::LinkId::index: fn(core::id::LinkId) -> usize);
 signature!(core::id::LinkId::all: fn() -> impl Iterator<Item = core::id::LinkId>);
+default!(core::id::LinkId);
 
 fields!(core::id::LinkSet { 0: u8 });
 signature!(core::id::LinkSet: fn(u8) -> core::id::LinkSet);
@@ -335,11 +400,13 @@ signature!(core::id::LinkSet::len: fn(core::id::LinkSet) -> u32);
 signature!(core::id::LinkSet::is_empty: fn(core::id::LinkSet) -> bool);
 signature!(core::id::LinkSet::iter:
     fn(core::id::LinkSet) -> impl Iterator<Item = core::id::LinkId>);
+default!(core::id::LinkSet);
 
-fields!(core::id::NodeId {});
+open_fields!(core::id::NodeId {});
 signature!(core::id::NodeId::new: fn(usize) -> Option<core::id::NodeId>);
 signature!(core::id::NodeId::index: fn(core::id::NodeId) -> usize);
 signature!(core::id::NodeId::all: fn() -> impl Iterator<Item = core::id::NodeId>);
+default!(core::id::NodeId);
 
 fields!(core::id::NodeSet { 0: u8 });
 signature!(core::id::NodeSet: fn(u8) -> core::id::NodeSet);
@@ -354,8 +421,10 @@ signature!(core::id::NodeSet::len: fn(core::id::NodeSet) -> u32);
 signature!(core::id::NodeSet::is_empty: fn(core::id::NodeSet) -> bool);
 signature!(core::id::NodeSet::iter:
     fn(core::id::NodeSet) -> impl Iterator<Item = core::id::NodeId>);
+default!(core::id::NodeSet);
 
 fields!(core::id::Term { count: u32, node: core::id::NodeId });
+default!(core::id::Term);
 
 variants!(core::io::Command {
     Standby,
@@ -368,6 +437,9 @@ variants!(core::io::Command {
     Start(core::id::GroupSet),
     TryKey(u8),
     Shutdown,
+    Force(core::id::GroupSet),
+    CallOff(core::id::GroupSet),
+    Everywhere(unnamed::ClusterOrder),
 });
 
 fields!(core::io::Counters {
@@ -383,6 +455,7 @@ fields!(core::io::Counters {
     replaced: u64,
     outdated_reports: u64,
 });
+default!(core::io::Counters);
 
 fields!(core::io::Deadline { at: core::time::Instant, timer: core::io::Timer });
 
@@ -436,12 +509,15 @@ variants!(core::io::Event {
     Clone(core::id::NodeId),
     Namesake(core::id::NodeId),
     Lost(u32),
+    SwitchoverRefused(core::id::GroupId, core::id::NodeId),
+    Health(core::id::GroupId, unnamed::HealthChange),
 });
 signature!(core::io::Event::subject: fn(core::io::Event) -> core::io::Subject);
 
 variants!(core::io::Fenced { Confirmed, Failed });
 
 fields!(core::io::GroupStatus {
+    health: unnamed::GroupHealth,
     owner: Option<core::id::NodeId>,
     phase: core::io::Phase,
     local: core::io::Phase,
@@ -459,9 +535,12 @@ fields!(core::io::GroupStatus {
     candidates: core::id::NodeSet,
     varies: bool,
     waits_for: Option<core::id::NodeId>,
+    copies: unnamed::CopiesStatus,
 });
+default!(core::io::GroupStatus);
 
 fields!(core::io::Held { ours: core::time::Duration, theirs: core::time::Duration });
+default!(core::io::Held);
 
 variants!(core::io::Input<'a> {
     Tick,
@@ -485,12 +564,20 @@ variants!(core::io::Input<'a> {
     NotRemembered,
     Noted { number: core::id::JobId },
     Command { id: u32, command: core::io::Command },
+    Replica { group: core::id::GroupId, replica: unnamed::Replica },
+    Copied { group: core::id::GroupId, job: core::id::JobId, all: bool },
+    Disk { step: unnamed::Step },
+    Health { group: core::id::GroupId, health: unnamed::LocalHealth },
+    Balance { note: unnamed::BalanceNote },
+    Tracked { group: core::id::GroupId, result: unnamed::Tracking, since: core::time::Instant },
     Keys { keys: &'a core::seal::Keys },
 });
 
 variants!(core::io::LinkState { Down, OneWay, Up });
+default!(core::io::LinkState);
 
 variants!(core::io::NodeState { Unknown, Seen, Alive, Late, Dead, Left });
+default!(core::io::NodeState);
 
 fields!(core::io::NodeStatus {
     state: core::io::NodeState,
@@ -498,7 +585,7 @@ fields!(core::io::NodeStatus {
     standby: bool,
     differs: bool,
     other_voters: bool,
-    besides: [core::wire::NameHash; 32],
+    besides: [core::wire::NameHash; core::limits::GROUPS_MAX],
     references: u8,
     proof: Option<core::io::Proof>,
     fencing: bool,
@@ -512,6 +599,7 @@ fields!(core::io::NodeStatus {
     board: Option<core::witness::health::Health>,
     links: [core::io::PeerLink; 8],
 });
+default!(core::io::NodeStatus);
 
 variants!(core::io::Outcome { Running, Stopped, Partial, Failed });
 
@@ -533,6 +621,8 @@ variants!(core::io::Output {
     Restart,
     Renew,
     Exit,
+    Copy { group: core::id::GroupId, to: core::id::NodeId, job: core::id::JobId },
+    Obey(unnamed::ClusterOrder),
 });
 
 fields!(core::io::PeerLink {
@@ -540,8 +630,10 @@ fields!(core::io::PeerLink {
     fresh: bool,
     rtt: Option<core::time::Duration>,
 });
+default!(core::io::PeerLink);
 
 variants!(core::io::Phase { Unknown, Stopped, Starting, Running, Stopping, Blocked });
+default!(core::io::Phase);
 
 variants!(core::io::Proof { Fence, Goodbye, Word });
 
@@ -567,13 +659,15 @@ variants!(core::io::Refusal {
 alias!(core::io::Reply = Result<(), core::io::Refusal>);
 
 fields!(core::io::Status {
+    cut_off: bool,
+    maintained: core::id::NodeSet,
     me: core::id::NodeId,
     incarnation: core::id::Incarnation,
     ready: bool,
     standby: bool,
     shutting_down: bool,
     nodes: [core::io::NodeStatus; 8],
-    groups: [core::io::GroupStatus; 32],
+    groups: [core::io::GroupStatus; core::limits::GROUPS_MAX],
     links_up: core::id::LinkSet,
     references: u8,
     in_force: bool,
@@ -584,6 +678,7 @@ fields!(core::io::Status {
     namesake: Option<core::time::Instant>,
     counters: core::io::Counters,
 });
+default!(core::io::Status);
 
 variants!(core::io::StopReason {
     LeaseOver,
@@ -598,6 +693,8 @@ variants!(core::io::StopReason {
     Contested,
     Failing,
     Unsuited,
+    BetterFiles(core::id::NodeId),
+    Tracking,
 });
 
 fields!(core::io::Stranger {
@@ -606,6 +703,7 @@ fields!(core::io::Stranger {
     same_voters: bool,
     at: core::time::Instant,
 });
+default!(core::io::Stranger);
 
 variants!(core::io::Subject {
     Node(core::id::NodeId),
@@ -618,6 +716,7 @@ variants!(core::io::Subject {
 variants!(core::io::Timer { Heartbeat, Silence, InitialDead, Lease, Fence, Placement });
 
 fields!(core::io::Trial { key: u8, opened: core::id::NodeSet, over: bool });
+default!(core::io::Trial);
 
 variants!(core::io::Watchdog { Pet, Reset(core::id::GroupId) });
 
@@ -656,8 +755,24 @@ variants!(core::mutation::Mutation {
     IgnoresOtherNames,
     OwnTimesOnly,
     FailedTakesBack,
+    StartsOnOlderFiles,
+    StaysOnOlderFiles,
+    TermBeatsFiles,
+    IgnoresIntegrity,
+    ServesPartOfTheFiles,
+    TrustsNewChains,
+    ForgetsLastOwner,
+    NeverWaits,
+    HandsOverUncopied,
+    StartsUnchecked,
+    StaysWhereForbidden,
+    OutlivesSeat,
+    SkipsSeatWait,
 });
 constant!(core::mutation::Mutation::ALL: [core::mutation::Mutation; 29]);
+constant!(core::mutation::Mutation::OF_SEATS: [core::mutation::Mutation; 2]);
+constant!(core::mutation::Mutation::OF_TRACKING: [core::mutation::Mutation; 2]);
+constant!(core::mutation::Mutation::OF_FILES: [core::mutation::Mutation; 9]);
 
 fields!(core::outline::File<'a> {
     interval: u64,
@@ -669,8 +784,12 @@ fields!(core::outline::File<'a> {
     groups: _,
     text: core::outline::Piece<'a>,
 });
+default!(core::outline::File<'a>);
+elements!(core::outline::File<'a> { nodes: core::wire::NameHash });
+elements!(core::outline::File<'a> { groups: core::outline::GroupOutline });
 
 fields!(core::outline::GroupOutline { contents: u32, parts: core::outline::Parts });
+default!(core::outline::GroupOutline);
 
 alias!(core::outline::Outline = core::Outline);
 fields!(core::outline::Outline { nodes: _, references: u32, groups: _, text: &'static str });
@@ -678,8 +797,10 @@ fields!(core::outline::Outline { nodes: _, references: u32, groups: _, text: &'s
 variants!(core::outline::Parts { Few(_), Many(u128) });
 signature!(core::outline::Parts::of: fn(vec::IntoIter<u16>) -> core::outline::Parts);
 signature!(core::outline::Parts::overlap: fn(&core::outline::Parts, &core::outline::Parts) -> bool);
+default!(core::outline::Parts);
 
 fields!(core::outline::Piece<'a> { len: u16, at: u16, bytes: &'a [u8] });
+default!(core::outline::Piece<'a>);
 
 fields!(core::outline::Tail<'a> {
     name: core::wire::NameHash,
@@ -730,24 +851,26 @@ fields!(core::provision::Identity {
     damaged: u32,
     settings: Option<core::provision::Known>,
 });
+default!(core::provision::Identity);
 
 fields!(core::provision::Known { name: core::wire::NameHash, tag: u32, keys: _ });
+default!(core::provision::Known);
+elements!(core::provision::Known { keys: u8 });
 
 alias!(core::provision::Request = core::provision::BoardRequest);
-variants!(core::provision::Request {
-    Identify(u32),
-    Provision(core::provision::Settings),
-    Erase,
-});
+variants!(core::provision::Request { Identify(u32), Provision(core::provision::Settings), Erase });
 
 fields!(core::provision::Settings { name: core::wire::NameHash, tag: u32, keys: _ });
+default!(core::provision::Settings);
+elements!(core::provision::Settings { keys: (u8, [u8; 32]) });
 
 constant!(core::quality::BUCKETS: usize);
 constant!(core::quality::OUTAGE: core::time::Duration);
 
 fields!(core::quality::Counted { gap: Option<usize>, echo: Option<usize>, link: Option<usize> });
+default!(core::quality::Counted);
 
-fields!(core::quality::Histogram {});
+open_fields!(core::quality::Histogram {});
 signature!(core::quality::Histogram::record:
     fn(&mut core::quality::Histogram, core::time::Duration) -> usize);
 signature!(core::quality::Histogram::restore: fn(&mut core::quality::Histogram, usize, u32));
@@ -761,6 +884,7 @@ signature!(core::quality::Histogram::total: fn(&core::quality::Histogram) -> u64
 signature!(core::quality::Histogram::bucket: fn(core::time::Duration) -> usize);
 signature!(core::quality::Histogram::bounds:
     fn(usize) -> (core::time::Duration, core::time::Duration));
+default!(core::quality::Histogram);
 
 fields!(core::quality::LinkQuality {
     silence: Option<core::time::Duration>,
@@ -770,17 +894,20 @@ fields!(core::quality::LinkQuality {
     rtt_mean: Option<core::time::Duration>,
     rtt_max: Option<core::time::Duration>,
 });
+default!(core::quality::LinkQuality);
 
 fields!(core::quality::Loss { sent: u64, lost: u64 });
 signature!(core::quality::Loss::ppm: fn(core::quality::Loss) -> Option<u32>);
+default!(core::quality::Loss);
 
-fields!(core::quality::PathQuality {});
+open_fields!(core::quality::PathQuality {});
 signature!(core::quality::PathQuality::gaps:
     fn(&core::quality::PathQuality) -> &core::quality::Histogram);
 signature!(core::quality::PathQuality::gaps_mut:
     fn(&mut core::quality::PathQuality) -> &mut core::quality::Histogram);
+default!(core::quality::PathQuality);
 
-fields!(core::quality::PeerQuality {});
+open_fields!(core::quality::PeerQuality {});
 signature!(core::quality::PeerQuality::heard: fn(
     &mut core::quality::PeerQuality,
     core::time::Instant,
@@ -807,6 +934,7 @@ signature!(core::quality::PeerQuality::path:
     fn(&core::quality::PeerQuality, core::id::LinkId) -> &core::quality::PathQuality);
 signature!(core::quality::PeerQuality::path_mut:
     fn(&mut core::quality::PeerQuality, core::id::LinkId) -> &mut core::quality::PathQuality);
+default!(core::quality::PeerQuality);
 
 fields!(core::quality::Reception {
     node: core::id::NodeId,
@@ -821,7 +949,7 @@ fields!(core::quality::Reception {
 
 constant!(core::seal::KEYS_MAX: usize);
 
-fields!(core::seal::Keys {});
+open_fields!(core::seal::Keys {});
 signature!(core::seal::Keys::new: fn(u8, &[(u8, [u8; 32])]) -> Option<core::seal::Keys>);
 signature!(core::seal::Keys::sealing: fn(&core::seal::Keys) -> u8);
 signature!(core::seal::Keys::seal: fn(
@@ -852,10 +980,23 @@ signature!(core::seal::Keys::open: fn(
     &[u8],
     &'a mut core::wire::FrameBuf,
 ) -> Result<&'a [u8], core::seal::VerifyError>);
+signature!(core::seal::Keys::vote_key:
+    fn(&core::seal::Keys, u8, u32, core::wire::NameHash) -> Option<[u8; 32]>);
+signature!(core::seal::Keys::seal_sections: fn(
+    &core::seal::Keys,
+    &core::wire::Header,
+    (
+        &core::wire::Body,
+        Option<core::witness::power::SwitchRequest>,
+        Option<&core::outline::Tail<'_>>,
+    ),
+    Box<dyn FnOnce(&mut [u8]) -> usize + 'a>,
+    &mut core::wire::FrameBuf,
+) -> Option<usize>);
 
 variants!(core::seal::VerifyError { UnknownKey, Seal });
 
-fields!(core::time::Duration {});
+open_fields!(core::time::Duration {});
 constant!(core::time::Duration::ZERO: core::time::Duration);
 signature!(core::time::Duration::from_micros: fn(u64) -> core::time::Duration);
 signature!(core::time::Duration::from_millis: fn(u64) -> core::time::Duration);
@@ -863,13 +1004,15 @@ signature!(core::time::Duration::micros: fn(core::time::Duration) -> u64);
 signature!(core::time::Duration::millis: fn(core::time::Duration) -> u64);
 signature!(core::time::Duration::times: fn(core::time::Duration, u64) -> core::time::Duration);
 signature!(core::time::Duration::ratio: fn(core::time::Duration, u64, u64) -> core::time::Duration);
+default!(core::time::Duration);
 
-fields!(core::time::Instant {});
+open_fields!(core::time::Instant {});
 constant!(core::time::Instant::NEVER: core::time::Instant);
 signature!(core::time::Instant::from_micros: fn(u64) -> core::time::Instant);
 signature!(core::time::Instant::micros: fn(core::time::Instant) -> u64);
 signature!(core::time::Instant::since:
     fn(core::time::Instant, core::time::Instant) -> core::time::Duration);
+default!(core::time::Instant);
 
 constant!(core::wire::BODY_MAX: usize);
 constant!(core::wire::FRAME_MIN: usize);
@@ -904,20 +1047,26 @@ signature!(core::wire::Body::grant: fn(
     &core::wire::Body,
     core::id::GroupId,
 ) -> Option<(core::id::NodeId, core::id::Incarnation, u64)>);
+default!(core::wire::Body);
+elements!(core::wire::Body { witnesses: core::wire::NameHash });
+elements!(core::wire::Body { heard: core::wire::Heard });
+elements!(core::wire::Body { groups: core::wire::GroupPart });
+elements!(core::wire::Body { grants: core::wire::GrantPart });
 
 fields!(core::wire::ClaimPart { behind: u64, lease: u64 });
 
 variants!(core::wire::DecodeError { Length, Version, Node, Body });
 
-alias!(core::wire::FrameBuf = [u8; 1280]);
+alias!(core::wire::FrameBuf = [u8; core::limits::FRAME_MAX]);
 
 variants!(core::wire::GrantPart {
     None,
     Heard { node: core::id::NodeId, behind: u64 },
     Other { node: core::id::NodeId, incarnation: core::id::Incarnation, sequence: u64 },
 });
+default!(core::wire::GrantPart);
 
-fields!(core::wire::GroupFlags {});
+open_fields!(core::wire::GroupFlags {});
 signature!(core::wire::GroupFlags::wanted: fn(core::wire::GroupFlags) -> bool);
 signature!(core::wire::GroupFlags::with_wanted:
     fn(core::wire::GroupFlags, bool) -> core::wire::GroupFlags);
@@ -936,6 +1085,7 @@ signature!(core::wire::GroupFlags::with_failed:
 signature!(core::wire::GroupFlags::word: fn(core::wire::GroupFlags) -> u8);
 signature!(core::wire::GroupFlags::with_word:
     fn(core::wire::GroupFlags, u8) -> core::wire::GroupFlags);
+default!(core::wire::GroupFlags);
 
 fields!(core::wire::GroupPart {
     name: core::wire::NameHash,
@@ -945,6 +1095,7 @@ fields!(core::wire::GroupPart {
     term: core::id::Term,
     score: u8,
 });
+default!(core::wire::GroupPart);
 
 fields!(core::wire::Header {
     key: u8,
@@ -967,8 +1118,9 @@ fields!(core::wire::Heard {
 
 fields!(core::wire::NameHash { 0: u32 });
 signature!(core::wire::NameHash: fn(u32) -> core::wire::NameHash);
+default!(core::wire::NameHash);
 
-fields!(core::wire::NodeFlags {});
+open_fields!(core::wire::NodeFlags {});
 signature!(core::wire::NodeFlags::standby: fn(core::wire::NodeFlags) -> bool);
 signature!(core::wire::NodeFlags::with_standby:
     fn(core::wire::NodeFlags, bool) -> core::wire::NodeFlags);
@@ -993,6 +1145,7 @@ signature!(core::wire::NodeFlags::with_asks:
 signature!(core::wire::NodeFlags::heeds: fn(core::wire::NodeFlags) -> bool);
 signature!(core::wire::NodeFlags::with_heeds:
     fn(core::wire::NodeFlags, bool) -> core::wire::NodeFlags);
+default!(core::wire::NodeFlags);
 
 constant!(core::witness::KEYS_MAX: usize);
 
@@ -1010,6 +1163,7 @@ fields!(core::witness::Counters {
     own: u64,
     namesakes: u64,
 });
+default!(core::witness::Counters);
 
 variants!(core::witness::Event {
     Alive(core::id::NodeId),
@@ -1044,7 +1198,7 @@ variants!(core::witness::Output {
 });
 
 alias!(core::witness::Witness<4> = core::Witness<4>);
-fields!(core::witness::Witness<4> {});
+open_fields!(core::witness::Witness<4> {});
 signature!(core::witness::Witness::new: fn(
     core::wire::NameHash,
     &[core::witness::Key],
@@ -1072,6 +1226,7 @@ alias!(core::witness::health::Board<'a> = core::witness::health::HealthAndRest<'
 
 variants!(core::witness::health::Cause { Power, Watchdog, Asked, Pin });
 signature!(core::witness::health::Cause::words: fn(core::witness::health::Cause) -> &'static str);
+default!(core::witness::health::Cause);
 
 fields!(core::witness::health::Health {
     version: core::witness::health::Version,
@@ -1082,10 +1237,12 @@ fields!(core::witness::health::Health {
 });
 signature!(core::witness::health::Health::behind:
     fn(&[u8]) -> Option<core::witness::health::HealthAndRest<'_>>);
+default!(core::witness::health::Health);
 
 alias!(core::witness::health::HealthAndRest<'a> = (core::witness::health::Health, &'a [u8]));
 
 fields!(core::witness::health::Version { major: u8, minor: u8, patch: u8 });
+default!(core::witness::health::Version);
 
 constant!(core::witness::power::DARK: core::time::Duration);
 constant!(core::witness::power::HOLD: core::time::Duration);
@@ -1141,3 +1298,46 @@ fields!(core::witness::power::SwitchRequest {
 });
 signature!(core::witness::power::SwitchRequest::behind:
     fn(&[u8]) -> Option<core::witness::power::SwitchRequest>);
+
+alias!(core::provision::BoardIdentity = core::provision::Identity);
+alias!(core::provision::BoardSettings = core::provision::Settings);
+alias!(core::witness::WitnessCounters = core::witness::Counters);
+alias!(core::witness::WitnessEvent = core::witness::Event);
+variants!(core::witness::WitnessEvent {
+    Alive(core::id::NodeId),
+    Silent(core::id::NodeId),
+    Left(core::id::NodeId),
+    Restarted(core::id::NodeId),
+    Granted(core::id::NodeId, core::wire::NameHash, core::time::Instant),
+    UnknownCluster(core::id::LinkId),
+    Unsealed(core::id::NodeId, core::id::LinkId),
+    Namesake(core::id::NodeId),
+    NotListed(core::id::NodeId),
+    Full(core::id::NodeId),
+    Lost(u32),
+});
+alias!(core::witness::WitnessInput<'a> = core::witness::Input<'a>);
+variants!(core::witness::WitnessInput<'a> {
+    Tick,
+    Frame { link: core::id::LinkId, bytes: &'a [u8] },
+    Link { link: core::id::LinkId, up: bool },
+});
+alias!(core::witness::WitnessOutput = core::witness::Output);
+variants!(core::witness::WitnessOutput {
+    Transmit { links: core::id::LinkSet, len: u16 },
+    Event(core::witness::Note),
+    Restart,
+});
+alias!(core::witness::power::SwitchOutcome = core::witness::power::Outcome);
+variants!(core::witness::power::SwitchOutcome {
+    Ready,
+    Cutting,
+    Off,
+    On,
+    StillOn,
+    NoRelay,
+    Yourself,
+    NotHolder,
+    Lately,
+    Young,
+});

@@ -22,5 +22,7 @@ fields!(desk::NameReport {
     waits: Option<Duration>,
     trouble: Option<String>,
 });
+default!(desk::NameReport);
 
 fields!(desk::Open { subject: String, text: String, since: String, by: Option<String> });
+default!(desk::Open);

@@ -1,6 +1,7 @@
 //! The released names of `latido::flight`.
 
 use std::io;
+use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use latido::{core, flight};
@@ -31,12 +32,14 @@ fields!(flight::Head {
     reasons: Vec<flight::Reason>,
 });
 signature!(flight::Head::wall_at: fn(&flight::Head, core::time::Instant) -> u64);
+default!(flight::Head);
 
 fields!(flight::Part { began: core::time::Instant, state: Vec<u8>, steps: Vec<u8> });
 
 fields!(flight::Reason { at: core::time::Instant, text: String });
+default!(flight::Reason);
 
-fields!(flight::Record { head: flight::Head });
+open_fields!(flight::Record { head: flight::Head });
 signature!(flight::Record::new: fn(flight::Head, usize, Vec<flight::Part>) -> flight::Record);
 signature!(flight::Record::encode: fn(&flight::Record) -> Vec<u8>);
 signature!(flight::Record::decode: fn(&[u8]) -> Result<flight::Record, flight::Unreadable>);
@@ -47,7 +50,7 @@ signature!(flight::Record::replay: fn(
     Box<dyn FnMut(&flight::Step<'_>, &mut core::Cluster) + 'a>,
 ) -> Result<flight::Replayed, flight::Unreadable>);
 
-fields!(flight::Recorded {});
+open_fields!(flight::Recorded {});
 signature!(flight::Recorded::new: fn(core::Cluster) -> flight::Recorded);
 signature!(flight::Recorded::tape: fn(&flight::Recorded) -> flight::Tape);
 signature!(flight::Recorded::handle:
@@ -57,13 +60,16 @@ signature!(flight::Recorded::poll:
 signature!(flight::Recorded::received:
     fn(&mut flight::Recorded) -> Option<core::quality::Reception>);
 signature!(flight::Recorded::keep: fn(&mut flight::Recorded));
+alias!(<flight::Recorded as Deref>::Target = core::Cluster);
 
 fields!(flight::Replayed { inputs: u64, outputs: u64, difference: Option<flight::Difference> });
+default!(flight::Replayed);
 
 fields!(flight::Step<'a> { at: core::time::Instant, what: flight::What<'a> });
 
-fields!(flight::Tape {});
+open_fields!(flight::Tape {});
 signature!(flight::Tape::copy: fn(&flight::Tape) -> Vec<flight::Part>);
+default!(flight::Tape);
 
 variants!(flight::Unreadable { Format, Damaged, Version(String) });
 

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use latido::{history, platform};
 
+use crate::unnamed;
+
 use latido::history as _;
 
 constant!(history::BATCH: usize);
@@ -34,10 +36,14 @@ signature!(history::Availability::longest: fn(&history::Availability) -> Option<
 signature!(history::Availability::day: fn(&history::Availability, history::Span) -> history::Day);
 signature!(history::Availability::reaches:
     fn(&history::Availability, history::Objective) -> Option<bool>);
+default!(history::Availability);
+signature!(history::Availability::until_removed:
+    fn(history::Availability) -> history::Availability);
 
 fields!(history::Day { span: history::Span, known: f64, unplanned: f64, planned: f64 });
+default!(history::Day);
 
-fields!(history::Journal {});
+open_fields!(history::Journal {});
 signature!(history::Journal::start:
     fn(&Path, &str, Box<dyn Fn(Option<&str>) + Send>) -> io::Result<history::Journal>);
 signature!(history::Journal::note: fn(&history::Journal, history::Record) -> u64);
@@ -47,11 +53,18 @@ signature!(history::Journal::since: fn(&history::Journal, u64) -> Vec<history::R
 signature!(history::Journal::listen:
     fn(&history::Journal) -> io::Result<Arc<platform::process::Wake>>);
 signature!(history::Journal::finish: fn(&history::Journal, Duration));
+signature!(history::Journal::open: fn(
+    &Path,
+    &str,
+    Box<dyn Fn(Option<&unnamed::Message>) + Send + 'static>,
+) -> io::Result<history::Journal>);
 
 fields!(history::Objective { 0: f64 });
 signature!(history::Objective: fn(f64) -> history::Objective);
+default!(history::Objective);
 
 fields!(history::Outage { span: history::Span, lasts: bool, planned: bool, cause: String });
+default!(history::Outage);
 
 fields!(history::Record {
     number: u64,
@@ -70,11 +83,16 @@ fields!(history::Record {
     lost_ms: Option<f64>,
     by: Option<String>,
     text: String,
+    message: Option<unnamed::MessageSource>,
+    resource: Option<String>,
 });
 signature!(history::Record::new: fn(&str, &str, &'a str) -> history::Record);
 signature!(history::Record::is_of_group: fn(&history::Record) -> bool);
+default!(history::Record);
+signature!(history::Record::saying: fn(&str, &str, &unnamed::Message) -> history::Record);
+signature!(history::Record::says: fn(&history::Record) -> unnamed::Message);
 
-fields!(history::Ring {});
+open_fields!(history::Ring {});
 signature!(history::Ring::new: fn(PathBuf, u64) -> history::Ring);
 signature!(history::Ring::append: fn(&history::Ring, &[history::Record]) -> io::Result<()>);
 signature!(history::Ring::last: fn(&history::Ring) -> Option<(u64, bool)>);
@@ -84,5 +102,7 @@ signature!(history::Ring::each: fn(&history::Ring, Box<dyn FnMut(history::Record
 fields!(history::Span { from: f64, to: f64 });
 signature!(history::Span::seconds: fn(&history::Span) -> f64);
 signature!(history::Span::within: fn(&history::Span, history::Span) -> history::Span);
+default!(history::Span);
 
 fields!(history::Term { count: u32, node: String });
+default!(history::Term);

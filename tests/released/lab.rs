@@ -43,7 +43,7 @@ constant!(lab::CROSSOVER: &'static str);
 constant!(lab::LAN: &'static str);
 signature!(lab::subcommand: fn(&[String]) -> Option<ExitCode>);
 
-fields!(lab::Client {});
+open_fields!(lab::Client {});
 signature!(lab::Client::start:
     fn(&lab::namespace::Namespace, lab::Question) -> lab::Result<lab::Client>);
 signature!(lab::Client::missed: fn(&lab::Client, Instant, Instant) -> lab::record::Missed);
@@ -52,12 +52,12 @@ signature!(lab::Client::answers:
     fn(&lab::Client, Instant, Instant) -> Vec<lab::record::AnsweredRequest>);
 signature!(lab::Client::record: fn(&lab::Client) -> lab::record::Record);
 
-fields!(lab::Error {});
+open_fields!(lab::Error {});
 signature!(lab::Error::new: fn(&'a str) -> lab::Error);
 
 variants!(lab::Exit { Code(i32), Signal(i32) });
 
-fields!(lab::Lab {});
+open_fields!(lab::Lab {});
 signature!(lab::Lab::new: fn(&lab::Plan) -> lab::Result<lab::Lab>);
 signature!(lab::Lab::dir: fn(&lab::Lab) -> &Path);
 signature!(lab::Lab::nodes: fn(&lab::Lab) -> &[lab::Node]);
@@ -74,7 +74,7 @@ signature!(lab::Lab::cable: fn(&lab::Lab, usize) -> Option<&lab::cable::NullMode
 signature!(lab::Lab::serial_device: fn(&lab::Lab, usize) -> PathBuf);
 signature!(lab::Lab::ownership: fn(&lab::Lab) -> &lab::ownership::Ownership);
 
-fields!(lab::Node {});
+open_fields!(lab::Node {});
 signature!(lab::Node::ask: fn(&lab::Node, &serde_json::Value) -> lab::Result<serde_json::Value>);
 signature!(lab::Node::status: fn(&lab::Node) -> lab::Result<serde_json::Value>);
 signature!(lab::Node::owner: fn(&lab::Node, &str) -> Option<String>);
@@ -100,7 +100,7 @@ signature!(lab::Node::exchange_interface: fn(&lab::Node, &str) -> lab::Result<()
 signature!(lab::Node::serial_device: fn(&lab::Node) -> Option<PathBuf>);
 signature!(lab::Node::inside: fn(&lab::Node, Box<dyn FnOnce() -> u8 + Send>) -> lab::Result<u8>);
 
-fields!(lab::Pair { lab: lab::Lab });
+open_fields!(lab::Pair { lab: lab::Lab });
 signature!(lab::Pair::recorded: fn(&lab::Pair, &str) -> Vec<String>);
 signature!(lab::Pair::ha_dir: fn(&lab::Pair, &str) -> Option<PathBuf>);
 signature!(lab::Pair::start: fn(&Path, &lab::pair::Settings) -> lab::Result<lab::Pair>);
@@ -153,7 +153,7 @@ variants!(lab::Switch { Bridge, Relay });
 
 variants!(lab::cable::End { First, Second });
 
-fields!(lab::cable::NullModem {});
+open_fields!(lab::cable::NullModem {});
 signature!(lab::cable::NullModem::new:
     fn([PathBuf; 2], Option<u32>) -> lab::Result<lab::cable::NullModem>);
 signature!(lab::cable::NullModem::path: fn(&lab::cable::NullModem, lab::cable::End) -> PathBuf);
@@ -165,7 +165,7 @@ signature!(lab::cable::NullModem::inject: fn(&lab::cable::NullModem, lab::cable:
 signature!(lab::cable::NullModem::carried: fn(&lab::cable::NullModem, lab::cable::End) -> u64);
 
 alias!(lab::client::Client = lab::Client);
-fields!(lab::client::Client {});
+open_fields!(lab::client::Client {});
 signature!(lab::client::Client::start:
     fn(&lab::namespace::Namespace, lab::Question) -> lab::Result<lab::Client>);
 signature!(lab::client::Client::missed: fn(&lab::Client, Instant, Instant) -> lab::record::Missed);
@@ -187,14 +187,14 @@ fields!(lab::client::Question {
 signature!(lab::client::Question::every_millisecond: fn(lab::Probe, SocketAddr) -> lab::Question);
 
 alias!(lab::error::Error = lab::Error);
-fields!(lab::error::Error {});
+open_fields!(lab::error::Error {});
 signature!(lab::error::Error::new: fn(&'a str) -> lab::Error);
 
 alias!(lab::error::Result<u8> = Result<u8, lab::Error>);
 
 signature!(lab::heartbeat::directories: fn(&Path) -> lab::Result<Vec<PathBuf>>);
 
-fields!(lab::heartbeat::Copy {});
+open_fields!(lab::heartbeat::Copy {});
 signature!(lab::heartbeat::Copy::of: fn(&Path, bool) -> lab::Result<lab::heartbeat::Copy>);
 signature!(lab::heartbeat::Copy::with_agreed_resources:
     fn(lab::heartbeat::Copy) -> lab::heartbeat::Copy);
@@ -209,13 +209,13 @@ signature!(lab::heartbeat::Copy::start:
 signature!(lab::heartbeat::Copy::build:
     fn(&lab::heartbeat::Copy, &Path, lab::Switch) -> lab::Result<lab::Pair>);
 
-fields!(lab::impostor::Impostor {});
+open_fields!(lab::impostor::Impostor {});
 signature!(lab::impostor::Impostor::start:
     fn(&lab::namespace::Namespace, &str) -> lab::Result<lab::impostor::Impostor>);
 
 signature!(lab::init::main: fn(vec::IntoIter<String>) -> ExitCode);
 
-fields!(lab::namespace::Namespace {});
+open_fields!(lab::namespace::Namespace {});
 signature!(lab::namespace::Namespace::new: fn(&str) -> lab::Result<lab::namespace::Namespace>);
 signature!(lab::namespace::Namespace::run:
     fn(&lab::namespace::Namespace, Box<dyn FnOnce() -> u8 + Send>) -> u8);
@@ -224,7 +224,7 @@ alias!(lab::node::Exit = lab::Exit);
 variants!(lab::node::Exit { Code(i32), Signal(i32) });
 
 alias!(lab::node::Node = lab::Node);
-fields!(lab::node::Node {});
+open_fields!(lab::node::Node {});
 signature!(lab::node::Node::ask:
     fn(&lab::Node, &serde_json::Value) -> lab::Result<serde_json::Value>);
 signature!(lab::node::Node::status: fn(&lab::Node) -> lab::Result<serde_json::Value>);
@@ -258,13 +258,14 @@ alias!(lab::outlet::Answer = lab::outlet::OutletAnswer);
 
 alias!(lab::outlet::OutletAnswer = Result<String, String>);
 
-fields!(lab::outlet::Outlets {});
+open_fields!(lab::outlet::Outlets {});
 signature!(lab::outlet::Outlets::serve: fn(
     &Path,
     Box<dyn FnMut(&str, &str) -> lab::outlet::OutletAnswer + Send>,
 ) -> lab::Result<lab::outlet::Outlets>);
 
 fields!(lab::ownership::Held { both: Duration, nobody: Duration, arrivals: usize });
+default!(lab::ownership::Held);
 
 fields!(lab::ownership::Holding {
     node: String,
@@ -275,13 +276,14 @@ fields!(lab::ownership::Holding {
     until: Option<Instant>,
 });
 
-fields!(lab::ownership::Ownership {});
+open_fields!(lab::ownership::Ownership {});
 signature!(lab::ownership::Ownership::of:
     fn(&lab::ownership::Ownership, IpAddr) -> Vec<lab::ownership::Holding>);
 signature!(lab::ownership::Ownership::holders:
     fn(&lab::ownership::Ownership, IpAddr) -> Vec<String>);
 signature!(lab::ownership::Ownership::held:
     fn(&lab::ownership::Ownership, IpAddr, Instant, Instant) -> lab::ownership::Held);
+default!(lab::ownership::Ownership);
 
 constant!(lab::pair::GROUP: &'static str);
 signature!(lab::pair::write_keys: fn(&Path) -> lab::Result<()>);
@@ -291,7 +293,7 @@ variants!(lab::pair::Expect { Owner(String), Nothing(Duration) });
 variants!(lab::pair::Link { Lan, Crossover, Ethernet(Option<u16>), Serial });
 
 alias!(lab::pair::Pair = lab::Pair);
-fields!(lab::pair::Pair { lab: lab::Lab });
+open_fields!(lab::pair::Pair { lab: lab::Lab });
 signature!(lab::pair::Pair::recorded: fn(&lab::Pair, &str) -> Vec<String>);
 signature!(lab::pair::Pair::ha_dir: fn(&lab::Pair, &str) -> Option<PathBuf>);
 signature!(lab::pair::Pair::start: fn(&Path, &lab::pair::Settings) -> lab::Result<lab::Pair>);
@@ -332,6 +334,7 @@ fields!(lab::pair::Settings {
 });
 signature!(lab::pair::Settings::warn: fn(&lab::pair::Settings) -> Option<Duration>);
 signature!(lab::pair::Settings::toml: fn(&lab::pair::Settings, &Path, &Path) -> String);
+default!(lab::pair::Settings);
 
 fields!(lab::pair::Step {
     name: String,
@@ -385,6 +388,7 @@ fields!(lab::process::Process {
 });
 
 fields!(lab::process::Usage { cpu: Duration, pss_kib: u64 });
+default!(lab::process::Usage);
 
 alias!(lab::record::Answer = lab::record::AnsweredRequest);
 fields!(lab::record::Answer { asked: Instant, at: Instant, server: String });
@@ -400,20 +404,23 @@ fields!(lab::record::Missed {
     order: Vec<String>,
     both: Duration,
 });
+default!(lab::record::Missed);
 
-fields!(lab::record::Record {});
+open_fields!(lab::record::Record {});
 signature!(lab::record::Record::answers:
     fn(&lab::record::Record, Instant, Instant) -> Vec<lab::record::AnsweredRequest>);
 signature!(lab::record::Record::missed:
     fn(&lab::record::Record, Instant, Instant) -> lab::record::Missed);
+default!(lab::record::Record);
 
 fields!(lab::relay::Fate { loss: f64, doubled: f64, delay: Duration, jitter: Duration });
 constant!(lab::relay::Fate::LOST: lab::relay::Fate);
 signature!(lab::relay::Fate::loss: fn(f64) -> lab::relay::Fate);
+default!(lab::relay::Fate);
 
 fields!(lab::relay::Recorded { at: Instant, from: String, frame: Vec<u8> });
 
-fields!(lab::relay::Relay {});
+open_fields!(lab::relay::Relay {});
 signature!(lab::relay::Relay::new: fn() -> lab::Result<lab::relay::Relay>);
 signature!(lab::relay::Relay::connect:
     fn(&lab::relay::Relay, &str, platform::tap::Tap) -> lab::Result<()>);

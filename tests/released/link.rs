@@ -9,11 +9,13 @@ use std::time::Duration;
 use latido::{config, core, link, platform};
 use rustix::io::Errno;
 
+use crate::unnamed;
+
 use latido::link as _;
 
 signature!(link::unsuitable: fn(&config::Link) -> Option<link::OpenError>);
 
-fields!(link::Cable {});
+open_fields!(link::Cable {});
 signature!(link::Cable::open: fn(&Path, u32) -> Result<link::Cable, String>);
 signature!(link::Cable::identity: fn(
     &mut link::Cable,
@@ -31,12 +33,13 @@ fields!(link::LinesSeen {
     ignored: platform::modem::Lines,
 });
 signature!(link::LinesSeen::dropped: fn(&link::LinesSeen) -> platform::modem::Lines);
+default!(link::LinesSeen);
 
 variants!(link::Loss { Interface, HangUp, Failed(Errno) });
 
-fields!(link::OpenError { link: String, why: String, cure: String });
+fields!(link::OpenError { link: String, why: String, cure: String, message: unnamed::Message });
 
-fields!(link::Opener {});
+open_fields!(link::Opener {});
 signature!(link::Opener::new:
     fn(Vec<config::Link>, platform::filter::HeaderFilter, Option<u8>) -> io::Result<link::Opener>);
 signature!(link::Opener::fd: fn(&link::Opener) -> BorrowedFd<'_>);
@@ -44,11 +47,12 @@ signature!(link::Opener::take:
     fn(&mut link::Opener) -> Option<(core::id::LinkId, Result<link::Port, link::OpenError>)>);
 signature!(link::Opener::reopen: fn(&link::Opener, core::id::LinkId, link::Port));
 
-fields!(link::Port {});
+open_fields!(link::Port {});
 signature!(link::Port::open:
     fn(&config::Link, &platform::filter::HeaderFilter) -> Result<link::Port, link::OpenError>);
 signature!(link::Port::fd: fn(&link::Port) -> BorrowedFd<'_>);
-signature!(link::Port::receive: fn(&mut link::Port, &mut [u8; 1280]) -> link::Received);
+signature!(link::Port::receive:
+    fn(&mut link::Port, &mut [u8; core::limits::FRAME_MAX]) -> link::Received);
 signature!(link::Port::source: fn(&link::Port) -> Option<SocketAddr>);
 signature!(link::Port::source_mac: fn(&link::Port) -> Option<[u8; 6]>);
 signature!(link::Port::send: fn(&mut link::Port, &[u8]) -> link::Sent);
@@ -65,3 +69,4 @@ variants!(link::Received { Frame(usize), Nothing, Lines(bool), Lost(link::Loss) 
 variants!(link::Sent { Done, Busy, Lost(link::Loss) });
 
 fields!(link::Tally { received: u64, sent: u64, busy: u64, refusal: Option<Errno>, damaged: u64 });
+default!(link::Tally);

@@ -47,3 +47,25 @@ fields!(linktest::Verdict {
     heard_by: Vec<(String, Option<u64>)>,
     by_daemon: bool,
 });
+
+alias!(linktest::LinkFault = linktest::Fault);
+variants!(linktest::LinkFault {
+    None,
+    Loopback,
+    Held,
+    NotOpened,
+    Lost,
+    Silence,
+    NoCarrier,
+    Noise,
+    WrongSpeed,
+    NotHeard,
+    OwnEcho,
+    OneWay,
+    WrongKey,
+    OtherCluster,
+    OtherVersion,
+    NoKey,
+});
+alias!(linktest::LinkTestPlan = linktest::Plan);
+alias!(linktest::LinkVerdict = linktest::Verdict);

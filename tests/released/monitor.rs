@@ -19,3 +19,4 @@ fields!(monitor::Trap {
 });
 signature!(monitor::Trap::datagram: fn(&monitor::Trap, u64, Option<(&str, &str)>) -> String);
 signature!(monitor::Trap::command: fn(&monitor::Trap) -> String);
+default!(monitor::Trap);

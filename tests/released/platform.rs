@@ -3,16 +3,18 @@
 use std::collections::BTreeSet;
 use std::ffi::CStr;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::{BorrowedFd, OwnedFd};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::JoinHandle;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use latido::{core, platform};
 use rustix::io::Errno;
+
+use crate::unnamed;
 
 use latido::platform as _;
 use latido::platform::bpf as _;
@@ -67,7 +69,7 @@ constant!(platform::bpf::Direction::BOTH: [platform::bpf::Direction; 2]);
 
 fields!(platform::bpf::LoadError { error: io::Error, log: String });
 
-fields!(platform::bpf::Map {});
+open_fields!(platform::bpf::Map {});
 signature!(platform::bpf::Map::hash: fn(&str, u32) -> io::Result<platform::bpf::Map>);
 signature!(platform::bpf::Map::shared: fn(&str, u32) -> io::Result<platform::bpf::Map>);
 signature!(platform::bpf::Map::insert: fn(&platform::bpf::Map, &[u8; 16], u32) -> io::Result<()>);
@@ -77,7 +79,7 @@ signature!(platform::bpf::Map::name: fn(&platform::bpf::Map) -> io::Result<Strin
 signature!(platform::bpf::Map::words:
     fn(&platform::bpf::Map, usize) -> io::Result<platform::bpf::SharedWords>);
 
-fields!(platform::bpf::Program {});
+open_fields!(platform::bpf::Program {});
 signature!(platform::bpf::Program::load:
     fn(&str, &[[u8; 8]], &CStr) -> Result<platform::bpf::Program, platform::bpf::LoadError>);
 signature!(platform::bpf::Program::id: fn(&platform::bpf::Program) -> io::Result<u32>);
@@ -97,7 +99,7 @@ signature!(platform::bpf::Program::attach: fn(
 signature!(platform::bpf::Program::detach:
     fn(&platform::bpf::Program, u32, platform::bpf::Direction) -> io::Result<()>);
 
-fields!(platform::bpf::SharedWords {});
+open_fields!(platform::bpf::SharedWords {});
 signature!(platform::bpf::SharedWords::set: fn(&platform::bpf::SharedWords, usize, u32));
 signature!(platform::bpf::SharedWords::get: fn(&platform::bpf::SharedWords, usize) -> u32);
 
@@ -124,7 +126,7 @@ signature!(platform::changes::mount_of: fn(&Path) -> Option<PathBuf>);
 
 fields!(platform::changes::Change { path: PathBuf, what: platform::changes::What });
 
-fields!(platform::changes::Changes {});
+open_fields!(platform::changes::Changes {});
 signature!(platform::changes::Changes::watch:
     fn(&[PathBuf]) -> io::Result<platform::changes::Changes>);
 signature!(platform::changes::Changes::waker:
@@ -133,6 +135,8 @@ signature!(platform::changes::Changes::read:
     fn(&mut platform::changes::Changes, Duration) -> io::Result<platform::changes::Seen>);
 signature!(platform::changes::Changes::coverage:
     fn(&platform::changes::Changes) -> platform::changes::Coverage);
+signature!(platform::changes::Changes::dirs:
+    fn(&platform::changes::Changes) -> unnamed::WatchedDirs);
 
 fields!(platform::changes::Coverage {
     means: platform::changes::Means,
@@ -147,6 +151,7 @@ fields!(platform::changes::Seen {
     lost: bool,
     replaced: bool,
 });
+default!(platform::changes::Seen);
 
 variants!(platform::changes::What { Entry, Tree, Moved { from: PathBuf } });
 
@@ -157,17 +162,17 @@ signature!(platform::clock::now: fn() -> core::time::Instant);
 signature!(platform::closer::connect: fn());
 signature!(platform::closer::prepare: fn(&mut Command) -> io::Result<platform::closer::Closer>);
 
-fields!(platform::closer::Closer {});
+open_fields!(platform::closer::Closer {});
 
 signature!(platform::estate::find_heir: fn());
 signature!(platform::estate::settle: fn(&mut Command) -> io::Result<platform::closer::Closer>);
 
 alias!(platform::estate::Settled = platform::closer::Closer);
-fields!(platform::estate::Settled {});
+open_fields!(platform::estate::Settled {});
 
 constant!(platform::family::MARK: &'static str);
 
-fields!(platform::family::Family {});
+open_fields!(platform::family::Family {});
 signature!(platform::family::Family::new: fn(&str, &str) -> platform::family::Family);
 signature!(platform::family::Family::at: fn(&str) -> Option<platform::family::Family>);
 signature!(platform::family::Family::begins_with: fn(&mut platform::family::Family, i32));
@@ -182,8 +187,9 @@ signature!(platform::family::Family::kill: fn(&platform::family::Family));
 signature!(platform::family::Family::leave: fn(&platform::family::Family));
 signature!(platform::family::Family::enter: fn(&platform::family::Family));
 
-fields!(platform::family::Head {});
+open_fields!(platform::family::Head {});
 signature!(platform::family::Head::has_ended: fn(&platform::family::Head) -> bool);
+signature!(platform::family::Head::pid: fn(&platform::family::Head) -> i32);
 
 constant!(platform::filter::FRAME_MIN: u32);
 constant!(platform::filter::TAGS_MAX: usize);
@@ -197,18 +203,22 @@ fields!(platform::filter::EthernetForm {
     frame_at: u32,
 });
 
-fields!(platform::filter::HeaderFilter {});
+open_fields!(platform::filter::HeaderFilter {});
 signature!(platform::filter::HeaderFilter::new: fn(u8, &[u32]) -> platform::filter::HeaderFilter);
 signature!(platform::filter::HeaderFilter::with_strangers:
     fn(platform::filter::HeaderFilter) -> platform::filter::HeaderFilter);
-signature!(platform::filter::HeaderFilter::attach:
-    fn(&platform::filter::HeaderFilter, &_, platform::filter::Cast) -> io::Result<()>);
+signature!(platform::filter::HeaderFilter::attach: fn(
+    &platform::filter::HeaderFilter,
+    &socket2::Socket,
+    platform::filter::Cast,
+) -> io::Result<()>);
 signature!(platform::filter::HeaderFilter::attach_ethernet: fn(
     &platform::filter::HeaderFilter,
     OwnedFd,
     u32,
     &platform::filter::EthernetForm,
 ) -> io::Result<()>);
+signature!(platform::filter::HeaderFilter::any_cluster: fn(u8) -> platform::filter::HeaderFilter);
 
 signature!(platform::firmware::throttled: fn() -> Option<u32>);
 
@@ -221,10 +231,10 @@ signature!(platform::gate::sweep: fn(platform::gate::Tag) -> io::Result<()>);
 signature!(platform::gate::sweep_directory: fn(&Path) -> io::Result<()>);
 signature!(platform::gate::try_out: fn() -> Result<(), platform::gate::Unavailable>);
 
-fields!(platform::gate::Cover {});
+open_fields!(platform::gate::Cover {});
 signature!(platform::gate::Cover::wait: fn(&platform::gate::Cover, Duration) -> bool);
 
-fields!(platform::gate::Gate {});
+open_fields!(platform::gate::Gate {});
 signature!(platform::gate::Gate::open: fn(
     platform::gate::Tag,
     &[Vec<IpAddr>],
@@ -238,17 +248,27 @@ signature!(platform::gate::Gate::cover: fn(&platform::gate::Gate) -> platform::g
 signature!(platform::gate::Gate::vouch: fn(&platform::gate::Gate, usize, core::time::Instant));
 signature!(platform::gate::Gate::close: fn(&platform::gate::Gate, usize));
 signature!(platform::gate::Gate::remove: fn(platform::gate::Gate) -> io::Result<()>);
+signature!(platform::gate::Gate::open_for: fn(
+    &Path,
+    &[Vec<IpAddr>],
+    (core::id::GroupSet, core::time::Instant),
+) -> Result<platform::gate::Gate, platform::gate::Unavailable>);
 
 fields!(platform::gate::Others { removed: Vec<String>, in_the_way: Vec<_> });
+default!(platform::gate::Others);
 
-fields!(platform::gate::Tag {});
+open_fields!(platform::gate::Tag {});
 signature!(platform::gate::Tag::of: fn(&[u8]) -> platform::gate::Tag);
 signature!(platform::gate::Tag::of_directory: fn(&Path) -> platform::gate::Tag);
 
-fields!(platform::gate::Unavailable {});
+open_fields!(platform::gate::Unavailable {});
+signature!(platform::gate::Unavailable::message:
+    fn(&platform::gate::Unavailable) -> &unnamed::Message);
 
-fields!(platform::gate::Ungated {});
+open_fields!(platform::gate::Ungated {});
 signature!(platform::gate::Ungated::list: fn(&platform::gate::Ungated) -> Vec<String>);
+default!(platform::gate::Ungated);
+signature!(platform::gate::Ungated::places: fn(&platform::gate::Ungated) -> Vec<unnamed::Message>);
 
 signature!(platform::gpio::input:
     fn(&platform::gpio::Pin, platform::gpio::Rest) -> io::Result<Box<dyn platform::gpio::Input>>);
@@ -257,11 +277,27 @@ signature!(platform::gpio::output:
 
 signature!(platform::gpio::Input::is_active:
     fn(&mut (dyn platform::gpio::Input + 'static)) -> io::Result<bool>);
+const _: () = {
+    struct Own;
+    impl platform::gpio::Input for Own {
+        fn is_active(&mut self) -> io::Result<bool> {
+            crate::any()
+        }
+    }
+};
 
 signature!(platform::gpio::Output::set:
     fn(&mut (dyn platform::gpio::Output + 'static), bool) -> io::Result<()>);
+const _: () = {
+    struct Own;
+    impl platform::gpio::Output for Own {
+        fn set(&mut self, _: bool) -> io::Result<()> {
+            crate::any()
+        }
+    }
+};
 
-fields!(platform::gpio::Pin {});
+open_fields!(platform::gpio::Pin {});
 signature!(platform::gpio::Pin::parse: fn(&str) -> Option<platform::gpio::Pin>);
 
 variants!(platform::gpio::Rest { Active, Inactive });
@@ -273,19 +309,23 @@ fields!(platform::health::Feeling {
     read_only: Vec<String>,
     disk_errors: Option<u64>,
 });
+default!(platform::health::Feeling);
 
-fields!(platform::health::Senses {});
+open_fields!(platform::health::Senses {});
 signature!(platform::health::Senses::at: fn(&Path) -> platform::health::Senses);
 signature!(platform::health::Senses::feel:
     fn(&platform::health::Senses, &[String]) -> platform::health::Feeling);
 signature!(platform::health::Senses::throttled: fn(&platform::health::Senses) -> Option<u32>);
 signature!(platform::health::Senses::bearable: fn(&platform::health::Senses, u32) -> u32);
+default!(platform::health::Senses);
 
-fields!(platform::health::Unfit {});
+open_fields!(platform::health::Unfit {});
 signature!(platform::health::Unfit::list: fn(&platform::health::Unfit) -> Vec<String>);
 signature!(platform::health::Unfit::note: fn(&platform::health::Unfit, Vec<String>));
+default!(platform::health::Unfit);
+signature!(platform::health::Unfit::reasons: fn(&platform::health::Unfit) -> Vec<unnamed::Message>);
 
-fields!(platform::icmp::Echo {});
+open_fields!(platform::icmp::Echo {});
 signature!(platform::icmp::Echo::open: fn(bool, u16) -> io::Result<platform::icmp::Echo>);
 signature!(platform::icmp::Echo::send: fn(&platform::icmp::Echo, IpAddr, &[u8]) -> io::Result<()>);
 signature!(platform::icmp::Echo::send_to:
@@ -299,11 +339,11 @@ signature!(platform::local::listed: fn(&str) -> Vec<IpAddr>);
 signature!(platform::mailbox::mailbox:
     fn(usize) -> io::Result<(platform::mailbox::Mailbox<u8>, platform::mailbox::Sender<u8>)>);
 
-fields!(platform::mailbox::Mailbox<u8> {});
+open_fields!(platform::mailbox::Mailbox<u8> {});
 signature!(platform::mailbox::Mailbox::hush: fn(&platform::mailbox::Mailbox<u8>));
 signature!(platform::mailbox::Mailbox::take: fn(&platform::mailbox::Mailbox<u8>) -> Option<u8>);
 
-fields!(platform::mailbox::Sender<u8> {});
+open_fields!(platform::mailbox::Sender<u8> {});
 signature!(platform::mailbox::Sender::put: fn(&platform::mailbox::Sender<u8>, u8) -> bool);
 
 signature!(platform::modem::kernel_rs485: fn(BorrowedFd<'_>) -> bool);
@@ -313,7 +353,7 @@ signature!(platform::modem::set: fn(BorrowedFd<'_>, platform::modem::Own, bool) 
 fields!(platform::modem::FileLines { 0: PathBuf });
 signature!(platform::modem::FileLines: fn(PathBuf) -> platform::modem::FileLines);
 
-fields!(platform::modem::Lines {});
+open_fields!(platform::modem::Lines {});
 constant!(platform::modem::Lines::NONE: platform::modem::Lines);
 constant!(platform::modem::Lines::CTS: platform::modem::Lines);
 constant!(platform::modem::Lines::DSR: platform::modem::Lines);
@@ -327,9 +367,18 @@ signature!(platform::modem::Lines::bits: fn(platform::modem::Lines) -> u8);
 signature!(platform::modem::Lines::from_bits: fn(u8) -> platform::modem::Lines);
 signature!(platform::modem::Lines::names:
     fn(platform::modem::Lines) -> impl Iterator<Item = &'static str>);
+default!(platform::modem::Lines);
 
 signature!(platform::modem::ModemLines::read:
     fn(&mut (dyn platform::modem::ModemLines + 'static)) -> io::Result<platform::modem::Lines>);
+const _: () = {
+    struct Own;
+    impl platform::modem::ModemLines for Own {
+        fn read(&mut self) -> io::Result<platform::modem::Lines> {
+            crate::any()
+        }
+    }
+};
 
 variants!(platform::modem::Own { Both, Rts });
 
@@ -364,6 +413,7 @@ fields!(platform::netlink::Address {
 });
 signature!(platform::netlink::Address::new: fn(u32, IpAddr, u8) -> platform::netlink::Address);
 signature!(platform::netlink::Address::is_the_machines: fn(&platform::netlink::Address) -> bool);
+constant!(platform::netlink::Address::RENEWED: u32);
 
 variants!(platform::netlink::Change {
     Link { index: u32, name: platform::netlink::Name, carrier: bool, up: bool, gone: bool },
@@ -371,7 +421,7 @@ variants!(platform::netlink::Change {
     Overrun,
 });
 
-fields!(platform::netlink::Error {});
+open_fields!(platform::netlink::Error {});
 signature!(platform::netlink::Error::errno: fn(&platform::netlink::Error) -> Errno);
 
 fields!(platform::netlink::Filter {
@@ -394,10 +444,18 @@ constant!(platform::netlink::Flags::TENTATIVE: platform::netlink::Flags);
 constant!(platform::netlink::Flags::PERMANENT: platform::netlink::Flags);
 signature!(platform::netlink::Flags::contains:
     fn(platform::netlink::Flags, platform::netlink::Flags) -> bool);
+default!(platform::netlink::Flags);
+constant!(platform::netlink::Flags::NOPREFIXROUTE: platform::netlink::Flags);
 
 fields!(platform::netlink::Hook { index: u32, egress: bool });
 
-variants!(platform::netlink::Ipv4Setting { RpFilter, ArpAnnounce, ArpIgnore, PromoteSecondaries });
+variants!(platform::netlink::Ipv4Setting {
+    RpFilter,
+    ArpAnnounce,
+    ArpIgnore,
+    PromoteSecondaries,
+    SrcValidMark,
+});
 
 fields!(platform::netlink::Lifetime { preferred: u32, valid: u32 });
 constant!(platform::netlink::Lifetime::FOREVER: platform::netlink::Lifetime);
@@ -417,6 +475,8 @@ fields!(platform::netlink::Link {
     parent: Option<u32>,
     alias: Option<String>,
 });
+signature!(platform::netlink::Link::is_vpn: fn(&platform::netlink::Link) -> bool);
+signature!(platform::netlink::Link::may_be_vpn: fn(&platform::netlink::Link) -> bool);
 
 variants!(platform::netlink::LinkKind<'a> {
     Bridge,
@@ -425,15 +485,17 @@ variants!(platform::netlink::LinkKind<'a> {
     Macvlan { parent: u32 },
 });
 
-fields!(platform::netlink::Monitor {});
+open_fields!(platform::netlink::Monitor {});
 signature!(platform::netlink::Monitor::open: fn() -> io::Result<platform::netlink::Monitor>);
 signature!(platform::netlink::Monitor::links_only: fn() -> io::Result<platform::netlink::Monitor>);
 signature!(platform::netlink::Monitor::fd: fn(&platform::netlink::Monitor) -> BorrowedFd<'_>);
 signature!(platform::netlink::Monitor::next:
     fn(&mut platform::netlink::Monitor) -> Option<platform::netlink::Change>);
+signature!(platform::netlink::Monitor::routing: fn() -> io::Result<platform::netlink::Monitor>);
 
-fields!(platform::netlink::Name {});
+open_fields!(platform::netlink::Name {});
 signature!(platform::netlink::Name::as_str: fn(&platform::netlink::Name) -> &str);
+default!(platform::netlink::Name);
 
 variants!(platform::netlink::Namespace<'a> { Fd(BorrowedFd<'a>), Pid(u32) });
 
@@ -446,6 +508,7 @@ variants!(platform::netlink::OperState {
     Dormant,
     Up,
 });
+default!(platform::netlink::OperState);
 
 alias!(platform::netlink::Result<u8> = Result<u8, platform::netlink::Error>);
 
@@ -465,12 +528,17 @@ fields!(platform::netlink::Rule {
     own: bool,
     table: u32,
     longer_than: Option<u32>,
+    mask: u32,
+    inverted: bool,
+    ipv6: bool,
+    from6: Option<(Ipv6Addr, u8)>,
 });
 signature!(platform::netlink::Rule::new: fn(u32, u32) -> platform::netlink::Rule);
 
 variants!(platform::netlink::Scope { Global, Link, Host });
+default!(platform::netlink::Scope);
 
-fields!(platform::netlink::Socket {});
+open_fields!(platform::netlink::Socket {});
 signature!(platform::netlink::Socket::add_address: fn(
     &mut platform::netlink::Socket,
     &platform::netlink::Address,
@@ -597,8 +665,14 @@ signature!(platform::netlink::Socket::delete_route: fn(
     &platform::netlink::TableRoute,
 ) -> platform::netlink::Result<bool>);
 signature!(platform::netlink::Socket::open: fn() -> io::Result<platform::netlink::Socket>);
+signature!(platform::netlink::Socket::neighbour_mac:
+    fn(&mut platform::netlink::Socket, u32, IpAddr) -> platform::netlink::Result<Option<[u8; 6]>>);
+signature!(platform::netlink::Socket::prepend_route: fn(
+    &mut platform::netlink::Socket,
+    &platform::netlink::TableRoute,
+) -> platform::netlink::Result<()>);
 
-fields!(platform::netlink::TableRoute {});
+open_fields!(platform::netlink::TableRoute {});
 constant!(platform::netlink::TableRoute::MAIN: u32);
 signature!(platform::netlink::TableRoute::new: fn(IpAddr, u8) -> platform::netlink::TableRoute);
 signature!(platform::netlink::TableRoute::to: fn(&platform::netlink::TableRoute) -> (IpAddr, u8));
@@ -621,8 +695,29 @@ signature!(platform::netlink::TableRoute::set_source:
     fn(&mut platform::netlink::TableRoute, Option<IpAddr>));
 signature!(platform::netlink::TableRoute::set_metric: fn(&mut platform::netlink::TableRoute, u32));
 signature!(platform::netlink::TableRoute::set_table: fn(&mut platform::netlink::TableRoute, u32));
+signature!(platform::netlink::TableRoute::is_from_keepalived:
+    fn(&platform::netlink::TableRoute) -> bool);
+signature!(platform::netlink::TableRoute::set_drops:
+    fn(&mut platform::netlink::TableRoute, unnamed::DropRoute));
+signature!(platform::netlink::TableRoute::has_type_of:
+    fn(&platform::netlink::TableRoute, &platform::netlink::TableRoute) -> bool);
+signature!(platform::netlink::TableRoute::source_copy:
+    fn(&platform::netlink::TableRoute, IpAddr, u32) -> platform::netlink::TableRoute);
+signature!(platform::netlink::TableRoute::is_source_copy:
+    fn(&platform::netlink::TableRoute) -> bool);
+signature!(platform::netlink::TableRoute::unreachable6: fn() -> platform::netlink::TableRoute);
+signature!(platform::netlink::TableRoute::expiring:
+    fn(platform::netlink::TableRoute, u32) -> platform::netlink::TableRoute);
+signature!(platform::netlink::TableRoute::seconds_left:
+    fn(&platform::netlink::TableRoute) -> Option<u32>);
+signature!(platform::netlink::TableRoute::is_main_default:
+    fn(&platform::netlink::TableRoute) -> bool);
+signature!(platform::netlink::TableRoute::leads_like:
+    fn(&platform::netlink::TableRoute, &platform::netlink::TableRoute) -> bool);
+signature!(platform::netlink::TableRoute::is_like:
+    fn(&platform::netlink::TableRoute, &platform::netlink::TableRoute) -> bool);
 
-fields!(platform::output::Output {});
+open_fields!(platform::output::Output {});
 signature!(platform::output::Output::new:
     fn(OwnedFd, &'static str, String, _) -> platform::output::Output);
 signature!(platform::output::Output::fd: fn(&platform::output::Output) -> Option<BorrowedFd<'_>>);
@@ -631,10 +726,13 @@ signature!(platform::output::Output::head: fn(&platform::output::Output) -> &[u8
 signature!(platform::output::Output::last: fn(&platform::output::Output) -> &str);
 signature!(platform::output::Output::read: fn(&mut platform::output::Output));
 signature!(platform::output::Output::finish: fn(&mut platform::output::Output));
+signature!(platform::output::Output::with_records:
+    fn(platform::output::Output) -> platform::output::Output);
+signature!(platform::output::Output::record: fn(&platform::output::Output) -> &[u8]);
 
 fields!(platform::packet::Hardware { index: i32, kind: u16, mac: Option<[u8; 6]> });
 
-fields!(platform::packet::Socket {});
+open_fields!(platform::packet::Socket {});
 signature!(platform::packet::Socket::sender: fn() -> io::Result<platform::packet::Socket>);
 signature!(platform::packet::Socket::receiver:
     fn(u32, u16) -> io::Result<platform::packet::Socket>);
@@ -651,13 +749,13 @@ signature!(platform::packet::Socket::send:
 signature!(platform::packet::Socket::receive:
     fn(&platform::packet::Socket, &'a mut [u8]) -> io::Result<Option<&'a [u8]>>);
 
-fields!(platform::prepared::Prepared {});
+open_fields!(platform::prepared::Prepared {});
 signature!(platform::prepared::Prepared::new:
     fn(&[String], &[(&str, &str)]) -> io::Result<platform::prepared::Prepared>);
 signature!(platform::prepared::Prepared::run:
     fn(&platform::prepared::Prepared) -> io::Result<platform::prepared::Running>);
 
-fields!(platform::prepared::Running {});
+open_fields!(platform::prepared::Running {});
 signature!(platform::prepared::Running::ended:
     fn(&platform::prepared::Running) -> Option<platform::process::End>);
 signature!(platform::prepared::Running::kill: fn(&platform::prepared::Running));
@@ -668,7 +766,7 @@ signature!(platform::presence::of: fn(platform::gate::Tag) -> Option<platform::p
 
 variants!(platform::presence::Part { Supervisor, Engine });
 
-fields!(platform::presence::Presence {});
+open_fields!(platform::presence::Presence {});
 signature!(platform::presence::Presence::show:
     fn(platform::gate::Tag, platform::presence::Part) -> io::Result<platform::presence::Presence>);
 
@@ -702,7 +800,7 @@ signature!(platform::process::spawn_told:
     fn(Command, &[u8]) -> io::Result<(platform::process::Child, OwnedFd)>);
 signature!(platform::process::wait_readable: fn(&[Option<BorrowedFd<'_>>], Option<Duration>));
 
-fields!(platform::process::Child {});
+open_fields!(platform::process::Child {});
 signature!(platform::process::Child::pid: fn(&platform::process::Child) -> i32);
 signature!(platform::process::Child::id: fn(&platform::process::Child) -> i32);
 signature!(platform::process::Child::fd: fn(&platform::process::Child) -> Option<BorrowedFd<'_>>);
@@ -712,14 +810,27 @@ signature!(platform::process::Child::wait_for_news:
     fn(&platform::process::Child, Option<BorrowedFd<'_>>, &platform::process::Wake, Duration));
 signature!(platform::process::Child::kill: fn(&mut platform::process::Child, Duration) -> bool);
 signature!(platform::process::Child::kill_group: fn(&platform::process::Child));
+signature!(platform::process::Child::run_until: fn(
+    &mut platform::process::Child,
+    Instant,
+    Duration,
+    &mut (),
+) -> Option<platform::process::End>);
+signature!(platform::process::Child::supervise: fn(
+    &mut platform::process::Child,
+    &mut (),
+    Option<BorrowedFd<'_>>,
+    Box<dyn FnMut(&(), Instant) -> Result<Instant, u8> + 'a>,
+) -> Result<Option<platform::process::End>, u8>);
 
 variants!(platform::process::End { Exited(i32), Signalled(i32) });
 
-fields!(platform::process::Group {});
+open_fields!(platform::process::Group {});
 signature!(platform::process::Group::set: fn(&platform::process::Group, &platform::process::Child));
 signature!(platform::process::Group::clear: fn(&platform::process::Group));
 signature!(platform::process::Group::is_set: fn(&platform::process::Group) -> bool);
 signature!(platform::process::Group::cut_off: fn(&platform::process::Group));
+default!(platform::process::Group);
 
 fields!(platform::process::Launch<'a> {
     family: Option<&'a platform::family::Family>,
@@ -732,8 +843,9 @@ fields!(platform::process::Launch<'a> {
     asked: bool,
     errors: Option<BorrowedFd<'a>>,
 });
+default!(platform::process::Launch<'a>);
 
-fields!(platform::process::Wake {});
+open_fields!(platform::process::Wake {});
 signature!(platform::process::Wake::new: fn() -> io::Result<platform::process::Wake>);
 signature!(platform::process::Wake::set: fn(&platform::process::Wake));
 signature!(platform::process::Wake::clear: fn(&platform::process::Wake));
@@ -752,7 +864,8 @@ signature!(platform::sched::own: fn() -> Option<u8>);
 signature!(platform::sched::prefault_stack: fn());
 signature!(platform::sched::realtime: fn(u8) -> Result<(), platform::sched::Refused>);
 
-fields!(platform::sched::Refused { what: String, why: Errno, cure: String });
+open_fields!(platform::sched::Refused { what: String, why: Errno, cure: String });
+signature!(platform::sched::Refused::message: fn(&platform::sched::Refused) -> &unnamed::Message);
 
 constant!(platform::signal::CHILD: i32);
 constant!(platform::signal::HANGUP: i32);
@@ -761,7 +874,7 @@ constant!(platform::signal::TERMINATE: i32);
 signature!(platform::signal::ended_child: fn() -> Option<i32>);
 signature!(platform::signal::hold_back_in: fn(&mut Command, &'static [i32]));
 
-fields!(platform::signal::Signals {});
+open_fields!(platform::signal::Signals {});
 signature!(platform::signal::Signals::install: fn(&[i32]) -> io::Result<platform::signal::Signals>);
 signature!(platform::signal::Signals::from_pipe:
     fn() -> io::Result<(platform::signal::Signals, OwnedFd)>);
@@ -770,11 +883,12 @@ signature!(platform::signal::Signals::take: fn(&platform::signal::Signals) -> Op
 signature!(platform::slew::look: fn() -> io::Result<platform::slew::Slew>);
 
 fields!(platform::slew::Slew { ppm: u64 });
+default!(platform::slew::Slew);
 
 constant!(platform::tap::OFFLOAD_HEADER: usize);
 constant!(platform::tap::TAP_FRAME_MAX: usize);
 
-fields!(platform::tap::Tap {});
+open_fields!(platform::tap::Tap {});
 signature!(platform::tap::Tap::open: fn(&str) -> io::Result<platform::tap::Tap>);
 signature!(platform::tap::Tap::receive: fn(&platform::tap::Tap, &mut [u8]) -> io::Result<usize>);
 signature!(platform::tap::Tap::send: fn(&platform::tap::Tap, &[u8]) -> io::Result<()>);
@@ -797,6 +911,11 @@ signature!(platform::user::User::without_rights: fn() -> Result<platform::user::
 signature!(platform::user::User::environment: fn(&platform::user::User) -> [(&str, &str); 3]);
 signature!(platform::user::User::does:
     fn(&platform::user::User, &(dyn Fn() -> io::Result<()> + Sync)) -> io::Result<()>);
+signature!(platform::user::User::lookup:
+    fn(&str, Option<&str>) -> Result<platform::user::User, unnamed::Message>);
+signature!(platform::user::User::local: fn(&str) -> Option<platform::user::User>);
+signature!(platform::user::User::unprivileged:
+    fn() -> Result<platform::user::User, unnamed::Message>);
 
 signature!(platform::virtual_mac::ensure: fn(
     &mut platform::netlink::Socket,
@@ -833,8 +952,9 @@ variants!(platform::watchdog::Applies {
     Manager(Duration),
     Reboot,
 });
+default!(platform::watchdog::Applies);
 
-fields!(platform::watchdog::Armed<platform::watchdog::Kernel> {});
+open_fields!(platform::watchdog::Armed<platform::watchdog::Kernel> {});
 signature!(platform::watchdog::Armed::arm: fn(
     platform::watchdog::Kernel,
     Option<bool>,
@@ -852,7 +972,7 @@ signature!(platform::watchdog::Armed::leave:
     fn(platform::watchdog::Armed<platform::watchdog::Kernel>, Duration));
 
 alias!(platform::watchdog::Board = platform::watchdog::WatchdogStatus);
-fields!(platform::watchdog::Board {});
+open_fields!(platform::watchdog::Board {});
 signature!(platform::watchdog::Board::fact:
     fn(&platform::watchdog::WatchdogStatus) -> platform::watchdog::Fact);
 signature!(platform::watchdog::Board::choose:
@@ -864,7 +984,7 @@ signature!(platform::watchdog::Board::hold_back: fn(&platform::watchdog::Watchdo
 signature!(platform::watchdog::Board::errno: fn(&platform::watchdog::WatchdogStatus) -> i32);
 signature!(platform::watchdog::Board::note: fn(&platform::watchdog::WatchdogStatus, i32));
 
-fields!(platform::watchdog::Drawer {});
+open_fields!(platform::watchdog::Drawer {});
 signature!(platform::watchdog::Drawer::new: fn() -> io::Result<platform::watchdog::Drawer>);
 signature!(platform::watchdog::Drawer::variable:
     fn(&platform::watchdog::Drawer) -> (&'static str, String));
@@ -885,13 +1005,44 @@ signature!(platform::watchdog::Driver::pet:
     fn(&(dyn platform::watchdog::Driver + 'static)) -> io::Result<()>);
 signature!(platform::watchdog::Driver::allow_close:
     fn(&(dyn platform::watchdog::Driver + 'static)) -> io::Result<()>);
+const _: () = {
+    struct Own;
+    impl platform::watchdog::Driver for Own {
+        fn support(&self) -> io::Result<platform::watchdog::Support> {
+            crate::any()
+        }
+        fn boot_status(&self) -> io::Result<u32> {
+            crate::any()
+        }
+        fn set_timeout(&self, _: u32) -> io::Result<()> {
+            crate::any()
+        }
+        fn timeout(&self) -> io::Result<u32> {
+            crate::any()
+        }
+        fn set_pretimeout(&self, _: u32) -> io::Result<()> {
+            crate::any()
+        }
+        fn pretimeout(&self) -> io::Result<u32> {
+            crate::any()
+        }
+        fn pet(&self) -> io::Result<()> {
+            crate::any()
+        }
+        fn allow_close(&self) -> io::Result<()> {
+            crate::any()
+        }
+    }
+};
 
 fields!(platform::watchdog::Fact {
     applies: platform::watchdog::Applies,
     bound: Option<Duration>,
     passed_over: Vec<String>,
     restarts_after: Option<Duration>,
+    messages: unnamed::MessageTable,
 });
+default!(platform::watchdog::Fact);
 
 fields!(platform::watchdog::Holder { pid: u32, name: String });
 signature!(platform::watchdog::Holder::is_init: fn(&platform::watchdog::Holder) -> bool);
@@ -907,11 +1058,13 @@ fields!(platform::watchdog::Info {
     software: bool,
     bitten: bool,
     remarks: Vec<String>,
+    messages: unnamed::MessageTable,
 });
 signature!(platform::watchdog::Info::count:
     fn(&mut platform::watchdog::Info, &platform::watchdog::Measured));
+default!(platform::watchdog::Info);
 
-fields!(platform::watchdog::Kernel {});
+open_fields!(platform::watchdog::Kernel {});
 
 fields!(platform::watchdog::Known {
     identity: Option<String>,
@@ -919,8 +1072,9 @@ fields!(platform::watchdog::Known {
     nowayout: Option<bool>,
 });
 signature!(platform::watchdog::Known::bound: fn(&platform::watchdog::Known) -> Option<Duration>);
+default!(platform::watchdog::Known);
 
-fields!(platform::watchdog::Marks {});
+open_fields!(platform::watchdog::Marks {});
 signature!(platform::watchdog::Marks::begin:
     fn(&Path, &str, Duration) -> io::Result<platform::watchdog::Marks>);
 signature!(platform::watchdog::Marks::mark: fn(&mut platform::watchdog::Marks) -> io::Result<()>);
@@ -928,13 +1082,16 @@ signature!(platform::watchdog::Marks::never: fn(platform::watchdog::Marks) -> io
 
 variants!(platform::watchdog::Measured { Resets(Duration, Duration, Duration), Never(PathBuf) });
 
-fields!(platform::watchdog::Refused {
+open_fields!(platform::watchdog::Refused {
     why: String,
     cure: String,
     holder: Option<platform::watchdog::Holder>,
 });
+signature!(platform::watchdog::Refused::message:
+    fn(&platform::watchdog::Refused) -> &unnamed::Message);
 
 fields!(platform::watchdog::Support { options: u32, identity: String });
+default!(platform::watchdog::Support);
 
 fields!(platform::watchdog::Wanted {
     device: PathBuf,
@@ -942,7 +1099,7 @@ fields!(platform::watchdog::Wanted {
     pretimeout: Option<Duration>,
 });
 
-fields!(platform::watchdog::WatchdogStatus {});
+open_fields!(platform::watchdog::WatchdogStatus {});
 signature!(platform::watchdog::WatchdogStatus::fact:
     fn(&platform::watchdog::WatchdogStatus) -> platform::watchdog::Fact);
 signature!(platform::watchdog::WatchdogStatus::choose:
@@ -956,6 +1113,7 @@ signature!(platform::watchdog::WatchdogStatus::hold_back:
 signature!(platform::watchdog::WatchdogStatus::errno:
     fn(&platform::watchdog::WatchdogStatus) -> i32);
 signature!(platform::watchdog::WatchdogStatus::note: fn(&platform::watchdog::WatchdogStatus, i32));
+default!(platform::watchdog::WatchdogStatus);
 
 constant!(platform::ways::WAYS_MAX: usize);
 signature!(platform::ways::remove:
@@ -976,9 +1134,15 @@ signature!(platform::ways::used: fn(
     &mut platform::netlink::Socket,
 ) -> platform::netlink::Result<Option<platform::netlink::TableRoute>>);
 
-fields!(platform::ways::Way { network: Option<(Ipv4Addr, u8)>, only_to: Vec<Ipv4Addr> });
+fields!(platform::ways::Way {
+    network: Option<(Ipv4Addr, u8)>,
+    only_to: Vec<Ipv4Addr>,
+    networks6: Vec<(Ipv6Addr, u8)>,
+    forwards: bool,
+});
+default!(platform::ways::Way);
 
-fields!(platform::words::Words {});
+open_fields!(platform::words::Words {});
 signature!(platform::words::Words::map: fn(&OwnedFd, usize) -> io::Result<platform::words::Words>);
 signature!(platform::words::Words::get: fn(&platform::words::Words, usize) -> u64);
 signature!(platform::words::Words::set: fn(&platform::words::Words, usize, u64));

@@ -33,7 +33,7 @@ signature!(probe::records:
 
 alias!(probe::Answer = Result<String, probe::Trouble>);
 
-fields!(probe::Limit {});
+open_fields!(probe::Limit {});
 signature!(probe::Limit::within: fn(Duration) -> probe::Limit);
 signature!(probe::Limit::by: fn(probe::Limit, probe::Way) -> probe::Limit);
 signature!(probe::Limit::hurry: fn(probe::Limit, Duration) -> probe::Limit);

@@ -24,17 +24,21 @@ fields!(quality::Advice {
     needed_s: f64,
     bound: quality::Bound,
 });
+default!(quality::Advice);
 
 alias!(quality::Board = quality::QualityReader);
-fields!(quality::Board {});
+open_fields!(quality::Board {});
 signature!(quality::Board::look:
     fn(&quality::QualityReader, core::time::Instant) -> quality::Measured);
 
 variants!(quality::Bound { Tail, Longest, Interval, Echo });
+default!(quality::Bound);
 
 fields!(quality::Link { name: String, gaps: quality::MeasuredGaps });
+default!(quality::Link);
 
 fields!(quality::Measured { since_s: f64, starts: u64, peers: Vec<quality::Peer> });
+default!(quality::Measured);
 
 fields!(quality::MeasuredGaps {
     observed_s: f64,
@@ -45,8 +49,10 @@ fields!(quality::MeasuredGaps {
 signature!(quality::MeasuredGaps::of: fn(&core::quality::Histogram) -> quality::MeasuredGaps);
 signature!(quality::MeasuredGaps::quantile:
     fn(&quality::MeasuredGaps, f64) -> Option<core::time::Duration>);
+default!(quality::MeasuredGaps);
 
 fields!(quality::Now { interval_us: u64, warn_us: u64, dead_us: u64, initial_dead_us: u64 });
+default!(quality::Now);
 
 fields!(quality::Peer {
     name: String,
@@ -55,14 +61,16 @@ fields!(quality::Peer {
     outages: u32,
     links: Vec<quality::Link>,
 });
+default!(quality::Peer);
 
 alias!(quality::Qualities = [[core::quality::LinkQuality; 8]; 8]);
 
-fields!(quality::QualityReader {});
+open_fields!(quality::QualityReader {});
 signature!(quality::QualityReader::look:
     fn(&quality::QualityReader, core::time::Instant) -> quality::Measured);
+default!(quality::QualityReader);
 
-fields!(quality::Recorder {});
+open_fields!(quality::Recorder {});
 signature!(quality::Recorder::open: fn(
     &runtime::RuntimeDir,
     &config::Config,
@@ -76,3 +84,4 @@ signature!(quality::Recorder::look:
     fn(&quality::Recorder, core::time::Instant) -> quality::Qualities);
 
 variants!(quality::Verdict { TooLittle, Short, Enough });
+default!(quality::Verdict);

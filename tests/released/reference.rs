@@ -6,13 +6,16 @@ use std::path::PathBuf;
 
 use latido::{config, core, platform, reference};
 
+use crate::unnamed;
+
 use latido::reference as _;
 use latido::reference::Board as _;
 
-fields!(reference::Asking {});
+open_fields!(reference::Asking {});
+default!(reference::Asking);
 
 alias!(reference::Board = reference::ReferenceStatus);
-fields!(reference::Board {});
+open_fields!(reference::Board {});
 signature!(reference::Board::gives_way:
     fn(&reference::ReferenceStatus, u32, [u8; 6], &platform::neighbour::Holder) -> bool);
 signature!(reference::Board::note_rival: fn(&reference::ReferenceStatus, reference::Rival));
@@ -34,7 +37,7 @@ fields!(reference::Case {
 variants!(reference::Cause { Us, Key, Hung, Carrier, Lines, Noise, Silent });
 signature!(reference::Cause::word: fn(reference::Cause) -> &'static str);
 
-fields!(reference::Echoes {});
+open_fields!(reference::Echoes {});
 signature!(reference::Echoes::open: fn(IpAddr) -> io::Result<reference::Echoes>);
 signature!(reference::Echoes::ask: fn(&mut reference::Echoes));
 signature!(reference::Echoes::answered: fn(&reference::Echoes) -> bool);
@@ -47,9 +50,14 @@ variants!(reference::Finding {
     Contested(core::id::GroupId),
 });
 
-fields!(reference::Found { node: core::id::NodeId, cause: reference::Cause, text: String });
+fields!(reference::Found {
+    node: core::id::NodeId,
+    cause: reference::Cause,
+    text: String,
+    message: unnamed::Message,
+});
 
-fields!(reference::Guards {});
+open_fields!(reference::Guards {});
 signature!(reference::Guards::start:
     fn(&config::Config, fn(reference::Finding)) -> io::Result<reference::Guards>);
 signature!(reference::Guards::start_noting:
@@ -61,8 +69,9 @@ signature!(reference::Guards::heard:
 signature!(reference::Guards::is_present: fn(&reference::Guards, reference::Asking) -> bool);
 signature!(reference::Guards::held_back: fn(&reference::Guards, core::id::GroupId));
 signature!(reference::Guards::board: fn(&reference::Guards) -> reference::ReferenceStatus);
+signature!(reference::Guards::note_reunion: fn(&reference::Guards, core::time::Instant));
 
-fields!(reference::Inquest {});
+open_fields!(reference::Inquest {});
 signature!(reference::Inquest::start: fn(
     &config::Config,
     reference::ReferenceStatus,
@@ -72,13 +81,15 @@ signature!(reference::Inquest::open: fn(&reference::Inquest, reference::Case));
 signature!(reference::Inquest::close: fn(&reference::Inquest, core::id::NodeId));
 signature!(reference::Inquest::board: fn(&reference::Inquest) -> reference::Inquests);
 
-fields!(reference::Inquests {});
+open_fields!(reference::Inquests {});
 signature!(reference::Inquests::of:
     fn(&reference::Inquests, core::id::NodeId) -> Option<reference::Found>);
+default!(reference::Inquests);
 
 fields!(reference::Origin { address: Option<SocketAddr>, mac: Option<[u8; 6]> });
+default!(reference::Origin);
 
-fields!(reference::ReferenceStatus {});
+open_fields!(reference::ReferenceStatus {});
 signature!(reference::ReferenceStatus::gives_way:
     fn(&reference::ReferenceStatus, u32, [u8; 6], &platform::neighbour::Holder) -> bool);
 signature!(reference::ReferenceStatus::note_rival:
@@ -88,8 +99,11 @@ signature!(reference::ReferenceStatus::rivals:
 signature!(reference::ReferenceStatus::look:
     fn(&reference::ReferenceStatus) -> Vec<reference::Seen>);
 signature!(reference::ReferenceStatus::warnings: fn(&reference::ReferenceStatus) -> Vec<String>);
+default!(reference::ReferenceStatus);
+signature!(reference::ReferenceStatus::problems:
+    fn(&reference::ReferenceStatus) -> Vec<unnamed::Message>);
 
-fields!(reference::Rival {
+open_fields!(reference::Rival {
     group: core::id::GroupId,
     interface: u32,
     holder: platform::neighbour::Holder,
@@ -113,3 +127,4 @@ fields!(reference::Seen {
     addresses: Vec<IpAddr>,
     node: bool,
 });
+default!(reference::Seen);

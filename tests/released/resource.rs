@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use latido::{config, core, platform, resource};
 
+use crate::unnamed;
+
 use latido::resource as _;
 use latido::resource::Report as _;
 
@@ -22,9 +24,12 @@ signature!(resource::read_on: fn(&Path));
 signature!(resource::refuse_own: fn(&config::Config) -> Result<(), String>);
 signature!(resource::started_at_boot: fn(&config::Config) -> Vec<(String, String)>);
 
-fields!(resource::Board {});
+open_fields!(resource::Board {});
 signature!(resource::Board::of: fn(&resource::Board, usize) -> Vec<resource::Known>);
 signature!(resource::Board::checked: fn(&resource::Board, usize, usize, usize, (String, bool)));
+default!(resource::Board);
+signature!(resource::Board::note_check:
+    fn(&resource::Board, (usize, usize), usize, unnamed::CheckStatus, bool));
 
 fields!(resource::Contest {
     group: core::id::GroupId,
@@ -44,6 +49,7 @@ variants!(resource::Health {
     Stray,
     Unpromoted,
 });
+default!(resource::Health);
 
 fields!(resource::JobResult {
     group: core::id::GroupId,
@@ -59,10 +65,14 @@ fields!(resource::Known {
     means: String,
     last: Option<(core::time::Instant, String)>,
     checks: Vec<(String, bool)>,
+    check_details: Vec<unnamed::CheckStatus>,
+    checks_patience: Option<core::time::Duration>,
+    messages: unnamed::MessageTable,
 });
 signature!(resource::Known::is_up: fn(&resource::Known) -> bool);
+default!(resource::Known);
 
-fields!(resource::Leftovers {});
+open_fields!(resource::Leftovers {});
 signature!(resource::Leftovers::new: fn(
     Vec<config::Group>,
     Box<dyn Fn(&[config::Group]) -> io::Result<()> + Send + Sync>,
@@ -76,15 +86,19 @@ signature!(resource::Leftovers::forget:
 
 variants!(resource::Moment { Begins, Ended });
 
-fields!(resource::Orders {});
+open_fields!(resource::Orders {});
 signature!(resource::Orders::restart: fn(&resource::Orders, core::id::GroupId, usize));
 signature!(resource::Orders::clear: fn(&resource::Orders, core::id::GroupId, usize));
 signature!(resource::Orders::checked:
     fn(&resource::Orders, core::id::GroupId, (usize, u64), usize, Option<String>));
 signature!(resource::Orders::maintain: fn(&resource::Orders, bool));
 signature!(resource::Orders::tell_roles: fn(&resource::Orders, core::id::GroupId, resource::Roles));
+signature!(resource::Orders::clear_group: fn(&resource::Orders, core::id::GroupId));
+signature!(resource::Orders::answered:
+    fn(&resource::Orders, core::id::GroupId, (usize, u64), usize, unnamed::CheckAnswer));
+signature!(resource::Orders::wake: fn(&resource::Orders, core::id::GroupId));
 
-fields!(resource::Parts {});
+open_fields!(resource::Parts {});
 signature!(resource::Parts::change:
     fn(&resource::Parts, Vec<resource::Step>) -> Result<Vec<String>, String>);
 signature!(resource::Parts::take_back: fn(&resource::Parts) -> Result<(), String>);
@@ -96,7 +110,7 @@ fields!(resource::Report {
     outcome: core::io::Outcome,
 });
 
-fields!(resource::Resources {});
+open_fields!(resource::Resources {});
 signature!(resource::Resources::tell_carrier: fn(
     &resource::Resources,
     Box<dyn Fn(&str, resource::Moment, Duration, &dyn Fn() -> bool) + Send + Sync>,
@@ -136,11 +150,18 @@ signature!(resource::Resources::board: fn(&resource::Resources) -> resource::Boa
 signature!(resource::Resources::clear_up: fn(&resource::Resources, &Arc<resource::Leftovers>));
 signature!(resource::Resources::cut_off: fn(&resource::Resources));
 signature!(resource::Resources::shutdown: fn(resource::Resources));
+signature!(resource::Resources::trust_gate: fn(&resource::Resources, &platform::gate::Ungated));
+signature!(resource::Resources::balance_with: fn(&resource::Resources, Arc<unnamed::Balancer>));
+signature!(resource::Resources::tell_health: fn(
+    &resource::Resources,
+    Box<dyn Fn(core::id::GroupId, unnamed::LocalHealth) + Send + Sync + 'static>,
+));
 
 fields!(resource::Roles { wanted: bool, promoted: Option<String>, others: Vec<String> });
 
 fields!(resource::Seen { nodes: Vec<(String, bool)>, groups: Vec<(String, String)> });
 signature!(resource::Seen::write: fn(&resource::Seen, &Path) -> io::Result<()>);
+default!(resource::Seen);
 
 fields!(resource::Step { gone: Vec<bool>, next: config::Group, new: Vec<bool> });
 

@@ -31,14 +31,14 @@ fields!(runtime::BootId { 0: [u8; 16] });
 signature!(runtime::BootId: fn([u8; 16]) -> runtime::BootId);
 signature!(runtime::BootId::current: fn() -> Result<runtime::BootId, runtime::Error>);
 
-fields!(runtime::Error {});
+open_fields!(runtime::Error {});
 signature!(runtime::Error::busy: fn(&runtime::Error) -> bool);
 
-fields!(runtime::Gaps {});
+open_fields!(runtime::Gaps {});
 signature!(runtime::Gaps::get: fn(&runtime::Gaps, usize) -> u64);
 signature!(runtime::Gaps::set: fn(&runtime::Gaps, usize, u64));
 
-fields!(runtime::Memory {});
+open_fields!(runtime::Memory {});
 signature!(runtime::Memory::write: fn(&mut runtime::Memory, &[u8]) -> io::Result<()>);
 
 fields!(runtime::NotedAddress { address: IpAddr, interface: Option<String> });
@@ -52,7 +52,7 @@ fields!(runtime::NotedService {
 
 fields!(runtime::Running { dir: PathBuf, pid: Option<u32> });
 
-fields!(runtime::RuntimeDir {});
+open_fields!(runtime::RuntimeDir {});
 signature!(runtime::RuntimeDir::gaps:
     fn(&runtime::RuntimeDir, u64, usize) -> Result<runtime::Gaps, runtime::Error>);
 signature!(runtime::RuntimeDir::note_supervisor: fn(&runtime::RuntimeDir, u32) -> io::Result<()>);
@@ -73,7 +73,7 @@ signature!(runtime::RuntimeDir::vouch:
 signature!(runtime::RuntimeDir::note_addresses:
     fn(&runtime::RuntimeDir, &[runtime::NotedAddress]) -> Result<(), runtime::Error>);
 
-fields!(runtime::Vouch {});
+open_fields!(runtime::Vouch {});
 constant!(runtime::Vouch::WORDS: usize);
 signature!(runtime::Vouch::of: fn(&Path) -> Option<runtime::Vouch>);
 signature!(runtime::Vouch::get: fn(&runtime::Vouch, usize) -> u64);

@@ -25,7 +25,7 @@ signature!(supervisor::run:
     fn(&supervisor::Plan, &platform::signal::Signals, &mut dyn supervisor::Hands) -> u8);
 signature!(supervisor::services: fn(&config::Config) -> Vec<runtime::NotedService>);
 
-fields!(supervisor::Guard {});
+open_fields!(supervisor::Guard {});
 signature!(supervisor::Guard::new: fn(PathBuf) -> supervisor::Guard);
 
 signature!(supervisor::Hands::release:
@@ -34,6 +34,17 @@ signature!(supervisor::Hands::say: fn(&mut (dyn supervisor::Hands + 'static), te
 signature!(supervisor::Hands::begin:
     fn(&mut (dyn supervisor::Hands + 'static)) -> Option<Duration>);
 signature!(supervisor::Hands::look: fn(&mut (dyn supervisor::Hands + 'static)) -> Option<Duration>);
+const _: () = {
+    struct Own;
+    impl supervisor::Hands for Own {
+        fn release(&mut self) -> Result<Vec<String>, String> {
+            crate::any()
+        }
+        fn say(&mut self, _: tell::Level, _: &str) {
+            crate::any()
+        }
+    }
+};
 
 fields!(supervisor::Patience {
     quick: Duration,
@@ -42,6 +53,7 @@ fields!(supervisor::Patience {
     longest_wait: Duration,
     release_from: Duration,
 });
+default!(supervisor::Patience);
 
 fields!(supervisor::Plan {
     program: PathBuf,
