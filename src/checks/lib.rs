@@ -1,5 +1,7 @@
 //! Health checks of servers, machines and programs.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! Each is asked once and waited for; none takes longer than it may. Whoever asks has a thread for
 //! it. The companion `watch` asks the checks of resources, `uplink` what is beyond each way out,
 //! `monitor` everybody's services.

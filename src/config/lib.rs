@@ -1,5 +1,7 @@
 //! Configuration loading: files → `Raw` (with line numbers) → one validated [`NodeConfig`].
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! Higher layers read only [`NodeConfig`], which is the same whether it came from `latido.toml` or
 //! from Heartbeat's `ha.cf`, `haresources` and `authkeys`.
 mod announcing;

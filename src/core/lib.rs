@@ -1,5 +1,8 @@
 //! The state machine that decides everything: bytes and time in, decisions out.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` with
+//! `default-features = false`. There, `latido_core` is called `latido::core`.
+//!
 //! It runs in the daemon, in the simulator and on a microcontroller, and whoever wants to can build
 //! on it. It has no heap, no clock and no I/O, and panics on no input; its work and its tables are
 //! bounded ([`limits`]). The same inputs give the same outputs on every machine. docs/protocol.md

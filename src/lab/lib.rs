@@ -1,5 +1,7 @@
 //! A laboratory of network namespaces: nodes, a client, cables and faults on one machine.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! Both `latido demo` and the tests of the whole program work in it:
 //!
 //! ```text

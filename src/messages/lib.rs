@@ -1,5 +1,7 @@
 //! Messages for people: an id with arguments, rendered from one catalogue for each language.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! The catalogues are the [Fluent](https://projectfluent.org) files in `en/` and `es/`. [`msg!`]
 //! makes a [`Message`]; a wrong id, a wrong argument or a missing translation does not compile.
 //!

@@ -1,6 +1,8 @@
 //! The companion `monitor`: watches any host's services and sends one alert for each failure, as
 //! mon would if it knew of the other nodes.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! It is two processes, because monitors and alerts run as users of their own, and what faces the
 //! network must not be able to become them:
 //!

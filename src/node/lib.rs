@@ -1,6 +1,8 @@
 //! The parts that the engine drives: links, resources, fencing devices, reachability tests, the
 //! log and the runtime directory.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! Nothing here decides who owns a group. The engine passes the core's outputs to these modules,
 //! and their results back to the core.
 pub mod balance;

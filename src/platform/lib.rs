@@ -1,4 +1,6 @@
 //! The Linux-specific layer: clock, netlink, packet sockets, scheduling, processes.
+//!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
 
 pub mod backoff;
 pub mod bpf;

@@ -1,6 +1,8 @@
 //! The flight recorder: the core's inputs and outputs, as they happened, so that the last minutes
 //! before a takeover can be looked at and replayed.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! [`RecordedCluster`] is a node whose steps are noted. It keeps them in two halves of a fixed
 //! size, each of which begins with the node's whole state. When one half is full the other begins
 //! anew: so at least one full half is always there. A [`Dump`] is a copy of both for people, as a

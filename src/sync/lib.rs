@@ -1,5 +1,7 @@
 //! The companion `sync`: the same files on all nodes of a group.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! The owner of a group watches the files; the other nodes fetch what has changed, by the system's
 //! rsync over ssh. So the direction follows the ownership: a node takes files only from the one
 //! that its own engine knows as the owner (or, while there is none, as the one with the best copy),

@@ -1,6 +1,8 @@
 //! The companion `uplink`: tests the connections to the Internet, and chooses the best one that
 //! works.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! A process of its own, because it waits for strangers. The engine starts it ([`run`]) as a user
 //! who may do nothing but open raw sockets and change routes. What it has set outlives it: the next
 //! one goes on from there, and the engine removes it at an orderly end.
