@@ -19,11 +19,8 @@ const SIZES: [(usize, usize); 3] = [(2, 2), (3, 3), (8, 32)];
 fn main() {
     for (nodes, groups) in SIZES {
         let talk = Talk::new(nodes, groups);
-        println!(
-            "frame of {nodes} voters, {groups} groups: {} bytes, {} on a serial line",
-            talk.frame.len(),
-            line(&talk.frame).len()
-        );
+        let (bytes, serial) = (talk.frame.len(), line(&talk.frame).len());
+        println!("| a frame of {nodes} voters and {groups} groups | {bytes} | {serial} |");
     }
     divan::main();
 }

@@ -54,6 +54,7 @@ fn minute(ns: u64) -> f64 {
 fn measure(what: &str, roots: [(&str, i32); 2], each: bool) {
     let before = roots.map(|(_, root)| family(root));
     std::thread::sleep(PERIOD);
+    let mut row = format!("| {what} |");
     for ((node, root), before) in roots.into_iter().zip(before) {
         let mut all = 0;
         for (name, (cpu, slept)) in family(root) {
@@ -65,8 +66,9 @@ fn measure(what: &str, roots: [(&str, i32); 2], each: bool) {
                 println!("  {node}: {name:24} {cpu:6.1} ms a minute, {slept:5.1} wakes a second");
             }
         }
-        println!("{what}, {node}: {:.0} ms a minute", minute(all));
+        row += &format!(" {:.0} |", minute(all));
     }
+    println!("{row}");
 }
 
 fn latido(program: &str, (interval, dead): (u64, u64)) {
@@ -84,7 +86,7 @@ fn latido(program: &str, (interval, dead): (u64, u64)) {
     let other = pair.peer_of(&owner);
     let root = |node: &str| pair.lab.node(node).daemon().expect("a daemon").pid;
     let roots = [(owner.as_str(), root(&owner)), (other.as_str(), root(&other))];
-    measure(&format!("latido, 2 links, {interval} ms"), roots, true);
+    measure(&format!("{interval} ms | Latido, 2 links"), roots, true);
 }
 
 fn machines() -> Lab {
@@ -112,7 +114,7 @@ fn keepalived(interval: u64) {
         (name, lab.node(name).spawn("keepalived", words).expect("keepalived is installed"))
     });
     std::thread::sleep(Duration::from_secs(6));
-    measure(&format!("keepalived, 1 link, {interval} ms"), roots, false);
+    measure(&format!("{interval} ms | keepalived, 1 link"), roots, false);
 }
 
 /// Sends on both links each `interval`, or whenever the other node has sent; reads what comes. CPU
@@ -148,7 +150,7 @@ fn beat(mut ports: [Port; 2], interval: Option<Duration>) -> u64 {
 
 const TAG: u32 = 0x8A5C_1F03;
 
-fn least(interval: u64) {
+fn baseline(interval: u64) {
     let lab = machines();
     let threads = [Some(Duration::from_millis(interval)), None].into_iter().zip(NODES);
     let threads = threads.map(|(interval, node)| {
@@ -163,12 +165,11 @@ fn least(interval: u64) {
             let opened = move || Port::open(&link, &HeaderFilter::new(1, &[TAG]));
             lab.node(node).inside(opened).expect("it is on").expect("opens")
         });
-        (node, std::thread::spawn(move || beat(ports, interval)))
+        std::thread::spawn(move || beat(ports, interval))
     });
-    for (node, thread) in threads.collect::<Vec<_>>() {
-        let spent = minute(thread.join().expect("it ends"));
-        println!("the least, 2 links, {interval} ms, {node}: {spent:.0} ms a minute");
-    }
+    let threads = Vec::from_iter(threads).into_iter();
+    let spent = Vec::from_iter(threads.map(|thread| minute(thread.join().expect("it ends"))));
+    println!("| {interval} ms | baseline, 2 links | {:.0} | {:.0} |", spent[0], spent[1]);
 }
 
 #[test]
@@ -178,6 +179,6 @@ fn figures_of_a_quiet_pair() {
     for pace in PACES {
         latido(&program, pace);
         keepalived(pace.0);
-        least(pace.0);
+        baseline(pace.0);
     }
 }

@@ -4,7 +4,6 @@ use super::scene::{FAST, Third, Timing, Trio};
 use super::strikes::revive;
 use crate::world::{VIRTUAL, ms};
 use rustix::process::Signal;
-use std::fs;
 use std::time::{Duration, Instant};
 
 /// What ends the owner.
@@ -60,26 +59,27 @@ fn end(trio: &Trio, how: End) -> Takeover {
     Takeover { address, answer, silent, stalled }
 }
 
-fn show(name: &str, mut all: Vec<Duration>) {
+/// The median and the range, in milliseconds.
+fn cell(mut all: Vec<Duration>) -> String {
     all.sort();
     let ms = |duration: Duration| duration.as_secs_f64() * 1000.0;
-    let (least, most) = (all[0], all[all.len() - 1]);
-    println!("  {name:<34} {:7.1} ({:.1}–{:.1})", ms(all[all.len() / 2]), ms(least), ms(most));
+    format!("{:.1} ({:.1}-{:.1})", ms(all[all.len() / 2]), ms(all[0]), ms(all[all.len() - 1]))
 }
 
 fn takeovers(timing: Timing) {
     let runs = std::env::var("LATIDO_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(5);
     let trio = Trio::running(Third::Witness, timing, ms(1));
-    let load = || fs::read_to_string("/proc/loadavg").unwrap_or_default();
-    println!("interval {:?}, dead {:?}: bound {:?}", timing.interval, timing.dead, trio.bound);
-    for how in [End::Stop, End::Kill, End::Power] {
+    for (fault, how) in [("frozen", End::Stop), ("killed", End::Kill), ("power cut", End::Power)] {
         let all: Vec<Takeover> = (0..runs).map(|_| end(&trio, how)).collect();
-        let pick = |of: fn(&Takeover) -> Duration| all.iter().map(of).collect();
-        println!("{how:?}, {runs} runs, ms: median (least–most); load {}", load().trim());
-        show("the address at its new owner", pick(|one| one.address));
-        show("a client answered by it", pick(|one| one.answer));
-        show("the last answer of the old owner", pick(|one| one.silent));
-        show("the machine stood still", pick(|one| one.stalled));
+        let of = |time: fn(&Takeover) -> Duration| cell(all.iter().map(time).collect());
+        println!(
+            "| {fault} | {} | {} | {} | {:.1} |",
+            of(|one| one.silent),
+            of(|one| one.address),
+            of(|one| one.answer),
+            trio.bound.as_secs_f64() * 1000.0
+        );
+        println!("the test machine itself stalled for {} ms", of(|one| one.stalled));
     }
 }
 

@@ -204,10 +204,8 @@ fn measure(site: &Site, what: &str, who: &[(&str, &str)], work: impl FnOnce()) {
     for ((node, word), before) in who.iter().zip(before) {
         let after = used(site, node, word);
         let (own, children) = (after[0] - before[0], after[1] - before[1]);
-        println!(
-            "{what}: {word} on {node}: {own} ms, its children {children} ms, {} KiB",
-            after[2]
-        );
+        let memory = after[2] as f64 / 1024.0;
+        println!("| {what} | {word} on {node} | {own} | {children} | {memory:.1} |");
     }
 }
 

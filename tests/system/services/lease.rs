@@ -164,7 +164,6 @@ fn nothing_of_a_group_runs_on_both_nodes_whatever_befalls_its_owner() {
 #[ignore = "prints figures for docs/performance.md"]
 fn figures_of_takeovers_with_services() {
     let trio = Trio::running();
-    println!("computed: at most {:.2?}", trio.bound);
     // In turn: an engine that dies again and again is started after a pause, which is another case.
     let runs = std::env::var("LATIDO_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(50);
     let rounds: Vec<[Duration; 4]> =
@@ -173,7 +172,14 @@ fn figures_of_takeovers_with_services() {
     for (place, blow) in BLOWS.into_iter().enumerate().filter(|(_, blow)| *blow != Blow::Killed) {
         let mut all: Vec<Duration> = rounds.iter().map(|round| round[place]).collect();
         all.sort();
-        let (median, least, most) = (all[runs / 2], all[0], all[runs - 1]);
-        println!("{blow:?}, {runs} runs: median {median:.2?}, {least:.2?} to {most:.2?}");
+        let [median, least, most, bound] =
+            [all[runs / 2], all[0], all[runs - 1], trio.bound].map(|time| time.as_secs_f64());
+        let fault = match blow {
+            Blow::CutOff => "cut off",
+            Blow::Frozen => "frozen",
+            Blow::Killed => "killed",
+            Blow::PowerCut => "power cut",
+        };
+        println!("| {fault} | {median:.2} ({least:.2}-{most:.2}) | {bound:.2} |");
     }
 }

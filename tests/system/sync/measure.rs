@@ -322,7 +322,7 @@ fn figures_of_the_first_copy() {
         let done = files.scene.lab.node("pi").run(command, LONG).expect("rsync");
         assert_eq!(done.0, latido_lab::Exit::Code(0), "{}", done.1);
         rustix::fs::sync();
-        println!("rsync -a and sync: {:.1?}", begin.elapsed());
+        println!("| `rsync -a` and `sync` | {:.1} |", begin.elapsed().as_secs_f64());
     };
     by_rsync("10.77.0.2:/srv/before");
     files.scene.start_all();
@@ -334,7 +334,8 @@ fn figures_of_the_first_copy() {
         (sync_of(&files.scene.status("pi"))?["peers"][0]["complete"] == true).then_some(())
     });
     complete.unwrap_or_else(|why| panic!("{why}"));
-    println!("latido, from `sync setup` to \"up to date\": {:.1?}", begin.elapsed());
+    let took = begin.elapsed().as_secs_f64();
+    println!("| Latido, from `sync setup` to \"up to date\" | {took:.1} |");
     by_rsync("10.77.0.2:/srv/after");
 }
 

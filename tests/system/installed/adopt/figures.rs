@@ -27,13 +27,12 @@ fn measure(site: &OldSite) {
         }
     }
     let [adopt, undo, restart] = longest;
-    println!("{:<12}{adopt:>10.1?}{undo:>10.1?}{restart:>18.1?}", site.old);
+    println!("| {} | {adopt:.1?} | {undo:.1?} | {restart:.1?} |", site.old);
 }
 
 #[test]
 #[ignore = "a measurement: benches/figures adopt"]
 fn figures_of_an_adoption() {
-    println!("{:<12}{:>10}{:>10}{:>18}", "", "adopt", "--undo", "its own restart");
     measure(&OldSite::keepalived(|node| instance(node, 20, [150, 100][node], "")));
     measure(&OldSite::heartbeat(0));
 }

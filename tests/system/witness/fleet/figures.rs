@@ -46,7 +46,7 @@ fn measure(chain: &Chain, crowd: &Crowd, pairs: usize, flood: Option<Crowd>) {
     times.sort_unstable();
     let millis = |percent: usize| times[(times.len() - 1) * percent / 100] as f64 / 1e3;
     println!(
-        "{pairs:>6} {:>9.0} {:>9.0} {:>6.1} % {:>4} MiB {:>7.2} % {:>7.2} {:>6.2} {:>6.1} {:>7.2} s",
+        "| {pairs} | {:.0} | {:.0} | {:.1} | {} | {:.2} | {:.2} / {:.2} / {:.1} | {:.2} |",
         tally.sent as f64 / took.as_secs_f64(),
         flood.map_or(0, |flood| flood.tally().sent) as f64 / took.as_secs_f64(),
         (cpu - cpu_before).as_secs_f64() / took.as_secs_f64() * 100.0,
@@ -62,10 +62,6 @@ fn measure(chain: &Chain, crowd: &Crowd, pairs: usize, flood: Option<Crowd>) {
 #[test]
 #[ignore = "a benchmark: benches/figures fleet"]
 fn figures() {
-    println!("{:>76}", "answer time in ms");
-    println!(
-        " pairs  frames/s   flood/s      CPU   memory  answered  median   99 %    max  takeover"
-    );
     for (pairs, flooded) in [(10, false), (1_000, false), (10_000, false), (10_000, true)] {
         let chain = Chain::new("interval = \"1s\"\ndead = \"5s\"");
         let names = crowd::install(&chain, pairs - super::PAIRS.len());

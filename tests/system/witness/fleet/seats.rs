@@ -29,7 +29,7 @@ fn a_killed_holder_is_replaced() {
     chain.start_witness("w1", &etcd.table("e1"));
     chain.logged("w1", 0, &["cannot use etcd", "check `user` and `password_file`"]);
     assert_eq!(chain.voting(&WITNESSES), "w2");
-    println!("a killed holder was replaced after {:.1?}", killed.elapsed());
+    println!("| the holder is killed | {:.1} |", killed.elapsed().as_secs_f64());
     etcd.set_password("s3\"cret");
     chain.done("w1", &["witness", "reload"]);
     chain.logged("w1", 0, &["last renewed by w2"]);
