@@ -4,7 +4,8 @@ use crate::world::ms;
 use latido_lab::CLIENT;
 use socket2::{Domain, Socket, Type};
 use std::io::{self, Read, Write};
-use std::net::{SocketAddr, TcpStream, UdpSocket};
+use std::net::{IpAddr, SocketAddr, TcpStream, UdpSocket};
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 
 /// A query for the TXT record of www.example.org.
@@ -71,6 +72,16 @@ fn connect(from: Option<SocketAddr>, to: SocketAddr) -> io::Result<TcpStream> {
     Ok(socket.into())
 }
 
+/// A source for a connection to `to`, with a port that no connection has had. For a port that is
+/// still in its connection table, a director skips the scheduler.
+fn unused_source(to: SocketAddr) -> SocketAddr {
+    static NEXT: AtomicU16 = AtomicU16::new(2_000);
+    let port = NEXT.fetch_add(1, Ordering::Relaxed);
+    assert!(port < 20_000, "the ports from here on are used by other requests");
+    let any: IpAddr = if to.is_ipv4() { [0_u8; 4].into() } else { [0_u8; 16].into() };
+    SocketAddr::new(any, port)
+}
+
 /// An open HTTP connection.
 pub(super) struct Connection {
     stream: TcpStream,
@@ -105,7 +116,7 @@ impl Site {
     pub(super) fn open(&self, to: &str, count: usize) -> Vec<Connection> {
         let address = to.parse().unwrap();
         let open = move |_| {
-            let stream = connect(None, address)?;
+            let stream = connect(Some(unused_source(address)), address)?;
             Ok(Connection { server: get(&stream, "keep-alive")?, stream })
         };
         let all: io::Result<_> =

@@ -2,7 +2,7 @@
 use super::client::{assert_alive, tally};
 use super::scheduling;
 use super::site::{
-    MANUAL_GROUP, SERVERS, Site, WEB, eventually, lan_servers, throughout, web_service,
+    DEAD, MANUAL_GROUP, SERVERS, Site, WEB, eventually, lan_servers, throughout, web_service,
 };
 use crate::world::{ms, uml};
 use latido_lab::CLIENT;
@@ -139,6 +139,8 @@ fn an_owner_that_alone_cannot_reach_the_servers_hands_over(site: &Site) {
     site.runs_on("laptop");
     SERVERS.into_iter().for_each(|server| site.start_dnsmasq(server));
     health_is(site, "laptop", "serving");
+    // One server is enough for that.
+    site.weights_are("laptop", &["192.168.0.31=1", "192.168.0.32=1"]);
     assert_eq!(site.requests(WEB, 4), "web1=2 web2=2");
     site.table_is("pi", "");
     let answers = site.under_load(WEB, || {
@@ -180,7 +182,10 @@ fn a_restarted_engine_removes_the_table_of_a_lost_group(site: &Site) {
 fn a_restarted_engine_keeps_its_table_while_it_waits(site: &Site) {
     let open = site.open(WEB, 4);
     site.cut_power("laptop");
-    site.without_engine("pi", || std::thread::sleep(ms(6000)));
+    // The length of the fault; without an engine, the table must stay as it is.
+    site.without_engine("pi", || {
+        throughout(DEAD + ms(1000), ["192.168.0.32=1"], || site.weights("pi"))
+    });
     site.states_are("pi", &["down", "up", "up", "up"]);
     throughout(ms(1500), ["192.168.0.32=1"], || site.weights("pi"));
     site.runs_on("pi");

@@ -26,6 +26,8 @@ name = "web"
 failback = "manual"
 resources = [{ address = "192.168.0.20/24", interface = "eth0" }]
 "#;
+/// As in [`CLUSTER`].
+pub(super) const DEAD: Duration = Duration::from_secs(5);
 const CLUSTER: &str = cluster!(
     "balance",
     r#"interval = "500ms"

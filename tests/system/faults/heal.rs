@@ -2,7 +2,7 @@
 use super::scene::{Pair, Setup};
 use crate::world::{VIRTUAL, announce, ms};
 use latido_lab::cable::CableEnd;
-use latido_lab::{CROSSOVER, LAN};
+use latido_lab::{CROSSOVER, LAN, wait};
 use std::time::Instant;
 
 /// Every path between the nodes, the client's ways left alone.
@@ -91,9 +91,12 @@ fn a_loser_that_is_slow_to_let_go_is_not_reported_as_another_machine() {
     }
     pair.settled("laptop");
     // A claim that follows another one is noted ten seconds later.
-    std::thread::sleep(ms(11_000));
-    let status = pair.wait_status("laptop", "its report", |status| Some(status.clone()));
-    assert!(status["rivals"].is_null(), "{}", status["problems"]);
+    let reported = || {
+        std::thread::sleep(ms(100));
+        let status = pair.wait_status("laptop", "its report", |status| Some(status.clone()));
+        (!status["rivals"].is_null()).then(|| status["problems"].clone())
+    };
+    wait::never(ms(11_000), "the loser is reported", reported).unwrap();
 }
 
 #[test]

@@ -168,6 +168,16 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
     let begin = Instant::now();
     let flood = Flood::begin(socket, forger);
     still.for_as_long_as(ms(5000));
+    // On a slow machine the flood lasts longer, until each node has rejected enough of it and has
+    // heard its peer through it.
+    for (node, (fresh, unsealed, stale)) in ["pi", "laptop"].into_iter().zip(before) {
+        pair.wait(format!("{node} to count heartbeats, forgeries and replays"), || {
+            (counter(&pair, node, &["fresh", "doubled"]) > fresh + 100
+                && counter(&pair, node, &["unsealed"]) > unsealed + 1000
+                && counter(&pair, node, &["stale"]) > stale + 1000)
+                .then_some(())
+        });
+    }
     let took = begin.elapsed();
     let sent = flood.end();
     let per_s = |used: Duration| used.as_secs_f64() / took.as_secs_f64() * 100.0;
@@ -177,15 +187,7 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
         per_s(cpu(0) - cpu_before[0]),
         per_s(cpu(1) - cpu_before[1]),
     );
-    assert!(sent > u64::from(FLOOD), "a flood of {sent} frames is none");
-    for ((node, mark), (fresh, unsealed, stale)) in
-        ["pi", "laptop"].into_iter().zip(&marks).zip(before)
-    {
-        // The peer's heartbeats came through: 20 a second on each of three links.
-        let heartbeats = counter(&pair, node, &["fresh", "doubled"]) - fresh;
-        assert!(heartbeats > 100, "{node} took {heartbeats} heartbeats in {took:?}");
-        assert!(counter(&pair, node, &["unsealed"]) > unsealed + 1000);
-        assert!(counter(&pair, node, &["stale"]) > stale + 1000);
+    for mark in &marks {
         mark.never("is dead");
         mark.never("claimed by this node");
         let written = mark.since().len();

@@ -18,12 +18,11 @@ const APART: Setup = Setup {
 #[test]
 fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
     for lan in [true, false] {
-        let pair = Pair::running(Setup { lan, ..APART });
+        let pair = Pair::off(Setup { lan, ..APART });
+        // Before the nodes' first survey: the next one is a minute later.
         let router = pair.proxy();
+        pair.start_and_settle();
         let words = ["on eth0", "answers ARP for addresses that are not its own", "proxy ARP"];
-        // A reload probes again; otherwise it is detected within a minute.
-        let (code, said) = pair.latido("laptop", &["reload"]);
-        assert_eq!(code, 0, "{said}");
         pair.complains("laptop", &words);
         // The owner's kernel is still distinguished from the router: if only heartbeats are lost,
         // nothing moves.
@@ -131,8 +130,9 @@ fn whatever_holds_a_takeover_back_can_be_overruled() {
 fn two_nodes_that_boot_together_with_different_keys_have_one_owner() {
     let pair = Pair::off(Setup { lan: true, ..APART });
     pair.write("laptop", "keys", &format!("use 1\n1 {}\n", "a5".repeat(32)));
-    pair.start_all();
-    // Nodes are numbered in name order, so `laptop` is first.
+    // Nodes are numbered in name order, so `laptop` is first, unless it boots much later.
+    pair.start("laptop");
+    pair.start("pi");
     pair.owned("laptop");
     pair.complains("pi", &["web is not taken over", "laptop still responds"]);
     pair.complains("pi", &["its frames fail authentication"]);

@@ -11,7 +11,7 @@ fn a_client_keeps_its_login_its_file_and_its_writes() {
     let login = r"printf 'username=ana\npassword=secret\n' >/etc/samba/files.credentials";
     let mount = page.commands("## On Linux clients").replace("/mnt", "/mnt/smb");
     recipe.site.does(THIRD, &format!("{login}; mkdir /mnt/smb; {mount}"));
-    recipe.write("smb", "");
+    recipe.write("smb", "smb");
     recipe.site.does(THIRD, "ln -s smb /mnt/direct");
     recipe.write("direct", "direct");
     recipe.switchover_and_power_cut(|_, _| {});

@@ -1,6 +1,7 @@
-# A client's program: writer.pl FILE [lock|direct]. It keeps the file open and appends numbered
+# A client's program: writer.pl FILE [lock|direct|smb]. It keeps the file open and appends numbered
 # lines. Each one whose fsync has returned is printed, with the time; with `direct` each one that
-# the server has acknowledged, without fsync. It ends with the first error.
+# the server has acknowledged, without fsync. It ends with the first error, except that with `smb`
+# it repeats an fsync that was in progress when the connection broke (docs/samba.md).
 use strict;
 use warnings;
 use Fcntl qw(:flock O_CREAT O_DIRECT O_WRONLY);
@@ -15,7 +16,10 @@ sysopen(my $file, $path, O_CREAT | O_WRONLY | $direct) or fail 'open';
 $mode ne 'lock' or flock($file, LOCK_EX) or fail 'lock';
 for (my $number = 1; ; $number++) {
     syswrite($file, sprintf("%07d\n", $number)) == 8 or fail 'write';
-    $direct or $file->sync or fail 'fsync';
+    until ($direct or $file->sync) {
+        $mode eq 'smb' && $!{EAGAIN} or fail 'fsync';
+        sleep 0.25;
+    }
     printf "%d %.2f\n", $number, clock_gettime(CLOCK_MONOTONIC);
     sleep 0.25;
 }

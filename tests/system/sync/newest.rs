@@ -150,8 +150,11 @@ fn an_old_backup_in_the_owners_place_reverts_nothing() {
 #[test]
 fn an_old_backup_that_is_restored_slowly_reverts_nothing() {
     old_backup(
+        // Few processes, so that on a busy machine too it ends within the five seconds that a
+        // restore may take (`FILLING_MAX`).
         "mv /srv/ftp /srv/ftp.old; mkdir /srv/ftp; cp -a /srv/backup/photo-* /srv/ftp
-         for name in /srv/backup/*; do cp -a $name /srv/ftp; sleep 0.02; done",
+         for digit in 0 1 2 3 4 5 6 7 8 9; do cp -a /srv/backup/*$digit /srv/ftp; sleep 0.1; done
+         cp -a /srv/backup/* /srv/ftp",
     );
 }
 

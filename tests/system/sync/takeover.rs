@@ -110,8 +110,10 @@ fn with_order_and_mailbox() -> Files {
 #[test]
 fn what_was_removed_by_hand_on_the_node_that_takes_over_is_kept_on_the_other() {
     let files = with_order_and_mailbox();
+    // Otherwise the standby may fetch them again before the power cut.
+    files.block("pi", true);
     files.run("laptop", &["rm", "/srv/ftp/incoming/order", "/srv/ftp/incoming/mailbox"]);
-    files.scene.lab.node("pi").power_cut().expect("power cut");
+    files.cut("pi");
     files.scene.settled("ftp", "laptop");
     // The service recreates one of them.
     files.upload("mailbox", "one more\n");

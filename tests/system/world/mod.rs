@@ -352,7 +352,8 @@ impl Scene {
         self.wait(format!("{node} to say: {what}"), || {
             let found = look(&self.status(node));
             if found.is_none() {
-                std::thread::sleep(Duration::from_millis(5));
+                // A status costs a debug build several milliseconds of CPU time.
+                std::thread::sleep(Duration::from_millis(20));
             }
             found
         })

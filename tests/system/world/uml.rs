@@ -7,11 +7,13 @@
 //! Its modules are in /usr/lib/uml/modules. There is no WireGuard among them (wg-quick then runs
 //! `wireguard-go`), and nftables has only the family `bridge`.
 use latido_testing::{TempDir, repository, wait_for};
+use rustix::thread::{CpuSet, sched_getaffinity};
 use std::fs::{self, File};
 use std::io::Write;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 /// Set for the test program that runs in there.
@@ -58,6 +60,16 @@ pub fn inside(modules: &[&str], test: impl FnOnce()) {
     print!("{}", kernel.output());
 }
 
+/// The CPU for the next kernel. On two, each of its system calls would wait for the other CPU to
+/// wake up. Kernels of one test, and tests that cargo-nextest runs together, take turns.
+fn next_cpu() -> usize {
+    static STARTED: AtomicUsize = AtomicUsize::new(0);
+    let slot = std::env::var("NEXTEST_TEST_GLOBAL_SLOT").map_or(0, |slot| slot.parse().unwrap());
+    let allowed = sched_getaffinity(None).expect("this thread's CPUs");
+    let cpus = Vec::from_iter((0..CpuSet::MAX_CPU).filter(|cpu| allowed.is_set(*cpu)));
+    cpus[(slot + STARTED.fetch_add(1, Ordering::Relaxed)) % cpus.len()]
+}
+
 /// A word for the shell.
 pub fn quoted(word: &str) -> String {
     format!("'{}'", word.replace('\'', r"'\''"))
@@ -97,7 +109,7 @@ impl Kernel {
         let console = console.expect("a file");
         let memory = self.dir.path("memory");
         let process = Command::new("setpriv")
-            .args(["--pdeathsig", "KILL"])
+            .args(["--pdeathsig", "KILL", "taskset", "--cpu-list", &next_cpu().to_string()])
             .args(network)
             .args(["unshare", "--mount", "--pid", "--fork", "--kill-child"])
             .args(["sh", "-c", LAUNCH, "sh"])

@@ -3,6 +3,10 @@ use super::*;
 use latido_config::RunSpec;
 use latido_platform::process::{Launch, spawn_as};
 use latido_platform::process_tree::Family;
+use latido_testing::wait_for;
+
+/// The limit for a wait that spans pauses between restarts. recover.rs tests their lengths.
+const RESTARTS: Duration = Duration::from_secs(60);
 
 /// A program in the foreground that writes its process id to `file`, unless `{file}.broken` exists.
 fn program(lab: &Lab, file: &str) -> Resource {
@@ -61,10 +65,10 @@ fn what_stands_behind_a_failed_one_waits_for_it() {
     assert_eq!(lab.start(), Outcome::Running);
     let server = lab.pid("server");
     lab.break_down("disk");
-    wait_until("it was tried three times", || lab.tries("disk") >= 4);
+    wait_for(RESTARTS, "it was tried three times", || (lab.tries("disk") >= 4).then_some(()));
     assert!(!runs(server) && lab.tries("server") == 1, "nothing serves without its disk");
     lab.mend("disk");
-    wait_until("both run again", || lab.tries("server") == 2);
+    wait_for(RESTARTS, "both run again", || (lab.tries("server") == 2).then_some(()));
     assert!(runs(lab.pid("disk")));
 }
 
@@ -75,7 +79,7 @@ fn what_is_being_mended_is_not_started_in_between() {
     lab.run(vec![server]);
     assert_eq!(lab.start(), Outcome::Running);
     lab.break_down("server");
-    wait_until("it was tried again", || lab.tries("server") >= 3);
+    wait_for(RESTARTS, "it was tried again", || (lab.tries("server") >= 3).then_some(()));
     let orders = lab.resources.as_ref().expect("running").orders();
     orders.maintain(true);
     // One may be under way.
@@ -86,7 +90,7 @@ fn what_is_being_mended_is_not_started_in_between() {
     assert_eq!(lab.tries("server"), tries, "nothing is touched");
     lab.mend("server");
     orders.maintain(false);
-    wait_until("it runs again", || lab.tries("server") == tries + 1);
+    wait_for(RESTARTS, "it runs again", || (lab.tries("server") == tries + 1).then_some(()));
 }
 
 /// Its end is noticed by its processes, but nobody has looked for them yet.

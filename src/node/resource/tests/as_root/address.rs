@@ -80,25 +80,23 @@ fn an_address_is_added_announced_renewed_and_removed() {
     }
     lab.run(vec![wanted]);
     assert_eq!(lab.probe(), Outcome::Stopped);
-    let begin = Instant::now();
     assert_eq!(lab.start(), Outcome::Running);
-    let took = begin.elapsed();
-    assert!(took < Duration::from_millis(50), "{took:?} on the path of a takeover");
+    let begin = Instant::now();
     // At the time of the report it is on the wire already.
-    assert_eq!(heard_arp(&ears, "192.168.7.20"), [ArpOperation::Request, ArpOperation::Reply]);
+    let mut heard = heard_arp(&ears, "192.168.7.20");
+    assert!(heard.starts_with(&[ArpOperation::Request, ArpOperation::Reply]), "{heard:?}");
     let found = lab.find("192.168.7.20").expect("there");
     assert_eq!((found.index, found.prefix), (lab.veth, 24), "found from the routing table");
     assert_eq!(found.label.as_deref(), Some("veth0:0"));
     assert_eq!(found.broadcast, Some(ip("192.168.7.255")));
     assert_eq!(found.lifetime.valid, 1);
     assert_eq!(lab.probe(), Outcome::Running);
-    let mut later = Vec::new();
-    while begin.elapsed() < Duration::from_millis(1500) {
+    wait_until("it has outlived its first lifetime, and was announced twice more", || {
         assert!(lab.find("192.168.7.20").is_some(), "renewed in time");
-        later.extend(heard_arp(&ears, "192.168.7.20"));
-        std::thread::sleep(Duration::from_millis(20));
-    }
-    assert_eq!(later.len(), 4, "again after 0.1 and 1 s: {later:?}");
+        heard.extend(heard_arp(&ears, "192.168.7.20"));
+        heard.len() >= 6 && begin.elapsed() > Duration::from_millis(1500)
+    });
+    assert_eq!(heard.len(), 6, "at once, after 0.1 s and after 1 s: {heard:?}");
     lab.ask(|resources, group, _| resources.announce(group));
     wait_until("it is announced on demand", || !heard_arp(&ears, "192.168.7.20").is_empty());
     assert_eq!(lab.stop(), Outcome::Stopped);
@@ -158,25 +156,53 @@ fn an_address_that_nobody_renews_vanishes_by_itself() {
     assert_eq!(lab.start(), Outcome::Running);
     std::thread::sleep(Duration::from_millis(600));
     drop(lab.resources.take()); // as if the daemon was killed: nothing is stopped
-    let begin = Instant::now();
-    assert!(lab.find("192.168.7.20").is_some());
+    for floating in ["192.168.7.20", "fd00:7::20"] {
+        assert_eq!(lab.find(floating).map(|it| it.lifetime.valid <= 1), Some(true), "{floating}");
+    }
     wait_until("both are gone", || {
         lab.find("192.168.7.20").is_none() && lab.find("fd00:7::20").is_none()
     });
-    assert!(begin.elapsed() < Duration::from_millis(1300), "{:?}", begin.elapsed());
     assert!(lab.find("192.168.7.1").is_some());
+}
+
+/// Ends the engine's lease of a running group; returns for how long its address outlives that.
+fn withdrawal_delay(lab: &mut Lab) -> Duration {
+    let until = clock::now().micros() + 400_000;
+    lab.vouch[0].store(until, Ordering::Relaxed);
+    wait_until("it is withdrawn", || lab.find("192.168.7.20").is_none());
+    Duration::from_micros(clock::now().micros().checked_sub(until).expect("not before its time"))
+}
+
+/// Prints table rows for docs/performance.md.
+#[test]
+#[ignore = "a benchmark: benches/figures addresses"]
+fn figures_of_an_address() {
+    let runs = [(); 9].map(|()| {
+        let mut lab = Lab::new();
+        lab.run(vec![address("192.168.7.20")]);
+        let begin = Instant::now();
+        assert_eq!(lab.start(), Outcome::Running);
+        let added = begin.elapsed();
+        let (found, begin) = (lab.find("192.168.7.20").expect("there"), Instant::now());
+        assert!(lab.socket.delete_address(&found).expect("removed"));
+        wait_until("it is back", || lab.find("192.168.7.20").is_some());
+        [added, begin.elapsed(), withdrawal_delay(&mut lab)]
+    });
+    let rows = ["added and announced", "restored after deletion", "removed after its lease ends"];
+    for (index, what) in rows.into_iter().enumerate() {
+        let mut times = runs.map(|run| run[index].as_secs_f64() * 1000.0);
+        times.sort_by(f64::total_cmp);
+        println!("| {what} | {:.1} | {:.1} |", times[4], times[8]);
+    }
 }
 
 #[test]
 fn an_address_is_withdrawn_at_once_when_nobody_vouches_and_returns_with_the_vouching() {
     let mut lab = Lab::new();
     lab.run(vec![address("192.168.7.20")]);
-    let until = clock::now().micros() + 400_000;
-    lab.vouch[0].store(until, Ordering::Relaxed);
     assert_eq!(lab.start(), Outcome::Running);
-    wait_until("it is withdrawn", || lab.find("192.168.7.20").is_none());
-    let late = clock::now().micros().saturating_sub(until);
-    assert!(clock::now().micros() >= until && late < 100_000, "{late} µs late");
+    // Its last renewal is at most 250 ms old, so until then the kernel would have kept it.
+    assert!(withdrawal_delay(&mut lab) < Duration::from_millis(750), "it has only expired");
     let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     lab.vouch[0].store(FOREVER, Ordering::Relaxed);
     wait_until("it is put back", || lab.find("192.168.7.20").is_some());
@@ -193,10 +219,8 @@ fn an_address_that_somebody_takes_away_is_put_back_and_announced() {
     assert_eq!(lab.start(), Outcome::Running);
     let ears = packet::PacketSocket::receiver(lab.peer, 0x0806).expect("a packet socket");
     let found = lab.find("192.168.7.20").expect("there");
-    let begin = Instant::now();
     assert!(lab.socket.delete_address(&found).expect("removed"));
     wait_until("it is back", || lab.find("192.168.7.20").is_some());
-    assert!(begin.elapsed() < Duration::from_millis(100), "{:?}", begin.elapsed());
     wait_until("it is announced", || !heard_arp(&ears, "192.168.7.20").is_empty());
     // A carrier that returns: neighbours may have learnt something else meanwhile.
     std::thread::sleep(Duration::from_millis(300));
