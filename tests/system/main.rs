@@ -35,6 +35,7 @@ mod shipped;
 mod storage;
 mod sync;
 mod tracking;
+mod upgrade;
 mod uplink;
 mod web;
 mod witness;

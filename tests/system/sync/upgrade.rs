@@ -54,9 +54,9 @@ fn the_copy_of_the_last_sender_begins_the_record() {
 }
 
 #[test]
-#[ignore = "needs a build of the previous release: LATIDO_PREVIOUS=/path/to/latido"]
+#[ignore = "needs a released program: ./test --only upgrade"]
 fn a_pair_of_the_previous_release_is_upgraded_node_by_node() {
-    let previous = std::env::var("LATIDO_PREVIOUS").expect("LATIDO_PREVIOUS names the program");
+    let previous = crate::upgrade::released_program();
     for order in [["laptop", "pi"], ["pi", "laptop"]] {
         let files = Files::stopped("manual", "");
         NODES.iter().for_each(|node| files.scene.start_program(node, &previous));

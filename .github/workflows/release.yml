@@ -1,0 +1,58 @@
+# Publishes the files of packaging/release for a tag vVERSION, once every check has passed.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  checks:
+    uses: ./.github/workflows/ci.yml
+    with:
+      all: true
+
+  build:
+    name: ${{ matrix.part }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    strategy:
+      matrix:
+        part:
+          - x86_64-unknown-linux-musl
+          - aarch64-unknown-linux-musl
+          - armv7-unknown-linux-musleabihf
+          - arm-unknown-linux-musleabihf
+          - firmware
+    steps:
+      - uses: actions/checkout@v4
+      - run: packaging/release --tag "$GITHUB_REF_NAME"
+      - run: rustup update --no-self-update stable && rustup default stable
+      - run: packaging/release ${{ matrix.part }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: dist-${{ matrix.part }}
+          path: target/dist
+          if-no-files-found: error
+
+  publish:
+    needs: [checks, build]
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: dist-*
+          merge-multiple: true
+          path: target/dist
+      - run: packaging/release checksums
+      - name: Publish, with the first section of the changelog
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          awk '/^## / { sections++; next } sections == 1' CHANGELOG.md >target/notes.md
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file target/notes.md target/dist/*

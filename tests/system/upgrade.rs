@@ -1,0 +1,69 @@
+//! The upgrade of a running pair from a release. `sync::upgrade` does the same with files.
+use crate::world::{GROUP, NODES, PAIR, Scene, VIRTUAL};
+use latido_lab::client::Probe;
+use serde_json::Value;
+
+/// The program of an earlier release, which `./test --only upgrade` builds.
+pub(crate) fn released_program() -> String {
+    std::env::var("LATIDO_PREVIOUS").expect("LATIDO_PREVIOUS names the program")
+}
+
+fn done(scene: &Scene, node: &str, args: &[&str]) -> String {
+    let (code, text) = scene.latido(node, args);
+    assert_eq!(code, 0, "{args:?} on {node}: {text}");
+    text
+}
+
+/// The origin, number and kind of each event in a node's history.
+fn history(scene: &Scene, node: &str) -> Vec<[Value; 3]> {
+    let text = done(scene, node, &["events", "--json"]);
+    let events = text.lines().map(|line| serde_json::from_str::<Value>(line).expect(line));
+    events.map(|event| ["node", "number", "event"].map(|key| event[key].clone())).collect()
+}
+
+#[test]
+#[ignore = "needs a released program: ./test --only upgrade"]
+fn a_mixed_pair_fails_over_both_ways_and_keeps_its_history() {
+    let released = released_program();
+    let scene = Scene::pair();
+    scene.toml(PAIR);
+    scene.serve(VIRTUAL);
+    NODES.iter().for_each(|node| scene.start_program(node, &released));
+    scene.met();
+    let client = scene.client(Probe::Http, VIRTUAL);
+    let is_served_by = |node| {
+        scene.settled(GROUP, node);
+        scene.taken_by(node);
+        scene.answered_by(&client, node);
+    };
+    is_served_by("pi");
+    let upgrade = |node| {
+        let before = history(&scene, node);
+        assert!(!before.is_empty() && !before.concat().contains(&Value::Null), "{before:?}");
+        done(&scene, node, &["stop"]);
+        scene.wait_for_end(node);
+        scene.start(node);
+        scene.met();
+        let after = history(&scene, node);
+        assert!(before.iter().all(|event| after.contains(event)), "{before:?}\n{after:?}");
+    };
+
+    upgrade("laptop");
+    is_served_by("pi");
+    scene.cut_power("pi");
+    is_served_by("laptop");
+    scene.node("pi").power_on().unwrap();
+    scene.start_program("pi", &released);
+    scene.met();
+    scene.cut_power("laptop");
+    is_served_by("pi");
+    scene.boot("laptop");
+    scene.met();
+
+    upgrade("pi");
+    is_served_by("laptop");
+    done(&scene, "pi", &["takeover"]);
+    is_served_by("pi");
+    let held = scene.lab.ownership().held(VIRTUAL, scene.begun, std::time::Instant::now());
+    assert_eq!(held.arrivals, 5, "the address has moved without need: {held:?}");
+}
