@@ -119,8 +119,14 @@ impl RemoteShell {
         for path in programs.iter().chain([&THIS_PROGRAM.into()]) {
             let bytes = std::fs::read(path)
                 .map_err(|error| format!("cannot read {}: {error}", path.display()))?;
-            if !crate::setup::card::elf_machine(&bytes).is_some_and(|it| elf_machines.contains(&it))
-            {
+            let Some(elf_machine) = crate::setup::card::elf_machine(&bytes) else {
+                return Err(format!(
+                    "{} is not a Linux program: give `--program` the release's file \
+                     latido-VERSION-{target}, not an archive or a package",
+                    path.display()
+                ));
+            };
+            if !elf_machines.contains(&elf_machine) {
                 continue;
             }
             let create = "f=$(mktemp -p /var/tmp) && exec 4>$f 3<$f && chmod 700 $f && rm $f";

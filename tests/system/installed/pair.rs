@@ -109,6 +109,7 @@ fn a_failed_or_interrupted_run_leaves_nothing_and_can_be_repeated() {
     pi.does("nft flush ruleset; printf '#!/bin/sh\\necho aarch64\\n' | install /dev/stdin /usr/local/bin/uname");
     laptop.fails(PAIR, "--program target/aarch64-unknown-linux-musl/release/latido");
     pi.does("rm /usr/local/bin/uname");
+    laptop.fails(&format!("{PAIR} --program /etc/hosts"), "/etc/hosts is not a Linux program");
     unchanged();
 
     hook("exit 1");
