@@ -160,6 +160,7 @@ fn each(subjects: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<
     };
     let wanted = subjects.len().clamp(1, AT_ONCE) - 1;
     let take = |spare: usize| Some(spare.saturating_sub(wanted));
+    #[allow(deprecated, reason = "the new name, `try_update`, needs Rust 1.95")]
     let spare = SPARE.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
     let helpers = spare.unwrap_or(0).min(wanted);
     std::thread::scope(|scope| {
