@@ -28,7 +28,7 @@ jobs:
       fail-fast: false
       matrix:
         stage:
-          [format, quick, system, lint, docs, compilers, core-arm, release, shipped, upgrade, simulation, crates, fuzz]
+          [format, quick, system, lint, docs, compilers, core-arm, release, shipped, upgrade, seeds, simulation, crates, fuzz]
         # release.yml builds the release itself, one target in each job.
         exclude:
           - stage: ${{ inputs.all && 'release' || '' }}

@@ -84,3 +84,27 @@ pub struct TrackingTask {
     /// Whether it counts as failed; `None`: it has no result yet.
     pub failed: Option<bool>,
 }
+
+/// The reply to `all-checks`: everything that the companion runs.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct CompanionChecks {
+    /// The checks of resources and real servers, and the tracked ones.
+    #[serde(flatten)]
+    pub local: ChecksReport,
+    /// The checks to repeat while another node runs their group.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub outside: Vec<OutsideTask>,
+}
+
+/// The checks of one group that a standby repeats.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct OutsideTask {
+    /// The group's name.
+    pub group: String,
+    /// Its floating addresses.
+    pub addresses: Vec<std::net::IpAddr>,
+    /// The heartbeat links on the interfaces of these addresses.
+    pub lan_links: Vec<String>,
+    /// Each check, with the name under which `tracked` reports its result.
+    pub checks: Vec<(String, Check)>,
+}

@@ -222,6 +222,14 @@ impl Client {
         self.report(&ControlRequest::of(Order::AllChecks))
     }
 
+    /// The same, with the checks that a standby repeats.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn companion_checks(&mut self) -> Result<crate::checks::CompanionChecks, ClientError> {
+        self.report(&ControlRequest::of(Order::AllChecks))
+    }
+
     /// The virtual services and their real servers.
     ///
     /// # Errors
@@ -273,15 +281,30 @@ impl Client {
         sure: bool,
         patience: Duration,
     ) -> Result<ControlReply, ClientError> {
-        let wait = |client: &Client, patience: Duration| {
-            let set = client.stream.get_ref().set_read_timeout(Some(patience));
+        self.send_within(
+            &ControlRequest { sure, ..ControlRequest::of(Order::Reload) },
+            Some(patience),
+        )
+    }
+
+    /// Sends a request whose reply may take so long; `None`: the daemon sets the limit.
+    ///
+    /// # Errors
+    /// [`ClientError::Refused`] or [`ClientError::Lost`].
+    pub fn send_within(
+        &mut self,
+        request: &ControlRequest,
+        patience: Option<Duration>,
+    ) -> Result<ControlReply, ClientError> {
+        let wait = |client: &Client, patience| {
+            let set = client.stream.get_ref().set_read_timeout(patience);
             set.map_err(|error| client.lost(error))
         };
-        // Zero would mean for ever.
-        wait(self, patience.max(Duration::from_millis(100)))?;
-        let answer = self.give(&ControlRequest { sure, ..ControlRequest::of(Order::Reload) })?;
-        wait(self, PATIENCE)?;
-        Ok(answer)
+        // Zero is not a valid timeout.
+        wait(self, patience.map(|it| it.max(Duration::from_millis(100))))?;
+        let answer = self.give(request);
+        wait(self, Some(PATIENCE))?;
+        answer
     }
 
     /// Sends trial frames with this key to see which nodes accept it. The status shows the result.

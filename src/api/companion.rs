@@ -22,6 +22,12 @@ pub enum AfterEngine {
     Finishes,
 }
 
+/// The environment variable that restricts `latido watch` to the check programs of one user.
+///
+/// It is not an argument, because users are named after their services. A start script that finds
+/// that name in a command line concludes that the service is running, as `pg_ctlcluster` does.
+pub const CHECK_USER: &str = "LATIDO_CHECK_USER";
+
 /// The privileges that a companion keeps.
 #[derive(Debug)]
 pub enum Privileges {

@@ -26,6 +26,27 @@ pub struct HealthReport {
     /// The outage is planned: a switchover, a stop or a manual restart.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub planned: bool,
+    /// The standbys that get the group only in a takeover.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_ready: Vec<String>,
+    /// The nodes whose checks from outside have never passed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unconfirmed_by: Vec<String>,
+    /// The standbys that can repeat its checks from outside.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub checked_by: Vec<String>,
+    /// Those whose checks from outside pass for the present owner.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub confirmed_by: Vec<String>,
+    /// The nodes of its `prefer`, with what speaks against each: docs/placement.md.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ranking: Vec<crate::placement::NodeRank>,
+    /// The node to which an order is moving it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ordered: Option<String>,
+    /// Warnings that are no problems, because the clients may be served all the same.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl HealthReport {
@@ -70,6 +91,8 @@ pub fn reason_word(reason: HealthReason) -> &'static str {
         HealthReason::TwoOwners => "rival",
         HealthReason::BetterFiles => "better-files",
         HealthReason::Tracking => "tracking",
+        HealthReason::Outside => "outside",
+        HealthReason::Notify => "notify",
         HealthReason::NoNode => "nowhere",
         HealthReason::CutOff => "cut-off",
         HealthReason::Silent(_) => "silent",
@@ -92,8 +115,9 @@ pub fn reason_message(
     let name = |place: u16| {
         let resources = names.resources.get(group.index());
         // The owner may already have a newer configuration with more resources.
-        let number = || format!("#{}", usize::from(place) + 1);
-        resources.and_then(|all| all.get(usize::from(place))).cloned().unwrap_or_else(number)
+        let number = || msg!(health_resource_number, number = usize::from(place) + 1);
+        let known = resources.and_then(|all| all.get(usize::from(place)));
+        known.map_or_else(number, |name| Message::from(name.clone()))
     };
     match reason {
         HealthReason::Check(place) => msg!(health_check, resource = name(place), node),
@@ -110,11 +134,13 @@ pub fn reason_message(
         HealthReason::OwnerDead(dead) => msg!(health_owner_dead, node = names.node(dead)),
         HealthReason::StartFailed => msg!(health_start_failed, node),
         HealthReason::StopFailed => msg!(health_stop_failed, node),
-        HealthReason::NoQuorum => msg!(health_no_quorum),
+        HealthReason::NoQuorum => msg!(health_no_quorum, node),
         HealthReason::Condition => msg!(health_condition),
         HealthReason::TwoOwners => msg!(health_two_owners),
         HealthReason::BetterFiles => msg!(health_better_files),
         HealthReason::Tracking => msg!(health_tracking, node),
+        HealthReason::Outside => msg!(health_outside, node),
+        HealthReason::Notify => msg!(health_notify, node),
         HealthReason::NoNode => msg!(health_no_node),
         HealthReason::CutOff => msg!(health_cut_off),
         HealthReason::Silent(silent) => msg!(health_silent, node = names.node(silent)),
@@ -127,8 +153,9 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Message> {
     alarming.map(|GroupReport { name, health, owner, .. }| {
         let lasts = span_message(Duration::from_millis(health.since_s.saturating_mul(1000)));
         let (why, node) = (report.messages.get(&health.why), owner.as_deref());
-        // `latido resource list` does not show tracked checks.
-        let node = node.filter(|_| health.reason != reason_word(HealthReason::Tracking));
+        // `latido resource list` shows none of these.
+        let unlisted = [HealthReason::Tracking, HealthReason::Outside, HealthReason::Notify];
+        let node = node.filter(|_| !unlisted.map(reason_word).contains(&health.reason.as_str()));
         msg!(health_problem, group = name, lasts, why, node)
     })
 }

@@ -41,13 +41,14 @@ pub struct ControlRequest {
     /// the uplink for `use-uplink`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// For `condition`: good, bad or unknown; for `maintenance`: on or off.
+    /// For `condition`: good, bad or unknown; for `maintenance`: on or off; for `reload`: force.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
     /// For `condition`: why.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
-    /// For `condition` and `maintenance`: the duration in milliseconds.
+    /// For `condition` and `maintenance`: the duration in milliseconds. For an order about groups:
+    /// its time limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub for_ms: Option<u64>,
     /// For `maintenance`: on all nodes.
@@ -59,7 +60,8 @@ pub struct ControlRequest {
     /// For `events`: those after this number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub since: Option<u64>,
-    /// For `events`: also stream new events.
+    /// For `events`: also stream new events. For an order about groups: reply only when it has
+    /// succeeded or failed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub follow: bool,
     /// The status page user who sends the command.
@@ -385,15 +387,15 @@ pub fn refusal(refusal: Refusal, names: &Names) -> ControlReply {
         }
         Refusal::NobodyToTake(group) => ControlReply::refused(
             msg!(refusal_no_taker, group = names.group(group)),
-            msg!(refusal_no_taker_fix),
+            msg!(refusal_see_status),
         ),
         Refusal::NotAble(group) => {
             let name = names.group(group);
-            ControlReply::refused(msg!(refusal_not_able, name), msg!(refusal_not_able_fix, name))
+            ControlReply::refused(msg!(refusal_not_able, name), msg!(refusal_see_status))
         }
         Refusal::PreferredAway(group) => ControlReply::refused(
             msg!(refusal_preferred_away, group = names.group(group)),
-            msg!(refusal_preferred_away_fix),
+            msg!(refusal_see_status),
         ),
         Refusal::StoppedByHand(group) => {
             let name = names.group(group);

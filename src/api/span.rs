@@ -14,7 +14,8 @@ pub fn span_message(duration: Duration) -> Message {
 pub fn span(duration: Duration) -> String {
     let us = duration.micros();
     match us {
-        0..1_000 => format!("{us} µs"),
+        0 => "0 s".to_owned(),
+        1..1_000 => format!("{us} µs"),
         1_000..10_000 => format!("{:.1} ms", us as f64 / 1e3),
         10_000..1_000_000 => format!("{} ms", us / 1000),
         1_000_000..10_000_000 => format!("{:.2} s", us as f64 / 1e6),

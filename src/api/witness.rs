@@ -2,7 +2,10 @@
 //!
 //! A request is one line, and so is its reply, which is JSON. Commands connect to the socket.
 //! Companions inherit a connection that accepts only their own requests.
-use latido_core::witness::seat::SeatPermit;
+use latido_core::id::Incarnation;
+use latido_core::time::Instant;
+use latido_core::witness::HandedVotes;
+use latido_core::witness::seat::{SeatPermit, SeatValue};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, BufReader, Write};
@@ -17,6 +20,33 @@ pub const STATUS: &str = "status";
 pub const RELOAD: &str = "reload";
 /// The metrics companion's sign of life; the reply lists its addresses.
 pub const PING: &str = "ping";
+
+/// The etcd companion's question whether the witness is stopping; the reply is a [`HandOver`] or
+/// `null`.
+pub const STOPPING: &str = "stopping";
+
+/// The votes of a witness that stops, for each cluster's name.
+pub type FleetVotes = Vec<(String, HandedVotes)>;
+
+/// What a witness that has stopped voting leaves to the next holder of its seat.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct HandOver {
+    /// That of its last permit.
+    pub tenure: SeatValue,
+    /// Its votes.
+    pub votes: FleetVotes,
+}
+
+/// The reply to a [`SeatUpdate`].
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct SeatOrders<Settings> {
+    /// The present `[etcd]`.
+    pub settings: Settings,
+    /// The number of clusters that the witness hears, without those that do not hear it.
+    pub heard: usize,
+    /// A witness on this machine had the seat under this incarnation, at that time.
+    pub predecessor: Option<(Incarnation, Instant)>,
+}
 
 /// The output of `latido witness status --json`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -161,12 +191,15 @@ pub struct WitnessReloaded {
     pub errors: Vec<String>,
 }
 
-/// The request of the etcd companion. The reply is the current `EtcdConfig`, and the number of
-/// clusters that the witness hears.
+/// The request of the etcd companion. The reply is a [`SeatOrders`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeatUpdate {
     /// The permission to vote.
     pub permit: Option<SeatPermit>,
+    /// With the first permit after a hand-over: the predecessor's votes.
+    pub votes: FleetVotes,
+    /// It has tried to release the seat: whether it has.
+    pub released: Option<bool>,
     /// It is about to take the seat from a living holder.
     pub displaces: bool,
     /// The state to show.

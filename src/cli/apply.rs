@@ -5,7 +5,7 @@ mod rollout;
 use super::command::{CommandError, conclude_as};
 use super::remote::{
     AgentSession, ConfigDraft, ConfigSummary, Destination, FileContents, KnownHosts, lock_all,
-    progress,
+    progress, test_ports,
 };
 use super::{DaemonArgs, durations, prompt};
 use latido_api::report::Report;
@@ -157,6 +157,7 @@ fn apply(args: &ApplyArgs) -> Result<String, String> {
     let owned = preflight::compare(&targets, &new.file, &summary, args).map_err(unchanged)?;
     preflight::check(&targets, &new.file, owned, args.force)
         .map_err(|why| rollout::reject(&targets[0], &why, args))?;
+    test_ports(&Vec::from_iter(&machines), &new).map_err(unchanged)?;
     let diverged = preflight::warn_if_diverged(&targets, &new.file)?;
     if args.dry_run {
         return Ok("dry run, nothing was changed".to_owned());
@@ -211,9 +212,7 @@ fn connect(
         let wanted = |node: &&String| !names.contains(node) && !args.without.contains(node);
         let destination = match (given.next(), summary.nodes.iter().find(wanted)) {
             (Some(destination), _) => destination,
-            (None, Some(node)) => {
-                known.get(node).map_or_else(|| guess(node, status.as_ref()), Ok)?
-            }
+            (None, Some(node)) => known.get_or_guess(node, status.as_ref())?,
             (None, None) => return Ok((machines, names)),
         };
         let machine = open(Some(&destination), args).map_err(|why| {
@@ -231,12 +230,4 @@ fn connect(
         machines.push(machine);
         names.push(node);
     }
-}
-
-/// The node's name if it resolves, or else the address that its heartbeats come from.
-fn guess(node: &str, status: Option<&Report>) -> Result<Destination, String> {
-    let peer = status.and_then(|status| status.nodes.iter().find(|peer| peer.name == node));
-    let address = peer.and_then(|peer| peer.address.as_deref());
-    let address = address.filter(|_| latido_platform::host_names::resolve(node, 22).is_err());
-    Destination::parse(address.unwrap_or(node))
 }

@@ -1,6 +1,5 @@
 //! `latido balance`: virtual services and their real servers.
 mod drain;
-pub(super) mod preflight;
 mod real_server;
 mod screen;
 

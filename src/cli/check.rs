@@ -1,4 +1,5 @@
 //! `latido check`: the errors and warnings of a configuration, and a summary if it is valid.
+mod address_readers;
 mod balance;
 mod direct_links;
 mod drbd;
@@ -22,7 +23,7 @@ mod watchdog;
 mod witness;
 
 pub(super) use interfaces::LocalNetwork;
-pub(super) use local_machine::{AddressProbe, look as machine_findings};
+pub(super) use local_machine::{AddressProbe, advice as machine_advice, look as machine_findings};
 pub(super) use page::page_obstacles;
 pub(super) use serial::ports as serial_ports;
 
@@ -154,6 +155,7 @@ impl ConfigCheck {
             if let Ok(node) = config.find_node(name) {
                 let (found, notes) = local_machine::look(config, node, AddressProbe::UnlessRunning);
                 loaded.diagnostics.extend(found);
+                loaded.diagnostics.extend(machine_advice(config));
                 loaded.diagnostics.extend(super::mon::look_here(config));
                 self.notes.extend(notes);
                 // Errors come first.

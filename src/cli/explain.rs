@@ -5,8 +5,11 @@ mod steps;
 mod timeline;
 mod times;
 
-use latido_api::history;
+use latido_api::orders::describe_state;
+use latido_api::report::Report;
+use latido_api::{Client, history, placement};
 use latido_core::time::{Duration, Instant};
+use latido_platform::clock;
 use latido_recorder::{Dump, DumpReason, records};
 use serde::Serialize;
 use std::fs;
@@ -18,9 +21,10 @@ use timeline::Timeline;
 use times::RecordClock;
 
 const AFTER: &str = "\
-The daemon's flight recorder saves the minutes before a takeover, a withheld takeover, a lease
-expiry and other notable events. This command replays a record through Latido's decision logic and
-compares the result with what the node did.
+The daemon's flight recorder saves the minutes before a takeover, a withheld takeover, a move for
+a fault, a lease expiry and other notable events. This command replays a record through Latido's
+decision logic and compares the result with what the node did. Without arguments, it first says why
+each group is where it is now.
 
 Examples:
   latido explain                    explain the latest record
@@ -65,9 +69,30 @@ pub(super) struct ExplainArgs {
     /// State directory of the daemon, which holds the records.
     #[arg(long, value_name = "DIR", default_value = latido_node::run_dir::STATE_DIR)]
     state_dir: PathBuf,
+    #[command(flatten)]
+    place: super::DaemonArgs,
+}
+
+/// Why each group is where it is now.
+fn present(status: &Report) -> String {
+    let mut text = String::from("NOW\n");
+    for group in &status.groups {
+        text += &format!("  {}\n", describe_state(group));
+        let reasons = placement::explanations(group);
+        text.extend(reasons.map(|why| super::status::wrapped("    ", "      ", &why)));
+    }
+    text + "\n"
 }
 
 pub(super) fn run(args: &ExplainArgs) -> ExitCode {
+    let is_plain = args.event.is_none() && args.noted.is_none() && args.record.is_none();
+    if is_plain
+        && !(args.list || args.all || args.json)
+        && args.export.is_none()
+        && let Some(status) = daemon_status(args)
+    {
+        super::show(&present(&status));
+    }
     let dir = records::dir(&args.state_dir);
     let done = match (&args.record, args.list) {
         (_, true) => list(&dir, args.json),
@@ -86,6 +111,23 @@ pub(super) fn run(args: &ExplainArgs) -> ExitCode {
             super::FAILED
         }
     })
+}
+
+fn daemon_status(args: &ExplainArgs) -> Option<Report> {
+    Client::connect(&args.place.runtime_dir).and_then(|mut client| client.status()).ok()
+}
+
+/// The names of each group's resources. A record has none, but the engine that made it knows them.
+fn resource_names(record: &Dump, args: &ExplainArgs) -> Vec<Vec<String>> {
+    let head = &record.head;
+    let age = clock::now().since(head.at).millis() / 1000;
+    let is_same = |it: &Report| {
+        it.node == head.node
+            && it.uptime_s >= age
+            && clock::boot().is_ok_and(|boot| boot == head.boot)
+    };
+    let groups = daemon_status(args).filter(is_same).map(|it| it.groups).unwrap_or_default();
+    groups.into_iter().map(|it| it.resources.into_iter().map(|it| it.name).collect()).collect()
 }
 
 /// A record as `--list` shows it.
@@ -235,7 +277,8 @@ fn explain(
         return export(record, file);
     }
     let story = if args.all { steps::show(record) } else { Timeline::of(record, about) };
-    let story = story.map_err(|why| format!("{}{why}", screen::known(record)))?;
+    let mut story = story.map_err(|why| format!("{}{why}", screen::known(record)))?;
+    story.names.resources = resource_names(record, args);
     let text = match (args.json, args.all) {
         (true, _) => screen::json(record, number, &story),
         (false, true) => screen::verdict(record, &story),

@@ -19,7 +19,10 @@ Exit codes: 0 the node was confirmed off, 1 refused or failed, 3 no daemon is ru
 const CONFIRM: &str = "\
 Use this after you have powered off a node yourself. This node then takes over its groups as if it
 had fenced it, without verifying that it is off. Without --yes-really, only shows what you would be
-confirming. Refused while the node's heartbeats still arrive, and under the `majority` rule.
+confirming. Refused while the node's heartbeats still arrive.
+
+Under the `majority` rule it replaces no vote. There it is for a reinstalled node, which otherwise
+waits until every other node has confirmed its list of voters.
 
 Exit codes: 0 accepted, 1 refused, 3 no daemon is running";
 
@@ -54,7 +57,11 @@ pub(super) fn confirm_dead(args: &ConfirmArgs) -> ExitCode {
     let done = || {
         let mut client = Client::connect(&args.place.runtime_dir)?;
         client.order_node(Order::ConfirmDead, &args.node, args.yes_really)?;
-        Ok(format!("{}: you confirmed that it is off; taking over its groups", args.node))
+        let then = match client.status()?.quorum.rule.known() {
+            Some(Rule::Majority) => "its groups start here as soon as this node has a majority",
+            _ => "taking over its groups",
+        };
+        Ok(format!("{}: you confirmed that it is off; {then}", args.node))
     };
     conclude(Order::ConfirmDead, done())
 }
@@ -84,7 +91,7 @@ fn shoot(args: &FenceArgs) -> Result<String, CommandError> {
             return if last.confirmed {
                 Ok(format!("{} was switched off: {} confirms it", args.node, last.text))
             } else {
-                // `confirm-dead` is not allowed under `majority`.
+                // `confirm-dead` frees no vote under `majority`.
                 let cure = match report.quorum.rule.known() {
                     Some(Rule::Majority) => "fix the fence device".to_owned(),
                     _ => format!(

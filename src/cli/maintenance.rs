@@ -49,10 +49,20 @@ pub(super) fn run(args: &MaintenanceArgs) -> ExitCode {
         ..ControlRequest::of(Order::Maintenance)
     };
     let said = send(&args.place, &request, &args.state);
-    conclude(
-        Order::Maintenance,
-        if args.all { said.and_then(|it| confirm(args, it)) } else { said },
-    )
+    let said = said.and_then(|it| if args.all { confirm(args, it) } else { name_others(args, it) });
+    conclude(Order::Maintenance, said)
+}
+
+/// After the end of this node's maintenance: adds the nodes that are still in theirs.
+fn name_others(args: &MaintenanceArgs, said: String) -> Result<String, CommandError> {
+    let nodes = Client::connect(&args.place.runtime_dir)?.status()?.nodes;
+    let others = nodes.iter().filter(|node| !node.me && node.maintenance && args.state == "off");
+    Ok(match others.map(|node| &*node.name).collect::<Vec<_>>().join(", ") {
+        others if others.is_empty() => said,
+        others => format!(
+            "{said}; still in maintenance: {others}. `latido maintenance off --all` ends that"
+        ),
+    })
 }
 
 /// Waits until every reachable node has applied the change.

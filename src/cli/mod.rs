@@ -16,7 +16,6 @@ mod drill;
 mod durations;
 mod explain;
 mod fence;
-mod final_copy;
 mod heartbeat;
 mod history;
 mod image;
@@ -37,12 +36,16 @@ mod old_daemon_guard;
 #[cfg(feature = "desk")]
 mod page;
 mod pair;
+mod port_test;
 mod prompt;
+mod readiness;
 mod reload;
+mod reload_trial;
 mod remote;
 mod resource;
 mod run;
 mod status;
+mod stop;
 mod switchover;
 mod sync;
 #[cfg(feature = "monitor")]
@@ -102,11 +105,7 @@ enum CliCommand {
     Engine(RunArgs),
     /// The companion that runs the checks of resources.
     #[command(hide = true)]
-    Watch {
-        /// Only programs that run as this user.
-        #[arg(long)]
-        user: Option<String>,
-    },
+    Watch,
     /// The companion for the status page, metrics and notifications.
     #[cfg(feature = "desk")]
     #[command(hide = true)]
@@ -133,7 +132,7 @@ enum CliCommand {
     /// End standby and return groups to their preferred nodes.
     Failback(command::FailbackArgs),
     /// Stop this daemon, or a group on all nodes.
-    Stop(command::StopArgs),
+    Stop(stop::StopArgs),
     /// Start a group that was stopped with `stop --group`.
     Start(command::StartArgs),
     /// List resources, restart one or clear its failures.
@@ -205,6 +204,9 @@ enum CliCommand {
         #[arg(long)]
         protocol: bool,
     },
+    /// One machine's part in a test of the firewalls.
+    #[command(hide = true, subcommand)]
+    PortTest(port_test::PortTestCommand),
     /// Panic, to test that a symbol file resolves this program's backtraces.
     #[command(hide = true)]
     Panic,
@@ -252,11 +254,15 @@ pub fn main() -> ExitCode {
         CliCommand::Adopt(args) => adopt::run(&args),
         CliCommand::Apply(args) => apply::run(&args),
         CliCommand::Agent { protocol } => remote::agent::run(protocol),
+        CliCommand::PortTest(command) => port_test::run(&command),
         CliCommand::Panic => panic!("`latido panic` was called"),
         CliCommand::Switchover(args) => switchover::run(&args),
         CliCommand::Run(args) => run::run(&args),
         CliCommand::Engine(args) => run::engine(&args),
-        CliCommand::Watch { user } => ExitCode::from(latido_checks::companion::run(user)),
+        CliCommand::Watch => {
+            let user = std::env::var(latido_api::companion::CHECK_USER).ok();
+            ExitCode::from(latido_checks::companion::run(user))
+        }
         #[cfg(feature = "desk")]
         CliCommand::Desk => ExitCode::from(latido_web::run()),
         CliCommand::Check(args) => check::run(args),
@@ -270,7 +276,7 @@ pub fn main() -> ExitCode {
         CliCommand::Standby(args) => command::standby(&args),
         CliCommand::Takeover(args) => command::takeover(&args),
         CliCommand::Failback(args) => command::failback(&args),
-        CliCommand::Stop(args) => command::stop(&args),
+        CliCommand::Stop(args) => stop::stop(&args),
         CliCommand::Start(args) => command::start(&args),
         CliCommand::Resource(args) => resource::run(&args),
         CliCommand::Maintenance(args) => maintenance::run(&args),

@@ -1,7 +1,10 @@
 //! `latido pair`: sets up two machines as a cluster over ssh, or replaces a dead node.
 mod discovery;
+mod first_witness;
 mod install;
+mod network_managers;
 mod plan;
+mod second_card;
 mod verification;
 
 use super::command::{CommandError, conclude_as};
@@ -24,6 +27,7 @@ node. See docs/setup.md.
 Examples:
   latido pair ana@pi --address 192.168.0.20/24
   latido pair ana@pi --address 192.168.0.20/24 --witness ana@nas
+  latido pair --witness ana@nas                    add a witness, without an outage
   latido pair ana@pi                               replace the dead node pi
 
 Exit codes: 0 the pair is running, 1 refused or rolled back, 2 usage error";
@@ -31,9 +35,10 @@ Exit codes: 0 the pair is running, 1 refused or rolled back, 2 usage error";
 #[derive(clap::Args)]
 #[command(after_help = AFTER)]
 pub(super) struct PairArgs {
-    /// The other machine, as for ssh
+    /// The other machine, as for ssh; with --witness, a running pair knows it
     #[arg(value_name = "[USER@]HOST", value_parser = Destination::parse)]
-    host: Destination,
+    #[arg(required_unless_present = "witness")]
+    host: Option<Destination>,
     /// The floating address, an unused one in the LAN; required for a new pair
     #[arg(long, value_name = "ADDRESS/PREFIX", value_parser = address)]
     address: Option<String>,
@@ -81,10 +86,20 @@ pub(super) fn run(args: &PairArgs) -> ExitCode {
     conclude_as("pair", pair(args).map_err(CommandError::Failed))
 }
 
+/// The other node of the pair that is running on this machine.
+fn present_peer(local: &AgentSession) -> Result<Destination, String> {
+    let status = local.status()?.unwrap_or_default();
+    let peer = status.nodes.iter().find(|node| !node.me);
+    let peer =
+        peer.ok_or("no pair is running here: name the other machine, as in `latido pair pi`")?;
+    KnownHosts::read(local)?.get_or_guess(&peer.name, Some(&status))
+}
+
 fn pair(args: &PairArgs) -> Result<String, String> {
     // This machine, its peer, and the witness if there is one.
     let mut machines = vec![AgentSession::open(None, &[])?];
-    for destination in [&args.host].into_iter().chain(&args.witness) {
+    let peer = args.host.clone().map_or_else(|| present_peer(&machines[0]), Ok)?;
+    for destination in [&peer].into_iter().chain(&args.witness) {
         progress(format_args!("Connecting to {destination}"));
         machines.push(AgentSession::open(Some(destination), &args.program)?);
     }
@@ -106,11 +121,12 @@ fn pair(args: &PairArgs) -> Result<String, String> {
         progress(format_args!("Setting up. Ctrl-C undoes all changes."));
     }
     let carry_out = || {
-        plan.machines.iter().try_for_each(install::write_files)?;
+        plan.machines.iter().try_for_each(|it| install::write_files(it, plan.adds_witness))?;
         if !check_first {
             verification::examine(&plan, args.force)?;
         }
         install::start_all(&plan)?;
+        first_witness::reload_nodes(&plan)?;
         verification::verify(&plan)?;
         // Last, so that an unfinished node does not start after a power cut.
         plan.machines.iter().try_for_each(install::enable)

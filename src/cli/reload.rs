@@ -1,11 +1,11 @@
 //! `latido reload`: reloads the configuration and reports the effect on this node's groups.
-use super::DaemonArgs;
-use super::command::{CommandError, conclude, is_under_way, state, timed};
-use crate::cli::check::now::ask_tracked;
+use super::command::{CommandError, ENGINE_BACK, LOOK, conclude, timed};
+use super::{DaemonArgs, reload_trial};
 use crate::cli::durations;
-use crate::setup::old_daemons::{self, OldDaemon};
+use latido_api::orders::{describe_state, is_under_way};
+use latido_api::placement::is_ranked;
 use latido_api::report::{GroupReport, Report};
-use latido_api::{Client, ClientError, Order};
+use latido_api::{Client, ClientError, ControlRequest, Order};
 use latido_core::io::Phase;
 use latido_messages::ids;
 use std::io::ErrorKind;
@@ -13,10 +13,6 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Interval between status polls.
-const LOOK: Duration = Duration::from_millis(10);
-/// Timeout for the new engine to respond after a reload.
-const ENGINE_BACK: Duration = Duration::from_secs(10);
 /// Time allowed for claiming a new group and beginning its start: a few heartbeats.
 const CLAIMED: Duration = Duration::from_secs(5);
 /// Timeout in seconds, also for other commands that trigger a reload.
@@ -25,7 +21,7 @@ pub(super) const WAIT: u32 = 60;
 const AFTER: &str = "\
 Unchanged resources keep running, removed ones are stopped, and new ones are started. Reload the
 nodes one at a time, in any order. Without a reload, edits take effect only when the whole service
-restarts. An invalid file is reported and changes nothing. SIGHUP also triggers a reload.
+restarts. An invalid file is reported and changes nothing. SIGHUP does the same.
 
 Example:  latido reload    ->  reload: applied in 0.21 s; stopped: old/192.168.0.21/24
 
@@ -40,18 +36,22 @@ pub(super) struct ReloadArgs {
     /// Reload even if a new tracked check fails, or a virtual service would have no real server.
     #[arg(long)]
     force: bool,
+    /// For the daemon: only try the new file, and print the refusal as JSON.
+    #[arg(long, hide = true)]
+    trial: bool,
     #[command(flatten)]
     place: DaemonArgs,
 }
 
 pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
     let dir = &args.place.runtime_dir;
-    let tried = if args.force {
-        Ok(())
-    } else {
-        super::balance::preflight::refuse_reload(dir).and_then(|()| try_new_file(dir))
-    };
-    let done = tried.and_then(|()| read_again(dir, false, args.wait));
+    if args.trial {
+        let refusal = reload_trial::refusal(dir).ok().flatten();
+        super::show(&(serde_json::to_string(&refusal).unwrap_or_default() + "\n"));
+        return ExitCode::from(super::DONE);
+    }
+    let state = args.force.then(|| "force".to_owned());
+    let done = send(dir, &ControlRequest { state, ..ControlRequest::of(Order::Reload) }, args.wait);
     let checked = |note| match super::mon::mistake(dir) {
         Some(mistake) => {
             Err(CommandError::Failed(format!("latido.toml was applied, but {mistake}")))
@@ -61,46 +61,31 @@ pub(super) fn reload(args: &ReloadArgs) -> ExitCode {
     conclude(Order::Reload, done.and_then(checked))
 }
 
-/// Refuses a file that shares an address with another daemon, or has a new tracked check that
-/// fails: one typing mistake in a required check would stop its group on all nodes.
-fn try_new_file(runtime_dir: &Path) -> Result<(), CommandError> {
-    let status = Client::connect(runtime_dir)?.status()?;
-    let source = latido_config::source_of(&status.config.source);
-    // The daemon reports an invalid file.
-    let Some(mut new) = latido_config::load_as(&source, Some(&status.node)).config else {
-        return Ok(());
-    };
-    let refuse =
-        |why, fix: &str| Err(CommandError::Failed(format!("nothing was changed: {why}; {fix}")));
-    if let Some((why, fix)) = old_daemons::conflict(&OldDaemon::all(), &new) {
-        return refuse(why.to_string(), &fix);
-    }
-    let loaded =
-        latido_config::load_draft(&runtime_dir.join(latido_engine::LOADED_FILE), &status.node)
-            .config;
-    for group in &mut new.groups {
-        let old = loaded.iter().flat_map(|it| &it.groups).find(|it| it.name == group.name);
-        group.tracks.retain(|track| old.is_some_and(|old| !old.tracks.contains(track)));
-    }
-    let me = new.find_node(Some(&status.node)).unwrap_or(0);
-    match ask_tracked(&new, me).iter().find_map(|(_, asked)| asked.failure()) {
-        Some(why) => refuse(why, "correct it and try `latido check --now`, or add --force"),
-        None => Ok(()),
-    }
-}
-
-/// Reloads the configuration. It is applied once a new engine responds, and complete once that
-/// engine has started the new resources.
+/// Reloads the configuration. `sure`: the peers are known to accept its keys.
 pub(super) fn read_again(
     runtime_dir: &Path,
     sure: bool,
     wait: u32,
 ) -> Result<String, CommandError> {
+    send(runtime_dir, &ControlRequest { sure, ..ControlRequest::of(Order::Reload) }, wait)
+}
+
+/// A reload is applied once a new engine responds, and complete once that engine has started the
+/// new resources.
+fn send(runtime_dir: &Path, request: &ControlRequest, wait: u32) -> Result<String, CommandError> {
+    let before = Client::connect(runtime_dir)?.status()?;
+    // A daemon of an earlier release makes no trial.
+    if request.state.is_none()
+        && !request.sure
+        && !is_ranked(&before)
+        && let Some(refusal) = reload_trial::refusal(runtime_dir)?
+    {
+        return Err(ClientError::Refused(refusal).into());
+    }
     let mut client = Client::connect(runtime_dir)?;
-    let before = client.status()?;
     let started = Instant::now();
     let patience = Duration::from_secs(wait.into());
-    let answer = match client.reload_within(sure, patience) {
+    let answer = match client.send_within(request, Some(patience)) {
         Err(ClientError::Lost(_, error))
             if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) =>
         {
@@ -155,7 +140,7 @@ fn busy(now: &Report) -> String {
     let told = |group: &GroupReport| match group.local.known() {
         Some(Phase::Unknown) => format!("{} is still being probed", group.name),
         Some(Phase::Stopped) => format!("{} is moving to another node", group.name),
-        _ => state(group),
+        _ => describe_state(group),
     };
     let busy = now.groups.iter().filter(|group| is_busy(group) || is_moving(group));
     busy.map(told).collect::<Vec<_>>().join(", ")

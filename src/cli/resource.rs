@@ -52,7 +52,8 @@ enum ResourceCommand {
     },
     /// Clear a group's failures on all nodes.
     Clear {
-        /// The group, or one of its resources.
+        /// The group, or one of its resources; or `network:own`, if this node has lost an address
+        /// or a default route on purpose.
         name: String,
     },
 }

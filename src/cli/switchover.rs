@@ -7,13 +7,15 @@ use std::process::ExitCode;
 const AFTER: &str = "\
 A group that runs on this node moves to another one; a group that runs elsewhere moves here. Without
 GROUP it moves this node's groups or, if there are none, all groups. They stay on the new node until
-`latido failback`. Unlike `latido standby`, this does not put the node in standby.
+the next switchover or `latido failback`, unless they fail there. Unlike `latido standby`, this does
+not put the node in standby.
 
 Examples:
   latido switchover
   latido switchover web --to pi
 
-Exit codes: 0 moved, 1 refused or failed, 3 no daemon is running";
+Exit codes: 0 the groups are served there, 1 refused or failed (the order is cancelled), 3 no daemon
+is running";
 
 #[derive(clap::Args)]
 #[command(after_help = AFTER)]
@@ -23,7 +25,8 @@ pub(super) struct SwitchoverArgs {
     /// The destination; without GROUP, all groups move there
     #[arg(long, value_name = "NODE")]
     to: Option<String>,
-    /// Move the groups even if files cannot be copied, or real servers reached
+    /// Move the groups even if the node is not ready, files cannot be copied, or real servers
+    /// cannot be reached
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -42,7 +45,7 @@ fn switch_over(args: &SwitchoverArgs) -> Result<String, CommandError> {
     let mut done = Vec::new();
     for (order, groups) in [Order::Standby, Order::Takeover].into_iter().zip(moves) {
         if !groups.is_empty() {
-            allow(order, &groups, args.force, &args.patience)?;
+            allow(&groups, args.force, &args.patience)?;
             done.push(move_groups(order, &groups, &args.patience)?);
         }
     }

@@ -13,7 +13,7 @@ use std::process::ExitCode;
 const AFTER: &str = "\
 A witness votes but runs no groups. Under the `majority` rule, two nodes and a witness survive the
 loss of any one of the three. It needs a name, the keys of the clusters it serves, and links to
-their nodes. It writes nothing to disk. Run it on any machine that is not a node and does not fail
+their nodes. It keeps nothing on disk. Run it on any machine that is not a node and does not fail
 together with one (so not in a virtual machine on a node).
 
 Add this to latido.toml on every node:

@@ -41,6 +41,8 @@ pub struct CheckOptions {
     pub follow_redirects: bool,
     /// `exec`: only exit code 0 passes.
     pub strict: bool,
+    /// `outside = false`: standbys do not repeat it.
+    pub owner_only: bool,
 }
 
 impl CheckOptions {
@@ -226,6 +228,7 @@ impl Check {
             .changed("head", options.head, false)
             .changed("follow_redirects", options.follow_redirects, false)
             .changed("strict", options.strict, usual.options.strict)
+            .changed("outside", !options.owner_only, true)
             .changed("every", self.every, usual.every)
             .changed("timeout", self.timeout, usual.timeout)
             .changed("rise", self.rise, usual.rise)

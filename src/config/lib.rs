@@ -36,6 +36,7 @@ pub mod monitor;
 mod monitoring;
 mod notify_programs;
 mod outline;
+mod outside;
 mod panel;
 mod programs;
 mod raw;
@@ -82,6 +83,7 @@ pub use keepalived::{HostFiles, KeepalivedConversion, KeepalivedNode, LocalFiles
 pub use keepalived::{convert_keepalived, keepalived_addresses};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{desk_key, monitor_key, sync_key};
+pub use latido::add_witness::add_witness;
 pub use latido::per_node::{key_file_of, per_node_value, rename_ports};
 pub use latido::witness::is_witness_file;
 pub use latido::{ETHERTYPE, PORT, link_of, plan_of, virtual_services_of};
@@ -100,6 +102,7 @@ pub use outline::Cost;
 pub use outline::{
     ConfigDifference, differences as file_differences, group_setting, identity, resources_told,
 };
+pub use outside::{OutsideCheck, ServicePort, Transport};
 pub use panel::{Panel, Wire};
 pub use programs::Program;
 pub use references::References;

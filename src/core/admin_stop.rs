@@ -6,10 +6,12 @@
 //! RFC 1982). It outlives engine and machine: [`Wishes`].
 use super::cluster::Cluster;
 use super::group::part;
+use super::handicap::Handicaps;
 use super::id::{GroupId, GroupSet, NodeId};
 use super::io::{Event, Phase, Refusal, Reply};
 use super::limits::GROUPS_MAX;
 use super::wire::{GroupPart, NameHash};
+use super::wish::GroupWish;
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
@@ -60,19 +62,22 @@ pub struct Wishes {
     pub standby: bool,
     /// Of each group about which something was said.
     groups: Vec<(NameHash, Wish), GROUPS_MAX>,
+    /// The targets of switchovers. They follow the rest, where earlier releases ignore them.
+    #[serde(skip)]
+    targets: Vec<(NameHash, GroupWish), GROUPS_MAX>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Wish {
     word: Word,
-    /// This node gave it away by hand.
+    /// The last switchover went to another node. That is all that earlier releases know of it.
     declined: bool,
 }
 
 impl Wishes {
     /// Whether nothing was said.
     pub fn is_empty(&self) -> bool {
-        !self.standby && self.groups.is_empty()
+        !self.standby && self.groups.is_empty() && self.targets.is_empty()
     }
 
     /// Groups have got other names.
@@ -84,24 +89,34 @@ impl Wishes {
 
     /// As bytes, into `out`; how many, or `None` if they do not fit.
     pub fn encode(&self, out: &mut [u8]) -> Option<usize> {
-        postcard::to_slice(self, out).ok().map(|written| written.len())
+        let len = postcard::to_slice(self, out).ok()?.len();
+        if self.targets.is_empty() {
+            return Some(len);
+        }
+        Some(len + postcard::to_slice(&self.targets, out.get_mut(len..)?).ok()?.len())
     }
 
     /// From the bytes that [`encode`](Self::encode) wrote.
     pub fn decode(bytes: &[u8]) -> Option<Wishes> {
-        postcard::from_bytes(bytes).ok()
+        let (wishes, rest) = postcard::take_from_bytes::<Wishes>(bytes).ok()?;
+        Some(Wishes { targets: postcard::from_bytes(rest).unwrap_or_default(), ..wishes })
     }
 }
 
 impl Cluster {
     /// What must be known after a reboot.
     pub fn wishes(&self) -> Wishes {
-        let mut wishes = Wishes { standby: self.standby, groups: Vec::new() };
+        let mut wishes = Wishes { standby: self.standby, ..Wishes::default() };
         for (settings, group) in self.config.groups.iter().zip(&self.groups) {
-            let wish = Wish { word: group.word, declined: group.declined };
+            let target = group.placement.wish;
+            let declined = target.target.is_some_and(|node| node != self.config.me);
+            let wish = Wish { word: group.word, declined };
+            // Cannot fail: there are as many places as groups.
             if wish != Wish::default() {
-                // Cannot fail: there are as many places as groups.
                 let _ = wishes.groups.push((settings.name, wish));
+            }
+            if target != GroupWish::default() {
+                let _ = wishes.targets.push((settings.name, target));
             }
         }
         wishes
@@ -112,11 +127,18 @@ impl Cluster {
     pub fn recall_wishes(&mut self, noted: &Wishes) {
         let rebooted = self.own.predecessor.is_none();
         self.standby |= noted.standby && rebooted;
+        let me = self.config.me;
         for (group, settings) in self.groups.iter_mut().zip(&self.config.groups) {
+            let target = noted.targets.iter().find(|noted| noted.0 == settings.name);
+            let known = &mut group.placement.wish;
+            *known = target.map_or(*known, |(_, target)| *target.max(known));
             let Some((_, wish)) = noted.groups.iter().find(|noted| noted.0 == settings.name) else {
                 continue;
             };
-            group.declined |= wish.declined && rebooted;
+            if wish.declined && rebooted && *known == GroupWish::default() {
+                let other = settings.prefer.iter().copied().find(|node| *node != me);
+                *known = known.changed(other, Handicaps::NONE);
+            }
             if group.word == Word::default() || group.word.is_older_than(wish.word.count) {
                 group.word = wish.word;
             }
@@ -149,9 +171,8 @@ impl Cluster {
             }
             if !stop {
                 // Whoever starts it by hand has looked at what kept it from running.
+                self.clear_failures(id);
                 let group = &mut self.groups[id.index()];
-                group.failed.forget();
-                group.back_off_until = None;
                 if group.phase == Phase::Blocked {
                     group.retry_at = Some(self.now);
                 }

@@ -23,6 +23,10 @@ pub(super) enum Mark {
     /// The results of tracked checks; only in snapshots.
     #[cfg(feature = "_record")]
     Tracking = 0xdb,
+    /// Readiness, and results from outside: `observations.rs`.
+    Observations = 0xdc,
+    /// Handicaps, orders and wishes: `placement_frames.rs`.
+    Placement = 0xdd,
 }
 
 impl Mark {

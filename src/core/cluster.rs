@@ -76,6 +76,9 @@ pub struct Cluster {
     /// The results of this node's tracked checks, and since when. Saved apart, too.
     #[cfg_attr(feature = "_record", serde(skip))]
     pub(super) tracking: [(super::tracking::Tracking, Instant); GROUPS_MAX],
+    /// Saved apart, too.
+    #[cfg_attr(feature = "_record", serde(skip))]
+    pub(super) observations: super::observations::ObservationTable,
 
     // What this node does.
     pub(super) groups: [Group; GROUPS_MAX],
@@ -132,6 +135,7 @@ impl Cluster {
             health: HealthTable::default(),
             balance: Default::default(),
             tracking: Default::default(),
+            observations: Default::default(),
             groups: Default::default(),
             standby: false,
             maintained: false,
@@ -206,13 +210,8 @@ impl Cluster {
                 self.outbox.urgent |= before != able;
                 changed = true;
             }
-            Input::Failing { group, failing } => changed |= self.tell_failing(group, failing),
-            Input::Suits { group, suits } => {
-                changed |= self.tell_fitness(group, |fitness| fitness.unsuited = !suits);
-                if suits {
-                    self.explain_failure(group);
-                }
-            }
+            Input::Failing { group, failing } => changed |= self.set_failing(group, failing),
+            Input::Suits { group, suits } => changed |= self.set_conditions(group, suits),
             Input::Tracked { group, result, since } => changed |= self.track(group, result, since),
             Input::Maintained { on } => changed |= self.maintain(on),
             Input::Health { group, health } => {
@@ -385,6 +384,7 @@ impl Cluster {
         }
         self.watch_guard();
         self.watch_leases();
+        self.watch_observations();
         for group in self.config.group_ids() {
             self.decide(group);
         }

@@ -254,7 +254,7 @@ impl Cluster {
     /// Whether a node that came up again is heard, but cannot hear us, and everything that could
     /// run here does: it knows of no owner to shoot, and to shoot it again would help nobody.
     fn is_harmless(&self, node: NodeId) -> bool {
-        let ours = |id: GroupId| self.groups[id.index()].is_up() || self.score(id) == 0;
+        let ours = |id: GroupId| self.groups[id.index()].is_up() || !self.is_able(id);
         let heard = self.peers[node.index()].is_candidate(self.now, self.dead(node));
         self.fences[node.index()].newborn && heard && self.config.group_ids().all(ours)
     }
@@ -440,7 +440,8 @@ impl Cluster {
     /// `latido confirm-dead`: the operator vouches that the node runs nothing.
     pub(super) fn confirm_dead(&mut self, node: NodeId) -> Reply {
         self.other_node(node)?;
-        if !self.config.rule.takes_operators_word() {
+        let takes_word = self.config.rule.takes_operators_word();
+        if !takes_word && self.list.in_force {
             return Err(Refusal::WordDoesNotCount);
         }
         let peer = &self.peers[node.index()];
@@ -449,7 +450,15 @@ impl Cluster {
             return Err(Refusal::NodeIsThere(node));
         }
         let names = peer.incarnation.or(self.fences[node.index()].seen);
-        self.prove(node, Proof::Word, names);
+        if takes_word {
+            self.prove(node, Proof::Word, names);
+        } else {
+            // It frees no vote: it only says that the node does not run with other voters.
+            self.accepts_list(node);
+            if self.list.in_force {
+                self.end_startup_wait();
+            }
+        }
         Ok(())
     }
 

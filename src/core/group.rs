@@ -88,22 +88,13 @@ pub(super) struct Group {
     pub(super) term: Term,
     /// It could serve its clients here.
     pub(super) able: bool,
-    /// How well it could serve it here.
-    pub(super) fitness: super::fitness::Fitness,
-    /// What failed here.
-    pub(super) failed: super::failed_starts::Failed,
-    /// Moved by hand: no failback on its own.
-    pub(super) pinned: bool,
-    /// Given away by hand: taken only when nobody else can.
-    pub(super) declined: bool,
+    pub(super) placement: super::placement::GroupPlacement,
     /// It could not be stopped here, and was released all the same: it may still run.
     pub(super) left: bool,
+    /// That happened while this node was shutting down.
+    pub(super) abandoned: bool,
     /// Whether people want it stopped.
     pub(super) word: super::admin_stop::Word,
-    /// Asked of its owner until then; true: to be pinned.
-    pub(super) wanted: Option<(Instant, bool)>,
-    /// To be handed back to its preferred node now.
-    pub(super) hand_back: bool,
     /// Its addresses are to be announced again.
     pub(super) announce: bool,
     /// Who else owns it, while two do.
@@ -121,12 +112,6 @@ pub(super) struct Group {
     pub(super) adoptable: Option<(Term, Instant)>,
     /// Its start was under way when that one ended: what it left half done is stopped first.
     pub(super) half_started: bool,
-    /// The better placed node that could take it, and since when without a break.
-    pub(super) better: Option<(NodeId, Instant)>,
-    /// Failbacks that did not last double the delay: it is shifted left by so much.
-    pub(super) unsteady: u32,
-    /// When it was handed back last.
-    pub(super) handed_back: Option<Instant>,
     /// It was told that nobody is able.
     pub(super) told_nobody: bool,
     /// Since when the LAN is asked for its addresses.
@@ -135,8 +120,6 @@ pub(super) struct Group {
     pub(super) answered: Option<Instant>,
     /// What holds this node back from taking it from a silent one.
     pub(super) held_back: Option<(NodeId, Doubt)>,
-    /// The better connected node that could take it, and since when without a break.
-    pub(super) connected: Option<(NodeId, Instant)>,
     /// It could not be stopped: this machine must be reset.
     pub(super) reset_now: bool,
     /// The reset was told of.

@@ -51,10 +51,11 @@ impl Cluster {
             groups = groups_asked.fold(groups, GroupSet::with);
         }
         // A node that has nothing to take over need not ask.
-        let takes = self.config.group_ids().any(|id| {
-            self.groups[id.index()].phase == super::io::Phase::Stopped && self.score(id) > 0
-        });
-        let wanted = silent && takes && (!groups.is_empty() || self.told_references() > 0);
+        let takes = silent
+            && self.config.group_ids().any(|id| {
+                self.groups[id.index()].phase == super::io::Phase::Stopped && self.is_able(id)
+            });
+        let wanted = takes && (!groups.is_empty() || self.told_references() > 0);
         if !wanted {
             groups = GroupSet::EMPTY;
             self.guard.asking = None;
@@ -181,7 +182,7 @@ impl Cluster {
     /// reach whatever became of that one.
     ///
     /// A frame only says how many its sender reaches. It always reaches itself, and it reached us.
-    fn compare(&self, node: NodeId) -> (u8, u8) {
+    pub(super) fn compare(&self, node: NodeId) -> (u8, u8) {
         let (peer, all) = (&self.peers[node.index()], self.config.references);
         let (reached, of) = self.guard.apart.unwrap_or((self.guard.references, all));
         let theirs = match peer.incarnation {
@@ -272,7 +273,7 @@ impl Cluster {
         }
         let candidate = self.groups[id.index()].claim.is_none()
             && self.ready
-            && self.rank(id, self.config.me).is_some();
+            && self.ranking(id).may_start(self.config.me);
         let doubted = |node: &NodeId| {
             let silent = self.now >= self.silence_counts_from && !self.peers[node.index()].left;
             silent && !self.peers[node.index()].speaks(self.now, self.dead(*node))

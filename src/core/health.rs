@@ -1,10 +1,13 @@
 //! The health of each group: whether its clients are served, as every node that hears the owner
-//! sees it. It decides nothing; `health_frames.rs` carries it, and `failed_starts.rs` acts on it.
+//! sees it. It decides nothing; `health_frames.rs` carries it, and `placement.rs` acts on it.
 use super::cluster::Cluster;
 use super::group::{JobKind, part};
+use super::handicap::{Handicap, Handicaps};
 use super::id::{GroupId, NodeId, NodeSet};
 use super::io::{Event, Phase, StopReason};
 use super::limits::{GROUPS_MAX, VOTERS_MAX};
+use super::observations::Observation;
+use super::ranking::WhyNot;
 use super::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 
@@ -76,9 +79,22 @@ pub enum HealthReason {
     Silent(NodeId),
     /// A tracked check fails on its owner, or did when that stopped it.
     Tracking,
+    /// Its checks pass on the owner, but fail from outside.
+    Outside,
+    /// A notify program has failed to make its owner MASTER.
+    Notify,
 }
 
 impl HealthReason {
+    /// The nearest reason that release 0.2.0 can read. Later ones derive the exact reason from the
+    /// nodes' observations.
+    pub(super) const fn for_frames(self) -> HealthReason {
+        match self {
+            Self::Outside | Self::Notify => Self::Unreachable,
+            other => other,
+        }
+    }
+
     /// Whether it belongs to a start, a move or a stop that was asked for.
     pub const fn is_planned(self) -> bool {
         use HealthReason::{Boot, ByHand, NoAnswerYet, Restart, Shutdown, Starting, Switchover};
@@ -86,11 +102,15 @@ impl HealthReason {
             || matches!(self, ByHand | Boot)
     }
 
+    /// Whether it says why a node has given up the group.
+    const fn is_of_last_owner(self) -> bool {
+        matches!(self, Self::Shutdown | Self::StartFailed | Self::NoQuorum | Self::Tracking)
+    }
+
     const fn state(self) -> HealthState {
         match self {
-            Self::Check(_) | Self::Resource(_) | Self::Unreachable | Self::Tracking => {
-                HealthState::Failing
-            }
+            Self::Check(_) | Self::Resource(_) | Self::Tracking => HealthState::Failing,
+            Self::Unreachable | Self::Outside | Self::Notify => HealthState::Failing,
             Self::Starting | Self::NoAnswerYet(_) | Self::Restart(_) => HealthState::Starting,
             Self::Unchecked | Self::CutOff | Self::Silent(_) => HealthState::Unknown,
             Self::ByHand => HealthState::Stopped,
@@ -121,6 +141,33 @@ pub struct GroupHealth {
     pub lasts: Duration,
     /// The outage was asked for.
     pub planned: bool,
+    /// The nodes that are not ready for it.
+    pub not_ready: NodeSet,
+    /// The nodes that have replaced a dead one, and get it only on request or in a takeover.
+    pub replacements: NodeSet,
+    /// The nodes whose checks from outside have never passed.
+    pub unconfirmed_by: NodeSet,
+    /// The nodes that repeat its checks from outside while they do not own it.
+    pub checked_by: NodeSet,
+    /// Those whose checks from outside pass for the present owner.
+    pub confirmed_by: NodeSet,
+    /// Each node in the ranking.
+    pub nodes: [NodePlacement; VOTERS_MAX],
+    /// The target of the last switchover, until a failback.
+    pub wish: Option<NodeId>,
+    /// The target of an order that is not complete.
+    pub ordered: Option<NodeId>,
+}
+
+/// One node in a group's ranking.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct NodePlacement {
+    /// What speaks against it.
+    pub handicaps: Handicaps,
+    /// Why the group is not there, if another node has it.
+    pub why_not: Option<WhyNot>,
+    /// Why an order on this node to send it there would be refused.
+    pub objection: Option<Handicap>,
 }
 
 /// News of a group's health. Every node tells it, as it sees it.
@@ -134,6 +181,8 @@ pub enum HealthChange {
     /// That node has been serving for so long, after an outage of this length. `None`: this node
     /// saw none, or was wrong about it.
     Serving(NodeId, Duration, Option<Duration>),
+    /// The first node gives the group to the second, for this handicap; `None`: for `prefer`.
+    Moving(NodeId, NodeId, Option<Handicap>),
 }
 
 /// A moment that may lie before this machine's start, where [`Instant`] ends: a node that boots
@@ -196,8 +245,6 @@ pub(super) struct HealthEntry {
     pub(super) faults: [Option<HealthReason>; VOTERS_MAX],
     /// Nodes on which a restart has not helped, and that would give it away.
     pub(super) stuck: NodeSet,
-    /// It has failed here in this outage: not before then is it taken from such a node.
-    pub(super) turn_at: Instant,
     /// The present outage, or the last one.
     pub(super) downtime: Option<Downtime>,
     /// The same as the frame says that has just come.
@@ -244,7 +291,9 @@ impl Cluster {
         let group = &self.groups[id.index()];
         let local = self.health.groups[id.index()].local.fault;
         let local = local.or(self.fails_tracking(id).then_some(HealthReason::Tracking));
-        let local = if group.able { local } else { Some(HealthReason::Unreachable) };
+        let local = local.or_else(|| self.observed_fault(id, self.config.me));
+        let is_connected = group.able && self.isolated_since().is_none();
+        let local = if is_connected { local } else { Some(HealthReason::Unreachable) };
         let failure = local.filter(|fault| fault.state() == HealthState::Failing);
         match (group.phase, group.job.map(|job| job.kind)) {
             (Phase::Unknown | Phase::Stopped, _) => None,
@@ -260,11 +309,28 @@ impl Cluster {
     pub(super) fn group_health(&self, id: GroupId) -> GroupHealth {
         let entry = &self.health.groups[id.index()];
         let outage = entry.outage().filter(|_| entry.state != HealthState::Unknown);
+        let (ranking, owner) = (self.ranking(id), self.owner(id));
+        let mut nodes = [NodePlacement::default(); VOTERS_MAX];
+        for node in self.config.others().chain([self.config.me]) {
+            nodes[node.index()] = NodePlacement {
+                handicaps: ranking.handicaps(node),
+                why_not: owner.filter(|it| *it != node).map(|owner| ranking.why_not(owner, node)),
+                objection: self.objection(id, node),
+            };
+        }
         GroupHealth {
+            nodes,
+            wish: self.placement(id).wish.target,
+            ordered: self.ordered_targets(id).next(),
             state: entry.state,
             reason: entry.reason,
             lasts: outage.map_or(entry.changed, |outage| outage.since).until(self.now),
             planned: outage.is_some_and(|outage| outage.cause.is_planned()),
+            not_ready: self.observers(id, Observation::NotReady),
+            replacements: self.observers(id, Observation::Replacement),
+            unconfirmed_by: self.observers(id, Observation::Unconfirmed),
+            checked_by: self.observers(id, Observation::RepeatsChecks),
+            confirmed_by: self.observers(id, Observation::PassesFromOutside),
         }
     }
 
@@ -318,7 +384,13 @@ impl Cluster {
                 Phase::Blocked => Some(HealthReason::StopFailed),
                 Phase::Running | Phase::Stopped | Phase::Unknown => None,
             };
-            Some((up, term, node, self.health.groups[id.index()].faults[node.index()].or(by_phase)))
+            let fault = match self.health.groups[id.index()].faults[node.index()].or(by_phase) {
+                vague @ (None | Some(HealthReason::Unreachable)) => {
+                    self.observed_fault(id, node).or(vague)
+                }
+                exact => exact,
+            };
+            Some((up, term, node, fault))
         };
         let all = self.config.others().filter_map(other).chain(own);
         let best = all.max_by_key(|(up, term, _, fault)| (fault.is_none(), *up, *term));
@@ -377,7 +449,7 @@ impl Cluster {
         if entry.state != HealthState::Serving || entry.served_by != Some(owner) {
             // The resources have answered all the time, but not to the clients.
             let cut = matches!(
-                entry.reason,
+                entry.reason.map(HealthReason::for_frames),
                 Some(HealthReason::Unreachable | HealthReason::CutOff | HealthReason::Tracking)
             );
             entry.changed = match outage {
@@ -394,10 +466,10 @@ impl Cluster {
             entry.downtime = Some(*outage);
         }
         (entry.state, entry.reason, entry.served_by) = (HealthState::Serving, None, Some(owner));
-        entry.turn_at = Instant::default();
         let lasted = outage.and_then(|it| Some(it.since.until(it.ended?)));
         let change = HealthChange::Serving(owner, entry.changed.until(now), lasted);
         self.report_health(id, Reported::Serving(owner), change);
+        self.groups[id.index()].placement.failure.end_outage();
     }
 
     /// The group is not serving, or this node cannot know.
@@ -430,6 +502,8 @@ impl Cluster {
         } else if let Some(outage) = outage.filter(|_| state != HealthState::Unknown) {
             let Downtime { cause, since, .. } = outage;
             let (planned, by_hand) = (cause.is_planned(), cause == HealthReason::ByHand);
+            // A node that is already starting the group is not the one that has lost it.
+            let owner = owner.filter(|_| fault == Some(cause) || !cause.is_of_last_owner());
             let change = HealthChange::Outage(cause, since.until(self.now), owner);
             self.report_health(id, Reported::Outage { planned, by_hand }, change);
         }
@@ -481,6 +555,7 @@ impl Cluster {
             let heard = self.health.heard.contains(*node) || self.peers[node.index()].left;
             *node != self.config.me && !heard
         };
+        let served_since = self.now - self.health.groups[id.index()].changed.until(self.now);
         let (since, cause) = match served_by {
             Some(node) if dead(&node) => {
                 (self.now - self.silence(node), HealthReason::OwnerDead(node))
@@ -488,13 +563,16 @@ impl Cluster {
             None if fault.is_none_or(|fault| fault == HealthReason::Starting) => {
                 (self.now, HealthReason::Boot)
             }
-            _ if owner == Some(self.config.me) && fault == Some(HealthReason::Tracking) => {
-                let served_since =
-                    self.now - self.health.groups[id.index()].changed.until(self.now);
-                (
-                    self.tracking[id.index()].1.max(served_since).min(self.now),
-                    HealthReason::Tracking,
-                )
+            _ if owner == Some(self.config.me) && fault == Some(HealthReason::Tracking) => (
+                self.tracking[id.index()].1.max(served_since).min(self.now),
+                HealthReason::Tracking,
+            ),
+            _ if owner == Some(self.config.me) && fault == Some(HealthReason::Unreachable) => {
+                let since = self.isolated_since().unwrap_or(self.now);
+                (since.max(served_since), HealthReason::Unreachable)
+            }
+            _ if fault == Some(HealthReason::Outside) => {
+                (self.outside_failure_since(id, served_since), HealthReason::Outside)
             }
             _ if owner == Some(self.config.me) && fault == local.fault => {
                 (local.since.min(self.now), fault.unwrap_or(HealthReason::Switchover))

@@ -8,7 +8,7 @@ use super::cluster::Cluster;
 use super::cluster_orders::ClusterOrder;
 use super::health::{Beginning, Downtime, HealthReason};
 use super::id::{GroupId, GroupSet, NodeId};
-use super::replicas::Places;
+use super::replicas::{Places, own_groups};
 use super::time::Duration;
 use serde::{Deserialize, Serialize};
 
@@ -67,8 +67,10 @@ impl Cluster {
             for id in listed.iter().skip(first).chain(listed.iter().take(first)).take(ENTRIES) {
                 let ago = |at| self.now.since(at).millis();
                 let began = |it: Downtime| it.since.until(self.now).millis();
-                let outage = self.news(id).map(|it| (it.cause, began(it), it.ended.map(ago)));
-                let item = HealthItem { place: id.into(), fault: self.own_fault(id), outage };
+                let outage =
+                    self.news(id).map(|it| (it.cause.for_frames(), began(it), it.ended.map(ago)));
+                let fault = self.own_fault(id).map(HealthReason::for_frames);
+                let item = HealthItem { place: id.into(), fault, outage };
                 let place = out.get_mut(len..).unwrap_or_default();
                 len += postcard::to_slice(&item, place).map_or(0, |written| written.len());
             }
@@ -97,11 +99,7 @@ impl Cluster {
         let (places, section) = section.unwrap_or((&[None; _], &[]));
         let (summary, mut items) =
             postcard::take_from_bytes::<HealthSummary>(section).unwrap_or_default();
-        let ours = |theirs: u32| {
-            let listed = places.iter().enumerate().filter(|(place, _)| theirs >> place & 1 != 0);
-            listed.filter_map(|(_, id)| *id).fold(GroupSet::EMPTY, GroupSet::with)
-        };
-        let ours = |theirs| if theirs == 0 { GroupSet::EMPTY } else { ours(theirs) };
+        let ours = |theirs| own_groups(places, theirs);
         let (faulty, stuck) = (ours(summary.faulty), ours(summary.stuck));
         for id in self.config.group_ids() {
             let entry = &mut self.health.groups[id.index()];

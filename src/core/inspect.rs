@@ -101,6 +101,7 @@ impl Cluster {
             // The search never tells how resources are.
             health: _,
             tracking: _,
+            observations: _,
             // Which files differ follows from the peers' frames.
             peer_configs: PeerConfigs { another: _, theirs, letter: _, left: _, telling: _ },
             list,
@@ -170,15 +171,11 @@ impl Group {
             votes,
             term,
             able,
-            fitness,
-            failed,
-            pinned,
-            declined,
+            placement,
             // For people.
             left: _,
+            abandoned: _,
             word,
-            wanted,
-            hand_back,
             announce,
             rival,
             last_owner,
@@ -187,14 +184,10 @@ impl Group {
             retry_at,
             adoptable,
             half_started,
-            better,
-            unsteady,
-            handed_back,
             told_nobody,
             asked_since,
             answered,
             held_back,
-            connected,
             reset_now,
             reset_told,
             reset_unissued,
@@ -202,11 +195,10 @@ impl Group {
         // A report is for the present job or for none: whoever keeps the report tells.
         let job = job.map(|Job { id: _, kind, issued }| (kind, issued));
         (phase, job, claim, grant, forgotten, inherited, votes, term).hash(hasher);
-        (able, fitness, failed, pinned, declined, word, wanted, hand_back, announce).hash(hasher);
+        (able, placement, word, announce).hash(hasher);
         (rival, last_owner, free_since, back_off_until, retry_at, adoptable).hash(hasher);
-        (half_started, better, unsteady, handed_back, told_nobody, asked_since, answered)
-            .hash(hasher);
-        (held_back, connected, reset_now, reset_told, reset_unissued).hash(hasher);
+        (half_started, told_nobody, asked_since, answered).hash(hasher);
+        (held_back, reset_now, reset_told, reset_unissued).hash(hasher);
     }
 }
 

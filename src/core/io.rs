@@ -228,15 +228,16 @@ pub enum Fenced {
 pub enum Command {
     /// This node hands its groups over and takes nothing while another node can.
     Standby,
-    /// This node hands these groups over; they stay with the new owner until a failback.
+    /// This node hands these groups over. The new owner is preferred until a failback.
     HandOver(GroupSet),
-    /// This node asks for these groups; they stay with it until a failback.
+    /// This node asks for these groups; it is preferred until a failback.
     Takeover(GroupSet),
     /// These groups return to their preferred nodes; ends this node's standby and its failures.
     Failback(GroupSet),
     /// Switches a node's power off and on, now.
     Fence(NodeId),
-    /// The operator vouches that a node is off and runs nothing. Refused under `majority`.
+    /// The operator vouches that a node is off and runs nothing. Under `majority` it only ends the
+    /// wait for that node's list of voters.
     ConfirmDead(NodeId),
     /// These groups are stopped wherever they run, and stay so until [`Command::Start`].
     KeepStopped(GroupSet),
@@ -287,7 +288,7 @@ pub enum Refusal {
     Fencing(NodeId),
     /// This node is there: it was heard within `dead`.
     NodeIsThere(NodeId),
-    /// Under `majority` nobody's word counts for a node's.
+    /// Under `majority` only a list of voters that is not in force needs a confirmation.
     WordDoesNotCount,
     /// No key of this number is accepted here.
     NoSuchKey(u8),

@@ -5,15 +5,19 @@
 //! configuration does not mistake one for another.
 use super::admin_stop::Wishes;
 use super::cluster::Cluster;
+use super::failures::{Damping, FailureRecord};
 use super::fence::{Fence, Seen};
 use super::group::Grant;
-use super::id::{GroupSet, Incarnation, NodeId, Term};
+use super::handicap::Handicaps;
+use super::id::{GroupId, GroupSet, Incarnation, NodeId, Term};
 use super::io::Phase;
 use super::limits::{GROUPS_MAX, VOTERS_MAX};
-use super::mutation::{Mutation, on};
+use super::mutation::{Mutation, PlacementMutation, on};
+use super::placement::GroupPlacement;
 use super::startup_wait::{Legacy, LegacyAddition};
 use super::time::{Duration, Instant};
 use super::wire::NameHash;
+use super::wish::GroupWish;
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
@@ -76,8 +80,24 @@ pub fn rename_groups(
     let (mut starting, rest) = postcard::take_from_bytes::<Starting>(rest).unwrap_or_default();
     starting.iter_mut().for_each(|name| *name = renamed(*name).unwrap_or(*name));
     let len = postcard::to_slice(&memory, out).ok()?.len();
-    let len = len + wishes.encode(out.get_mut(len..)?)?;
+    let len = len + postcard::to_slice(&wishes, out.get_mut(len..)?).ok()?.len();
     let len = len + postcard::to_slice(&starting, out.get_mut(len..)?).ok()?.len();
+    let kept = placements_in(bytes).unwrap_or_default();
+    let between = rest.get(..rest.len().checked_sub(kept.len())?)?;
+    out.get_mut(len..)?.get_mut(..between.len())?.copy_from_slice(between);
+    let len = len + between.len();
+    let kept =
+        entries(kept).map(|it| KeptPlacement { name: renamed(it.name).unwrap_or(it.name), ..it });
+    Some(len + write_placements(kept, out.get_mut(len..)?))
+}
+
+/// The memory that `bytes` hold under the second digest of voters, into `out`; its length. `None`:
+/// it was not written under the first. This carries groups over without any vote, so it is only for
+/// a node that has counted none so far.
+pub fn change_voters(bytes: &[u8], [old, new]: [u32; 2], out: &mut [u8]) -> Option<usize> {
+    let (memory, rest) = postcard::take_from_bytes::<Memory>(bytes).ok()?;
+    let memory = (memory.voters == old).then_some(Memory { voters: new, ..memory })?;
+    let len = postcard::to_slice(&memory, out).ok()?.len();
     out.get_mut(len..)?.get_mut(..rest.len())?.copy_from_slice(rest);
     Some(len + rest.len())
 }
@@ -95,6 +115,39 @@ pub(super) fn legacy(bytes: &[u8]) -> (Legacy, LegacyAddition, Option<Incarnatio
     (legacy, legacy_addition, postcard::from_bytes(rest).unwrap_or_default())
 }
 
+/// A group's failures and wish. These entries end the memory; earlier releases ignore them.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+struct KeptPlacement {
+    name: NameHash,
+    /// The digest of its resources. A failure says nothing about other ones.
+    contents: NameHash,
+    failure: FailureRecord,
+    damping: Damping,
+    wish: GroupWish,
+}
+
+/// The bytes of a memory that contain [`KeptPlacement`]s.
+fn placements_in(bytes: &[u8]) -> Option<&[u8]> {
+    type Before = (Memory, Wishes, Starting, Legacy, LegacyAddition, Option<Incarnation>);
+    postcard::take_from_bytes::<Before>(bytes).ok().map(|(_, rest)| rest)
+}
+
+fn entries(mut bytes: &[u8]) -> impl Iterator<Item = KeptPlacement> {
+    core::iter::from_fn(move || {
+        let (entry, rest) = postcard::take_from_bytes(bytes).ok()?;
+        bytes = rest;
+        Some(entry)
+    })
+}
+
+/// Writes as many entries as fit; their length.
+fn write_placements(entries: impl Iterator<Item = KeptPlacement>, out: &mut [u8]) -> usize {
+    entries.fold(0, |len, entry| {
+        let rest = out.get_mut(len..).unwrap_or_default();
+        len + postcard::to_slice(&entry, rest).map_or(0, |written| written.len())
+    })
+}
+
 /// Groups whose start was under way.
 type Starting = Vec<NameHash, GROUPS_MAX>;
 
@@ -108,14 +161,15 @@ impl Cluster {
                 // Killed again before the probe has ended, we may still adopt it after that.
                 let adoptable = group.adoptable.map(|(term, _)| term);
                 let own = group.claim.map(|claim| claim.term).or(adoptable);
+                let wished = group.placement.wish.target;
                 Remembered {
                     name: settings.name,
                     grant: grant.map(|grant| (grant.node, grant.incarnation, grant.lease.micros())),
                     term: own.unwrap_or(group.term),
                     owned: own.is_some() && group.phase != Phase::Stopped,
                     held: group.adoptable.map(|(_, held)| held),
-                    pinned: group.pinned,
-                    declined: group.declined,
+                    pinned: wished == Some(self.config.me) && own.is_some(),
+                    declined: wished.is_some_and(|node| node != self.config.me),
                     forgotten: group.forgotten.is_some(),
                 }
             };
@@ -134,13 +188,52 @@ impl Cluster {
         };
         let len = postcard::to_slice(&memory, out).ok()?.len();
         // What follows is unknown to earlier versions: they ignore it.
-        let len = len + self.wishes().encode(out.get_mut(len..)?)?;
+        let len = len + postcard::to_slice(&self.wishes(), out.get_mut(len..)?).ok()?.len();
         let starting = self.config.groups.iter().zip(&self.groups);
         let starting = starting.filter(|(_, group)| group.phase == Phase::Starting);
         let starting: Starting = starting.map(|(settings, _)| settings.name).collect();
         let len = len + postcard::to_slice(&starting, out.get_mut(len..)?).ok()?.len();
         let legacy = (self.legacy(), self.legacy_addition(), self.known_predecessor());
-        Some(len + postcard::to_slice(&legacy, out.get_mut(len..)?).ok()?.len())
+        let len = len + postcard::to_slice(&legacy, out.get_mut(len..)?).ok()?.len();
+        let kept = self.config.group_ids().zip(self.config.names()).filter_map(|(id, name)| {
+            let GroupPlacement { failure, damping, wish, .. } = *self.placement(id);
+            let is_empty = (failure, damping, wish) == Default::default();
+            (!is_empty).then_some(KeptPlacement {
+                name,
+                contents: self.contents(id),
+                failure,
+                damping,
+                wish,
+            })
+        });
+        Some(len + write_placements(kept, out.get_mut(len..)?))
+    }
+
+    fn contents(&self, id: GroupId) -> NameHash {
+        NameHash(self.config.outline().groups.get(id.index()).map_or(0, |group| group.contents))
+    }
+
+    /// Takes over failures and wishes. An earlier release has left only its flags.
+    fn recall_placements(&mut self, bytes: &[u8], memory: &Memory) {
+        let (me, kept) = (self.config.me, placements_in(bytes).unwrap_or_default());
+        for id in self.config.group_ids() {
+            let Some(name) = self.config.names().nth(id.index()) else { continue };
+            let (contents, mut listed) =
+                (self.contents(id), self.config.prefer(id).iter().copied());
+            let placement = &mut self.groups[id.index()].placement;
+            if let Some(old) = entries(kept).find(|old| old.name == name) {
+                placement.wish = old.wish;
+                if old.contents == contents && !on(PlacementMutation::ForgetsFailures) {
+                    (placement.failure, placement.damping) = (old.failure, old.damping);
+                    placement.failure.end_pause();
+                }
+            } else if let Some(old) = memory.groups.iter().find(|old| old.name == name) {
+                let other = Some(old.term.node).filter(|node| *node != me);
+                let other = other.or(listed.find(|node| *node != me)).filter(|_| old.declined);
+                let target = if old.pinned { Some(me) } else { other };
+                placement.wish = placement.wish.changed(target, Handicaps::NONE);
+            }
+        }
     }
 
     /// Takes over what an earlier incarnation of this boot remembered.
@@ -153,6 +246,7 @@ impl Cluster {
             return;
         }
         self.inherit(bytes);
+        self.recall_placements(bytes, &memory);
         // Earlier versions wrote none.
         let (wishes, rest) = postcard::take_from_bytes::<Wishes>(rest).unwrap_or_default();
         self.recall_wishes(&wishes);
@@ -186,8 +280,6 @@ impl Cluster {
             group.forgotten = memory.forgotten.filter(|_| old.forgotten);
             group.term = old.term;
             group.half_started = starting.contains(&old.name);
-            group.pinned = old.pinned;
-            group.declined = old.declined;
             let held = held_until.get(place).copied().max(old.held).unwrap_or_default();
             group.adoptable = (old.owned && now < held).then_some((old.term, held));
             group.grant = old.grant.map(|(node, granted, lease)| {
@@ -214,7 +306,9 @@ impl Cluster {
         self.standby = false;
         for id in self.config.group_ids() {
             let group = &mut self.groups[id.index()];
-            (group.pinned, group.declined) = (pinned.contains(id), false);
+            let target = (pinned.contains(id) && owned.contains(id)).then_some(self.config.me);
+            group.placement.wish = group.placement.wish.changed(target, Handicaps::NONE);
+            (group.placement.failure, group.placement.damping) = Default::default();
             group.word = Default::default();
             if owned.contains(id) {
                 group.term =

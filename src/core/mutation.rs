@@ -147,26 +147,72 @@ impl Mutation {
     ];
 }
 
+/// A mistake that costs availability. [`Mutation`] is released, and gains no variants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub enum PlacementMutation {
+    /// Rule 15: the target of a switchover keeps the group, whatever happens to it.
+    WishIsVeto = 128,
+    /// Rule 15: a reload forgets where a group has failed.
+    ForgetsFailures,
+    /// Rule 15: a warning weighs as much as a failed check.
+    WarningIsFault,
+}
+
+impl PlacementMutation {
+    /// All of them.
+    pub const ALL: [PlacementMutation; 3] =
+        [Self::WishIsVeto, Self::ForgetsFailures, Self::WarningIsFault];
+}
+
+/// Any deliberate mistake.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AnyMutation {
+    /// One that breaks ownership, files or seats.
+    Safety(Mutation),
+    /// One that costs availability.
+    Placement(PlacementMutation),
+}
+
+impl From<Mutation> for AnyMutation {
+    fn from(mutation: Mutation) -> AnyMutation {
+        AnyMutation::Safety(mutation)
+    }
+}
+
+impl From<PlacementMutation> for AnyMutation {
+    fn from(mutation: PlacementMutation) -> AnyMutation {
+        AnyMutation::Placement(mutation)
+    }
+}
+
 #[cfg(feature = "_mutate")]
 mod chosen {
+    use super::AnyMutation;
     use core::sync::atomic::{AtomicU8, Ordering};
 
     static CHOSEN: AtomicU8 = AtomicU8::new(0);
 
-    /// From now on the core makes this mistake, in the whole process; `None`: none.
-    pub fn choose(mutation: Option<super::Mutation>) {
-        let number = mutation.map_or(0, |mutation| mutation as u8); // cast: its number
-        CHOSEN.store(number, Ordering::Relaxed);
+    fn number(mutation: impl Into<AnyMutation>) -> u8 {
+        match mutation.into() {
+            AnyMutation::Safety(mutation) => mutation as u8, // cast: its number
+            AnyMutation::Placement(mutation) => mutation as u8, // cast: its number
+        }
     }
 
-    pub(crate) fn on(mutation: super::Mutation) -> bool {
-        CHOSEN.load(Ordering::Relaxed) == mutation as u8 // cast: its number
+    /// From now on the core makes this mistake, in the whole process; `None`: none.
+    pub fn choose(mutation: Option<impl Into<AnyMutation>>) {
+        CHOSEN.store(mutation.map_or(0, number), Ordering::Relaxed);
+    }
+
+    pub(crate) fn on(mutation: impl Into<AnyMutation>) -> bool {
+        CHOSEN.load(Ordering::Relaxed) == number(mutation)
     }
 }
 
 #[cfg(not(feature = "_mutate"))]
 mod chosen {
-    pub(crate) const fn on(_: super::Mutation) -> bool {
+    pub(crate) const fn on(_: impl Copy) -> bool {
         false
     }
 }

@@ -2,9 +2,9 @@
 //! the rules.
 use super::cluster::Cluster;
 use super::config::StopFailure;
-use super::failed_starts::FORGOTTEN;
-use super::group::{Claim, JobKind, part};
-use super::id::{GroupId, JobId, NodeId, Term};
+use super::failures::{FailureKind, FailureRecord, REMEMBERED};
+use super::group::{Claim, Group, JobKind, part};
+use super::id::{GroupId, GroupSet, JobId, NodeId, Term};
 use super::io::{Event, Held, NodeState, Outcome, Phase, Reason, StopReason, Timer};
 use super::mutation::{Mutation, on};
 use super::replica_placement::Duel;
@@ -12,21 +12,19 @@ use super::time::{Duration, Instant};
 
 /// A blocked stop is tried again after so long.
 const BLOCKED_RETRY: Duration = Duration::from_millis(30_000);
-/// A group lost so many failback delays after its failback makes the next one wait twice as long.
-const STEADY_FACTOR: u64 = 10;
 
 impl Cluster {
     /// One step of `group`: what follows from the tables now.
     pub(super) fn decide(&mut self, id: GroupId) {
-        self.forget_old(id);
+        let now = self.now;
+        self.groups[id.index()].back_off_until.take_if(|until| now >= *until);
         self.watch_blindness(id);
         if self.config.rule.counts_majority() {
             self.give_freed_vote(id);
         }
         self.watch_copies(id);
         self.watch_owner(id);
-        self.watch_better(id);
-        self.watch_connected(id);
+        self.watch_placement(id);
         self.watch_doubt(id);
         self.watch_reset(id);
         match self.groups[id.index()].phase {
@@ -51,7 +49,8 @@ impl Cluster {
         if self.groups[id.index()].claim.is_none() {
             if self.should_claim(id) {
                 let reason = self.claim_reason(id);
-                self.claim(id, reason);
+                self.note_takeover(id);
+                self.claim(id);
                 self.events.push(Event::Claim(id, self.groups[id.index()].term, reason));
             } else {
                 self.tell_nobody(id);
@@ -63,8 +62,7 @@ impl Cluster {
         {
             claim.waits_since = self.now;
         }
-        let unfit =
-            self.score(id) == 0 || self.is_barred(id, self.config.me) || self.awaits_tracking(id);
+        let unfit = !self.ranking(id).may_start(self.config.me) || self.awaits_tracking(id);
         if !self.claim_stands(id) || unfit || self.is_stopped_by_hand(id) {
             self.withdraw(id);
         } else if self.may_take(id) {
@@ -107,8 +105,8 @@ impl Cluster {
         }
         let running = self.groups[id.index()].phase == Phase::Running;
         if self.parting.begun {
-            let heir = self.successor(id, true).filter(|_| running);
-            if heir.is_none_or(|(_, to)| self.files_allow(id, to, StopReason::Shutdown)) {
+            let heir = self.planned_move(id).filter(|_| running);
+            if heir.is_none_or(|(next, _)| self.files_allow(id, next.to, StopReason::Shutdown)) {
                 self.stop(id, StopReason::Shutdown);
             }
             return;
@@ -124,15 +122,15 @@ impl Cluster {
             self.stop(id, StopReason::BetterFiles(node));
             return self.announce_copy(id, |own| own.conceded = true);
         }
-        let handover = if running { self.should_hand_over(id) } else { None };
-        let Some((reason, to)) = handover else { return self.stays(id) };
-        if self.files_allow(id, to, reason) {
-            if reason == StopReason::HandOver {
-                self.groups[id.index()].handed_back = Some(self.now);
-            }
-            self.note_move(id);
-            self.stop(id, reason);
-        }
+        if running { self.move_if_due(id) } else { self.stays(id) }
+    }
+
+    /// The node that has the group: of those that are heard, the one with the highest term.
+    pub(super) fn owner(&self, id: GroupId) -> Option<NodeId> {
+        let group = &self.groups[id.index()];
+        let own = group.claim.filter(|_| group.phase != Phase::Stopped);
+        let others = self.config.others().filter_map(|node| Some((self.owns(id, node)?.0, node)));
+        others.chain(own.map(|claim| (claim.term, self.config.me))).max().map(|(_, node)| node)
     }
 
     /// Another node that is there and owns the group too, only where no majority rules: its term,
@@ -246,14 +244,13 @@ impl Cluster {
         since.is_some_and(|since| self.now.since(since) >= self.claim_lasts(id))
     }
 
-    fn claim(&mut self, id: GroupId, reason: Reason) {
+    fn claim(&mut self, id: GroupId) {
         let (now, me) = (self.now, self.config.me);
         // Two nodes that boot without hearing each other both claim. The preferred one takes a
         // higher term, so that it wins when they meet: the group would return to it in any case.
         let returns = self.config.groups.get(id.index()).is_some_and(|group| group.failback);
         let first = returns && self.config.prefer(id).first() == Some(&me);
         let first = first && self.config.rule.presumes_death() && !self.has_met();
-        let failed = self.has_failed_there(id);
         let group = &mut self.groups[id.index()];
         let more = u32::from(!on(Mutation::TermReused)) + u32::from(first);
         let term = Term { count: group.term.count.saturating_add(more), node: me };
@@ -263,16 +260,8 @@ impl Cluster {
         if self.own_vote_is_free(id) {
             self.grant_self(id);
         }
-        let group = &mut self.groups[id.index()];
-        group.pinned = group.wanted.take().is_some_and(|(_, pin)| pin);
-        group.declined &= matches!(reason, Reason::Free);
-        group.hand_back = false;
-        group.free_since = None;
-        if failed {
-            group.fitness.moved = Some(now);
-        }
+        self.groups[id.index()].free_since = None;
         self.takes_back(id);
-        self.count_unsteady(id, reason, failed);
         self.saving.dirty = true;
         self.outbox.urgent = true;
     }
@@ -285,19 +274,6 @@ impl Cluster {
             }
             Some(_) => Reason::HandedOver,
         }
-    }
-
-    /// A group that comes back soon after its failback, because its owner died or it `failed`
-    /// there, makes the next failback wait longer.
-    fn count_unsteady(&mut self, id: GroupId, reason: Reason, failed: bool) {
-        let steady = self.config.failback_delay.times(STEADY_FACTOR);
-        // A resource is started again a few times before its group is given away.
-        let steady = if failed { steady.max(FORGOTTEN) } else { steady };
-        let group = &mut self.groups[id.index()];
-        let Some(handed) = group.handed_back.take() else { return };
-        let lost = failed || matches!(reason, Reason::OwnerDead(_));
-        let soon = self.now.since(handed) < steady;
-        group.unsteady = if soon && lost { group.unsteady.saturating_add(1) } else { 0 };
     }
 
     /// Takes a claim back that never got as far as a start.
@@ -375,14 +351,18 @@ impl Cluster {
                 Outcome::Running => {
                     group.phase = Phase::Running;
                     group.left = false;
-                    group.failed.forget();
+                    group.placement.failure = FailureRecord::default();
                     let term = group.claim.map_or(Term::default(), |claim| claim.term);
                     self.outbox.urgent = true;
                     self.saving.dirty = true;
                     self.events.push(Event::Running(id, term));
                 }
                 Outcome::Stopped | Outcome::Partial | Outcome::Failed => {
-                    self.start_failed(id);
+                    let is_suited = !group.placement.unsuited;
+                    let kind =
+                        if is_suited { FailureKind::Lasting } else { FailureKind::Condition };
+                    group.placement.failure.pause(self.now);
+                    self.note_failure(id, kind, REMEMBERED);
                     self.events.push(Event::StartFailed(id));
                     self.stop(id, StopReason::StartFailed);
                 }
@@ -431,15 +411,14 @@ impl Cluster {
     /// What our predecessor owned goes on, and its vouching is not over: `kind` says whether all of
     /// it runs.
     fn adopt(&mut self, id: GroupId, (term, held): (Term, Instant), kind: JobKind) {
-        let (pinned, newest) = (self.groups[id.index()].pinned, self.groups[id.index()].term);
-        self.claim(id, Reason::Free);
+        let newest = self.groups[id.index()].term;
+        self.claim(id);
         // Not for longer than the voters are bound to us once they have heard our claim: it may ask
         // for a shorter lease than our predecessor's did.
         let whole = self.now + self.config.counted(id);
         let inherited = if on(Mutation::AdoptsAfresh) { whole } else { held.min(whole) };
         let group = &mut self.groups[id.index()];
         group.inherited = self.config.rule.counts_majority().then_some(inherited);
-        group.pinned = pinned;
         let runs = kind == JobKind::Adopt;
         group.phase = if runs { Phase::Running } else { Phase::Starting };
         group.last_owner = Some(self.config.me);
@@ -462,12 +441,10 @@ impl Cluster {
         let group = &mut self.groups[id.index()];
         let owned = group.claim.take().is_some();
         group.phase = Phase::Stopped;
-        group.fitness.failing = None;
+        group.placement.failing = None;
         group.reset_now = false;
         group.forget_votes();
         group.rival = None;
-        group.hand_back = false;
-        group.pinned = false;
         group.free_since = Some(self.now);
         if group.grant.is_some_and(|grant| grant.node == self.config.me) {
             group.grant = None;
@@ -485,7 +462,8 @@ impl Cluster {
         let release = self.config.stop_failure == StopFailure::Release;
         self.groups[id.index()].left = release;
         self.events.push(Event::StopFailed(id, release));
-        self.note_failed_stop(id, release);
+        self.groups[id.index()].abandoned = release && self.parting.begun;
+        self.note_failure(id, FailureKind::Lasting, REMEMBERED);
         if release {
             self.release(id);
         } else {
@@ -496,19 +474,14 @@ impl Cluster {
         }
     }
 
-    fn forget_old(&mut self, id: GroupId) {
-        let now = self.now;
-        let over = |at: &mut Option<Instant>| {
-            if at.is_some_and(|at| now >= at) {
-                *at = None;
-            }
+    /// What may still run here when this node has ended: groups that were released although they
+    /// could not be stopped, and those that are blocked.
+    pub fn not_stopped(&self) -> (GroupSet, GroupSet) {
+        let which = |fits: fn(&Group) -> bool| {
+            let fits = |id: &GroupId| fits(&self.groups[id.index()]);
+            self.config.group_ids().filter(fits).fold(GroupSet::EMPTY, GroupSet::with)
         };
-        self.forget_failure(id);
-        let group = &mut self.groups[id.index()];
-        over(&mut group.back_off_until);
-        if group.wanted.is_some_and(|(until, _)| now >= until) {
-            group.wanted = None;
-        }
+        (which(|group| group.abandoned), which(|group| group.phase == Phase::Blocked))
     }
 
     /// Notes since when nobody claims the group.
@@ -541,11 +514,9 @@ impl Cluster {
     }
 
     /// What falls due for a group.
-    pub(super) fn group_deadlines(&self, id: GroupId) -> [Option<(Instant, Timer)>; 17] {
+    pub(super) fn group_deadlines(&self, id: GroupId) -> [Option<(Instant, Timer)>; 11] {
         let group = &self.groups[id.index()];
-        let [failed, again] = group.failed.deadlines();
         let placement = |at: Option<Instant>| at.map(|at| (at, Timer::Placement));
-        let failback = self.failback_at(id);
         let turn = self.free_since(id).filter(|_| group.claim.is_none()).map(|since| {
             let in_line = self.place_in_line(id).unwrap_or_default();
             since + self.patience().times(in_line)
@@ -553,23 +524,17 @@ impl Cluster {
         let claim = group.claim.filter(|_| group.phase == Phase::Stopped);
         let lease = |at: Instant| (at, Timer::Lease);
         [
-            placement(failed),
-            placement(again),
-            placement(Some(self.health.groups[id.index()].turn_at)),
+            placement(self.placement_deadline(id)),
             placement(group.back_off_until),
-            placement(group.wanted.map(|(until, _)| until)),
             placement(group.retry_at),
-            placement(failback),
             placement(turn),
             placement(self.copies(id).switchover.deadline()),
             claim.map(|claim| lease(claim.waits_since + self.claim_lasts(id))),
             group.grant.map(|grant| lease(grant.until)),
             self.lease_until(id).map(|end| lease(end - self.config.stop_budget(id))),
-            placement(group.fitness.may_leave_at()),
             self.blind_until(id, Duration::ZERO).map(lease),
             self.guard_deadline(id),
             self.reset_due(id).map(|at| (at, Timer::Fence)),
-            self.connected_at(id).map(|at| (at, Timer::Placement)),
         ]
     }
 }

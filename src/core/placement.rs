@@ -1,164 +1,237 @@
-//! Placement of groups on nodes: preference, ability, standby, failback. Pure questions about the
-//! tables.
+//! The inputs of a group's [`Ranking`], and the moves that follow from it (rule 15).
 use super::cluster::Cluster;
-use super::fitness::SCORE_UNSUITED;
+use super::failures::{Damping, FailureKind, FailureRecord, REMEMBERED};
 use super::group::part;
-use super::id::{GroupId, NodeId, NodeSet};
-use super::io::{Phase, StopReason};
+use super::handicap::{Handicap, Handicaps};
+use super::health::HealthChange;
+use super::id::{GroupId, NodeId};
+use super::io::{Event, Phase, StopReason};
 use super::limits::VOTERS_MAX;
+use super::mutation::{Mutation, PlacementMutation, on};
+use super::observations::Observation;
+use super::placement_frames::PeerPlacement;
+use super::ranking::{RankedMove, Ranking};
 use super::time::{Duration, Instant};
+use super::tracking::Tracking;
+use super::wish::{GroupWish, MoveOrder};
 
-/// The score of a node that can serve a group.
-pub(super) const SCORE_ABLE: u8 = 100;
+/// An order that makes no progress is dropped after so long.
+pub(super) const ORDER_LASTS: Duration = Duration::from_millis(120_000);
+/// The handicaps with which a node counts as having failed, for [`Damping`].
+const UNHEALTHY: Handicaps = Handicaps::VETOES.or(Handicaps::FAULTS).or(Handicaps::TOLERABLE);
 
-/// How good a candidate a node is for a group: the smallest wins, the first field that differs
-/// decides.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Rank {
-    /// In standby, or it gave the group away by hand: it takes the group only if nobody else can.
-    pub(super) last_resort: bool,
-    /// It has not asked for the group.
-    unasked: bool,
-    /// What its score lacks to the best one.
-    lacks: u8,
-    /// Its place in the group's list of nodes.
-    place: usize,
-}
-
-impl Rank {
-    /// Whether the node's score is higher than this.
-    pub(super) fn exceeds(self, score: u8) -> bool {
-        self.lacks < u8::MAX - score
-    }
+/// What this node knows about the placement of one group.
+#[derive(Clone, Copy, Debug, Default, Hash)]
+#[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
+pub(super) struct GroupPlacement {
+    /// A resource fails again and again here: its `failure_timeout`.
+    pub(super) failing: Option<Duration>,
+    /// A condition that the group needs is bad here.
+    pub(super) unsuited: bool,
+    pub(super) failure: FailureRecord,
+    pub(super) damping: Damping,
+    pub(super) wish: GroupWish,
+    /// Frames carry the wish until then.
+    pub(super) wish_sent_until: Instant,
+    pub(super) order: Option<MoveOrder>,
+    /// An order that is given until then is forced.
+    pub(super) forced_until: Instant,
+    /// The move that the ranking asks for, and since when.
+    pending: Option<(RankedMove, Instant)>,
+    pub(super) peers: [PeerPlacement; VOTERS_MAX],
 }
 
 impl Cluster {
-    /// How well this node could serve `group`; 0: not at all.
-    pub(super) fn score(&self, group: GroupId) -> u8 {
-        let state = &self.groups[group.index()];
-        let can = state.able && !self.parting.begun && self.may_try(group);
-        let listed = self.config.prefer(group).contains(&self.config.me);
-        if !can || !listed || self.is_excluded_by_tracking(group) {
-            return 0;
+    pub(super) fn placement(&self, id: GroupId) -> &GroupPlacement {
+        &self.groups[id.index()].placement
+    }
+
+    /// For a change that the other nodes and the next engine must learn of.
+    pub(super) fn change_placement(&mut self, id: GroupId) -> &mut GroupPlacement {
+        self.saving.dirty = true;
+        self.outbox.urgent = true;
+        &mut self.groups[id.index()].placement
+    }
+
+    /// Takes whether a resource fails again and again. Whether that is a change.
+    pub(super) fn set_failing(&mut self, id: GroupId, timeout: Option<Duration>) -> bool {
+        let group = &mut self.groups[id.index()];
+        // This may come when the group is stopped: it says nothing about its next start.
+        let failing = timeout.filter(|_| group.is_up());
+        let has_changed = core::mem::replace(&mut group.placement.failing, failing) != failing;
+        self.outbox.urgent |= has_changed;
+        has_changed
+    }
+
+    /// Takes whether all conditions that the group needs are good. Whether that is a change.
+    pub(super) fn set_conditions(&mut self, id: GroupId, are_good: bool) -> bool {
+        if self.placement(id).unsuited != are_good {
+            return false;
         }
-        let connected = if self.config.settle.is_some() { self.guard.references } else { 0 };
-        self.poor_score(group).unwrap_or(SCORE_ABLE + connected.min(SCORE_ABLE))
+        let placement = self.change_placement(id);
+        placement.unsuited = !are_good;
+        if are_good {
+            placement.failure.conditions_are_good();
+        }
+        true
     }
 
-    /// A score without the references, where the nodes do not have the same ones.
-    fn comparable(&self, score: u8) -> u8 {
-        if score > SCORE_ABLE && self.has_other_references() { SCORE_ABLE } else { score }
+    /// The handicaps that only this node can know of itself. Its frames carry them.
+    pub(super) fn own_handicaps(&self, id: GroupId) -> Handicaps {
+        let (group, me) = (&self.groups[id.index()], self.config.me);
+        let (placement, tracking) = (&group.placement, self.tracking[id.index()].0);
+        let is_failing = placement.failing.is_some();
+        let is_dark = group.phase == Phase::Running && self.observed_fault(id, me).is_some();
+        let is_isolated = self.config.settle.is_some() && self.observations.is_isolated();
+        let has_warning = self.observations.has(me, id, Observation::Warning);
+        let not_ready = self.observations.has(me, id, Observation::NotReady);
+        let failed = placement.failure.handicaps(self.now);
+        (if group.is_up() { Handicaps::NONE } else { failed.with(Handicap::NotReady, not_ready) })
+            .with(Handicap::ShuttingDown, self.parting.begun)
+            .with(Handicap::NotListed, !self.config.prefer(id).contains(&me))
+            .with(Handicap::OldData, self.misses_writes(id))
+            .with(Handicap::NoNetwork, !group.able)
+            .with(Handicap::RequiredCheck, tracking == Tracking::Forbidden)
+            .with(Handicap::NotServing, self.is_stuck(id) || is_dark)
+            .with(Handicap::Isolated, is_isolated)
+            .with(Handicap::TrackedCheck, tracking == Tracking::Failing)
+            .with(Handicap::TrackedCheck, has_warning && on(PlacementMutation::WarningIsFault))
+            .with(Handicap::Restarting, is_failing)
+            .with(Handicap::Condition, placement.unsuited)
+            .with(Handicap::Warning, has_warning)
     }
 
-    /// The rank of `node` for `group`; `None` if it cannot take it now.
-    pub(super) fn rank(&self, group: GroupId, node: NodeId) -> Option<Rank> {
-        self.rank_if(group, node, self.moved_by_hand(group))
+    /// Whether nothing on this node itself forbids a start.
+    pub(super) fn is_able(&self, id: GroupId) -> bool {
+        !self.own_handicaps(id).has_any(Handicaps::VETOES)
     }
 
-    /// The same, where somebody has said (`told`) that other voters shall not matter.
-    pub(super) fn rank_if(&self, group: GroupId, node: NodeId, told: bool) -> Option<Rank> {
-        let place = self.place(group, node).filter(|_| !self.is_barred(group, node))?;
-        let state = &self.groups[group.index()];
-        let (score, last_resort, wanted) = if node == self.config.me {
-            let last_resort = self.standby || state.declined;
-            (self.score(group), last_resort, state.wanted.is_some())
-        } else {
-            let peer = &self.peers[node.index()];
-            let alive = peer.alive(self.now, self.dead(node)) && !self.is_proven(node);
-            if !alive || self.is_apart(node) && !told {
-                return None;
+    fn peer_handicaps(&self, id: GroupId, node: NodeId) -> Handicaps {
+        if !self.hears(node) || self.is_proven(node) {
+            return Handicaps::of(&[Handicap::Absent]);
+        }
+        if !self.lists(id, node) {
+            return Handicaps::of(&[Handicap::NotListed]);
+        }
+        let body = &self.peers[node.index()].body;
+        let theirs = part(body, id);
+        // Nothing starts while any node may have something of the group.
+        let is_anywhere = |phase: Phase| {
+            let counts = |other: &NodeId| self.lists(id, *other) && !self.counts_as_gone(*other);
+            self.config.others().filter(counts).any(|other| self.phase_at(id, other) == phase)
+        };
+        let can_claim = body.flags.ready() && !theirs.flags.blind();
+        self.reported_handicaps(id, node)
+            .with(Handicap::ShuttingDown, body.flags.leaving())
+            .with(Handicap::OtherVoters, self.is_apart(node) && !self.is_moved_by_hand(id))
+            .with(Handicap::Blocked, is_anywhere(Phase::Blocked))
+            .with(Handicap::NoQuorum, !self.has_majority(node))
+            .with(Handicap::Standby, body.flags.standby())
+            .with(Handicap::Maintenance, self.health.orders.maintained.contains(node))
+            .with(Handicap::Starting, !can_claim || is_anywhere(Phase::Unknown))
+            .with(Handicap::Late, !self.prompt(node))
+    }
+
+    /// The ranking of the nodes for a group, as far as this node knows.
+    pub(super) fn ranking(&self, id: GroupId) -> Ranking {
+        let (me, placement, owner) = (self.config.me, self.placement(id), self.owner(id));
+        let heard = || self.config.others().filter(|node| self.hears(*node));
+        let is_ordered = self.ordered_targets(id).next().is_some();
+        let has_declined = |node| node != me && self.has_declined(id, node);
+        // An earlier release cannot change the wish, but it can decline the group.
+        let wished = placement.wish.target.filter(|node| !has_declined(*node));
+        let handicaps = |node: NodeId| {
+            let known = if node == me {
+                self.own_handicaps(id)
+                    .with(Handicap::Standby, self.standby)
+                    .with(Handicap::Maintenance, self.maintained)
+            } else {
+                self.peer_handicaps(id, node)
+            };
+            let is_flapping = placement.damping.flapping() == Some(node)
+                || heard().any(|peer| placement.peers[peer.index()].flapping == Some(node));
+            let not_wished = has_declined(node) || wished.is_some_and(|target| target != node);
+            let not_ordered = is_ordered && self.ordered_targets(id).all(|target| target != node);
+            let is_vetoed = not_wished && on(PlacementMutation::WishIsVeto) && !is_ordered;
+            known
+                .with(Handicap::OldData, owner != Some(node) && self.is_barred(id, node))
+                .with(Handicap::NotOrdered, not_ordered || is_vetoed)
+                .with(Handicap::Flapping, is_flapping)
+                .with(
+                    Handicap::Replacement,
+                    self.observations.has(node, id, Observation::Replacement),
+                )
+                .with(Handicap::NotWished, not_wished)
+        };
+        let settings = self.config.groups.get(id.index());
+        let mut ranking = Ranking {
+            nodes: self.config.prefer(id).iter().map(|node| (*node, handicaps(*node))).collect(),
+            failback: settings.is_some_and(|group| group.failback) && !self.varies(id),
+        };
+        self.compare_references(&mut ranking);
+        for (node, handicaps) in &mut ranking.nodes {
+            if owner == Some(*node) && placement.wish.target == owner {
+                *handicaps = handicaps.without(placement.wish.tolerated);
             }
-            let part = part(&peer.body, group);
-            let stuck = matches!(part.phase, Phase::Blocked | Phase::Unknown);
-            let score = if peer.body.flags.leaving() || stuck { 0 } else { part.score };
-            let last_resort = peer.body.flags.standby() || part.flags.declined();
-            (score, last_resort, part.flags.wanted())
-        };
-        let score = self.comparable(score);
-        (score > 0).then_some(Rank { last_resort, unasked: !wanted, lacks: u8::MAX - score, place })
-    }
-
-    /// All that could own `group` now.
-    pub(super) fn candidates(&self, group: GroupId) -> NodeSet {
-        self.candidates_if(group, self.moved_by_hand(group))
-    }
-
-    /// The same, where somebody has said (`told`) that other voters shall not matter.
-    pub(super) fn candidates_if(&self, group: GroupId, told: bool) -> NodeSet {
-        let can = |node: &NodeId| self.rank_if(group, *node, told).is_some();
-        let nodes = self.config.prefer(group).iter().copied();
-        nodes.filter(can).fold(NodeSet::EMPTY, NodeSet::with)
-    }
-
-    /// How many candidates stand before this node; `None` if it is none itself.
-    pub(super) fn place_in_line(&self, group: GroupId) -> Option<u64> {
-        let mine = self.rank(group, self.config.me)?;
-        let before = |node: &&NodeId| {
-            let ranked = self.rank(group, **node).is_some_and(|rank| rank < mine);
-            ranked && self.has_majority(**node)
-        };
-        let before = self.config.prefer(group).iter().filter(before);
-        Some(before.count() as u64) // lossless: at most eight
-    }
-
-    /// The best node other than this one that could take `group` from it, if the reason to give it
-    /// away is `pressing`. Otherwise only a node that is no last resort and not late: a group that
-    /// runs well is not given to a node that may be about to fail.
-    pub(super) fn successor(&self, group: GroupId, pressing: bool) -> Option<(Rank, NodeId)> {
-        self.successor_if(group, pressing, self.moved_by_hand(group))
-    }
-
-    /// The same, where somebody has said (`told`) that other voters shall not matter.
-    pub(super) fn successor_if(
-        &self,
-        group: GroupId,
-        pressing: bool,
-        told: bool,
-    ) -> Option<(Rank, NodeId)> {
-        let others = self.config.prefer(group).iter().filter(|node| **node != self.config.me);
-        let ranked = others.filter_map(|node| Some((self.rank_if(group, *node, told)?, *node)));
-        let sound = |rank: &Rank, node: NodeId| pressing || !rank.last_resort && self.prompt(node);
-        // The best one that qualifies; what costs more is asked only of a better one.
-        ranked.fold(None, |best, (rank, node)| {
-            let better = best.is_none_or(|best| (rank, node) < best);
-            let takes = better && sound(&rank, node) && self.could_take(group, node);
-            if takes { Some((rank, node)) } else { best }
-        })
-    }
-
-    /// Whether a node that has just started will be able to take `group` in a moment: an operator's
-    /// wish is worth keeping until then.
-    pub(super) fn successor_starts(&self, group: GroupId) -> bool {
-        let mut others = self.config.prefer(group).iter().filter(|node| **node != self.config.me);
-        others.any(|node| {
-            let starts = !self.peers[node.index()].body.flags.ready();
-            let willing = self.rank_if(group, *node, true).is_some_and(|rank| !rank.last_resort);
-            starts && willing && self.prompt(*node)
-        })
-    }
-
-    /// Whether `node` would claim `group` if it were free, as far as it shows: nothing is handed
-    /// over in vain.
-    pub(super) fn could_take(&self, group: GroupId, node: NodeId) -> bool {
-        let peer = &self.peers[node.index()];
-        let free = |other: NodeId| {
-            let phase = part(&self.peers[other.index()].body, group).phase;
-            other == node || phase == Phase::Stopped || self.counts_as_gone(other)
-        };
-        let blind = part(&peer.body, group).flags.blind();
-        let ready = peer.body.flags.ready() && !blind && self.has_majority(node);
-        ready && self.config.others().all(free)
-    }
-
-    /// Under `majority`: whether `node` says that it hears enough voters.
-    fn has_majority(&self, node: NodeId) -> bool {
-        if !self.config.rule.counts_majority() {
-            return true;
         }
+        self.break_ties(id, &mut ranking);
+        ranking
+    }
+
+    fn compare_references(&self, ranking: &mut Ranking) {
+        if self.config.settle.is_none() || self.has_other_references() {
+            return;
+        }
+        let reached = |node: NodeId| match node == self.config.me {
+            true => self.guard.references,
+            false => self.peers[node.index()].body.references,
+        };
+        let able = ranking.nodes.iter().filter(|(node, _)| ranking.may_start(*node));
+        let most = able.map(|(node, _)| reached(*node)).max().unwrap_or_default();
+        for (node, handicaps) in &mut ranking.nodes {
+            *handicaps = handicaps.with(Handicap::FewerReferences, reached(*node) < most);
+        }
+    }
+
+    /// Replaces the order of `prefer` where the nodes disagree about it, and where the group has
+    /// failed on all of them: then they take turns, from the node after its last owner.
+    fn break_ties(&self, id: GroupId, ranking: &mut Ranking) {
+        if self.varies(id) {
+            ranking.nodes.sort_unstable_by_key(|(node, _)| *node);
+        }
+        let is_spent = Handicaps::VETOES.with(Handicap::Failed, true);
+        let last = self.groups[id.index()].term.node;
+        if ranking.nodes.iter().all(|(_, handicaps)| handicaps.has_any(is_spent))
+            && let Some(place) = ranking.nodes.iter().position(|(node, _)| *node == last)
+        {
+            ranking.nodes.rotate_left(place + 1);
+        }
+    }
+
+    /// The nodes to which an administrator has ordered the group, here or on a node that is heard.
+    pub(super) fn ordered_targets(&self, id: GroupId) -> impl Iterator<Item = NodeId> {
+        let theirs =
+            self.config.others().filter(|node| self.hears(*node)).filter_map(move |node| {
+                let wants = self.flags_at(id, node).wanted();
+                wants.then_some(node).or(self.placement(id).peers[node.index()].sends_to)
+            });
+        self.placement(id).order.map(|order| order.to).into_iter().chain(theirs)
+    }
+
+    /// Whether an administrator moves the group: then it may go to a node with other voters.
+    fn is_moved_by_hand(&self, id: GroupId) -> bool {
+        let in_standby = |node: NodeId| self.peers[node.index()].body.flags.standby();
+        let any_standby = self.standby || self.config.others().any(in_standby);
+        any_standby || self.ordered_targets(id).next().is_some()
+    }
+
+    /// Under `majority`: whether `node` reports that it hears enough voters.
+    fn has_majority(&self, node: NodeId) -> bool {
         let peer = &self.peers[node.index()];
         let hears =
             |other: &NodeId| *other != node && peer.hears(*other, self.now, self.dead(*other));
-        self.config.members().iter().filter(hears).count() >= self.config.others_needed()
+        !self.config.rule.counts_majority()
+            || self.config.members().iter().filter(hears).count() >= self.config.others_needed()
     }
 
     /// Whether a node other than this one is alive and not late.
@@ -166,118 +239,200 @@ impl Cluster {
         self.peers[node.index()].alive(self.now, self.warn(node))
     }
 
-    /// Whether this node, which runs `group`, should hand it over: why, and to whom.
-    pub(super) fn should_hand_over(&self, group: GroupId) -> Option<(StopReason, NodeId)> {
-        let state = &self.groups[group.index()];
-        if !self.maintained
-            && let Some((reason, exceeded)) = self.shortcoming(group)
-        {
-            // For a bad condition no node is troubled that is to stand back, nor one that is late.
-            let pressing = reason != StopReason::Unsuited;
-            let better = |(rank, _): &(Rank, NodeId)| rank.exceeds(exceeded);
-            if let Some((_, node)) = self.successor(group, pressing).filter(better) {
-                return Some((reason, node));
+    /// Whether the group is here, and a restart has not made it serve.
+    pub(super) fn is_stuck(&self, id: GroupId) -> bool {
+        self.placement(id).failing.is_some() && self.health.groups[id.index()].local.restart_failed
+    }
+
+    /// How many nodes may claim the group before this one; `None`: it may not.
+    pub(super) fn place_in_line(&self, id: GroupId) -> Option<u64> {
+        let (ranking, me) = (self.ranking(id), self.config.me);
+        ranking.may_start(me).then(|| ranking.above(me).count() as u64) // lossless: at most eight
+    }
+
+    /// Brings failures, the order and the wish up to date, and notes the move that is due.
+    pub(super) fn watch_placement(&mut self, id: GroupId) {
+        let (now, me) = (self.now, self.config.me);
+        let elsewhere = self.owner(id).filter(|owner| *owner != me);
+        let runs_elsewhere =
+            elsewhere.is_some_and(|node| self.phase_at(id, node) == Phase::Running);
+        let failure = &mut self.groups[id.index()].placement.failure;
+        let before = failure.is_remembered();
+        failure.expire(now, elsewhere.is_some());
+        if runs_elsewhere {
+            failure.end_pause();
+        }
+        self.saving.dirty |= before != failure.is_remembered();
+        self.watch_order(id);
+        self.watch_wish(id);
+        if let Some(node) = self.placement(id).damping.flapping() {
+            let is_healthy = !self.ranking(id).handicaps(node).has_any(UNHEALTHY);
+            let damping = &mut self.groups[id.index()].placement.damping;
+            damping.observe(now, is_healthy, self.config.failback_delay);
+            if elsewhere == Some(node) {
+                self.change_placement(id).damping.end();
             }
         }
-        let is_due = |at: Option<Instant>| !self.maintained && at.is_some_and(|at| self.now >= at);
-        let connected = is_due(self.connected_at(group));
-        let wants = |node: NodeId| part(&self.peers[node.index()].body, group).flags.wanted();
-        let reason = self.standby || state.declined || connected || is_due(self.failback_at(group));
-        // Most of the time there is no reason, and then no successor need be looked for.
-        if !reason && !state.hand_back && !self.config.others().any(wants) {
-            return None;
+        let is_here = self.groups[id.index()].claim.is_some();
+        let next = if is_here { self.ranking(id).next_move(me) } else { None };
+        let pending = &mut self.groups[id.index()].placement.pending;
+        *pending = next.map(|next| pending.filter(|old| old.0 == next).unwrap_or((next, now)));
+    }
+
+    fn watch_order(&mut self, id: GroupId) {
+        let Some(order) = self.placement(id).order else { return };
+        let phase = self.owner(id).map(|owner| self.phase_at(id, owner));
+        if self.is_running_at(id, order.to) {
+            self.set_wish(id, self.placement(id).wish.after(order));
+            self.change_placement(id).damping = Damping::default();
+            self.change_placement(id).order = None;
+        } else if phase == Some(Phase::Stopping) || self.is_copying(id) {
+            let until = self.now + ORDER_LASTS;
+            self.groups[id.index()].placement.order = Some(MoveOrder { until, ..order });
+        } else if self.now >= order.until || self.has_become_unfit(id, order.to) {
+            self.change_placement(id).order = None;
         }
-        let (rank, node) = self.successor(group, false)?;
-        let asked = !rank.unasked || state.hand_back && rank.place < self.own_place(group);
-        let why = if connected { StopReason::Connected } else { StopReason::HandOver };
-        ((asked || reason) && !self.may_lack_data(group, rank)).then_some((why, node))
     }
 
-    /// Whether a node of this rank may be unable to start `group`, which runs well here: a bad
-    /// condition is all that shows of a replicated disk that is still being copied.
-    pub(super) fn may_lack_data(&self, group: GroupId, rank: Rank) -> bool {
-        let is_unsuited = rank.lacks == u8::MAX - SCORE_UNSUITED;
-        is_unsuited && self.has_disk(group) && self.poor_score(group).is_none()
+    /// Whether the target of an order has got a fault since, for which it would be refused.
+    fn has_become_unfit(&self, id: GroupId, target: NodeId) -> bool {
+        // During the move there is no owner, and a fault that both nodes have must still not count.
+        let source = self.owner(id).or(self.groups[id.index()].last_owner).unwrap_or(target);
+        let objection = self.ranking(id).objection(Some(source), target);
+        let is_fault = |it| Handicaps::FAULTS.has(it) && it != Handicap::NotReady;
+        objection.is_some_and(|it| is_fault(it) || it == Handicap::RetryPause)
     }
 
-    /// The place of `node` among those that may own `group`; the smallest is preferred.
-    fn place(&self, group: GroupId, node: NodeId) -> Option<usize> {
-        let listed = self.config.prefer(group).iter().position(|listed| *listed == node)?;
-        // Where two lists contradict each other, both nodes go by the order of the nodes.
-        Some(if self.varies(group) { node.index() } else { listed })
-    }
-
-    fn own_place(&self, group: GroupId) -> usize {
-        self.place(group, self.config.me).unwrap_or(VOTERS_MAX)
-    }
-
-    /// Notes since when a better placed node could take `group`, if it may return on its own.
-    pub(super) fn watch_better(&mut self, group: GroupId) {
-        let state = &self.groups[group.index()];
-        let returns = self.config.groups.get(group.index()).is_some_and(|group| group.failback);
-        let may = returns && state.claim.is_some() && !state.pinned && !self.varies(group);
-        if !may {
-            self.groups[group.index()].better = None;
+    /// A wish ends when the group fails on its target, and tolerates a handicap only while that
+    /// lasts.
+    fn watch_wish(&mut self, id: GroupId) {
+        let wish = self.placement(id).wish;
+        let is_new = |node: NodeId| self.peers[node.index()].renewed_at == Some(self.now);
+        if wish != GroupWish::default()
+            && self.config.others().any(|it| !self.hears(it) || is_new(it))
+        {
+            self.repeat_wish(id);
+        }
+        if wish.target != Some(self.config.me) {
             return;
         }
-        let mine = self.own_place(group);
-        if mine == 0 {
-            // Nobody is better placed.
-            self.groups[group.index()].better = None;
+        let own = self.own_handicaps(id);
+        if own.has(Handicap::Failed) {
+            self.set_wish(id, wish.ended());
+        } else if wish.tolerated != Handicaps::NONE && self.groups[id.index()].is_up() {
+            let reached = |node: NodeId| self.peers[node.index()].body.references;
+            let has_fewer = self.config.others().any(|node| reached(node) > self.guard.references);
+            let lasting = wish.tolerated.and(own.with(Handicap::FewerReferences, has_fewer));
+            self.set_wish(id, wish.changed(wish.target, lasting));
+        }
+    }
+
+    pub(super) fn set_wish(&mut self, id: GroupId, wish: GroupWish) {
+        if self.placement(id).wish != wish {
+            self.change_placement(id).wish = wish;
+            self.repeat_wish(id);
+        }
+    }
+
+    fn repeat_wish(&mut self, id: GroupId) {
+        self.groups[id.index()].placement.wish_sent_until = self.now + self.longest_dead().times(3);
+    }
+
+    /// The move that the ranking asks for, and when it is due.
+    pub(super) fn planned_move(&self, id: GroupId) -> Option<(RankedMove, Instant)> {
+        let (next, since) = self.placement(id).pending?;
+        let delay = match next.cause {
+            Some(Handicap::Isolated | Handicap::FewerReferences) => self.config.settle,
+            _ => next.is_failback().then_some(self.config.failback_delay),
+        };
+        Some((next, since + delay.unwrap_or_default()))
+    }
+
+    /// Stops the group for another node, if that is due and its files allow it.
+    pub(super) fn move_if_due(&mut self, id: GroupId) {
+        let due = self.planned_move(id).filter(|(_, at)| self.now >= *at);
+        let Some((RankedMove { to, cause }, _)) = due else { return self.stays(id) };
+        let reason = match cause {
+            Some(Handicap::NotServing | Handicap::Restarting) => StopReason::Failing,
+            Some(Handicap::TrackedCheck | Handicap::RequiredCheck) => StopReason::Tracking,
+            Some(Handicap::Condition | Handicap::Warning) => StopReason::Unsuited,
+            Some(Handicap::NoNetwork | Handicap::Isolated | Handicap::FewerReferences) => {
+                StopReason::Connected
+            }
+            _ => StopReason::HandOver,
+        };
+        if !self.files_allow(id, to, reason) {
             return;
         }
-        let as_well = |rank: &Rank| rank.lacks <= u8::MAX - self.comparable(self.score(group));
-        let successor = self.successor(group, false);
-        let better = successor.filter(|(rank, _)| rank.place < mine && as_well(rank));
-        let same = |node: NodeId| state.better.filter(|(known, _)| *known == node);
-        self.groups[group.index()].better =
-            better.map(|(_, node)| same(node).unwrap_or((node, self.now)));
-    }
-
-    /// Notes since when a better connected node could take `group`.
-    pub(super) fn watch_connected(&mut self, group: GroupId) {
-        let state = &self.groups[group.index()];
-        let connects = self.config.settle.is_some() && state.claim.is_some();
-        // What fails here, or lacks a condition, moves for that reason and by its rules.
-        if !connects || self.poor_score(group).is_some() {
-            self.groups[group.index()].connected = None;
-            return;
+        if let Some(timeout) = self.placement(id).failing.filter(|_| !on(Mutation::FailedTakesBack))
+        {
+            self.note_failure(id, FailureKind::Resource, timeout);
+        } else if self.observed_fault(id, self.config.me).is_some() {
+            self.note_failure(id, FailureKind::Lasting, REMEMBERED);
         }
-        let worst = u8::MAX - self.comparable(self.score(group));
-        let better = self.successor(group, false).filter(|(rank, _)| rank.lacks < worst);
-        let same = |node: NodeId| state.connected.filter(|(known, _)| *known == node);
-        self.groups[group.index()].connected =
-            better.map(|(_, node)| same(node).unwrap_or((node, self.now)));
+        let now = self.now;
+        if cause != Some(Handicap::NotOrdered) {
+            self.change_placement(id).damping.given(now, to);
+        } else {
+            self.change_placement(id).damping = Damping::default();
+            if self.placement(id).order.is_none() {
+                // The node that has asked sets the new wish, unless it runs an earlier release.
+                self.set_wish(id, self.placement(id).wish.ended());
+            }
+        }
+        self.report_move(id, HealthChange::Moving(self.config.me, to, cause));
+        self.stop(id, reason);
     }
 
-    /// When `group` goes to a better connected node, if nothing changes until then.
-    pub(super) fn connected_at(&self, group: GroupId) -> Option<Instant> {
-        let (_, since) = self.groups[group.index()].connected?;
-        Some(since + self.config.settle?)
+    fn report_move(&mut self, id: GroupId, change: HealthChange) {
+        if self.health.used {
+            self.events.push(Event::Health(id, change));
+        }
     }
 
-    /// When `group` returns on its own to a better placed node, if nothing changes until then.
-    pub(super) fn failback_at(&self, group: GroupId) -> Option<Instant> {
-        let (_, since) = self.groups[group.index()].better?;
-        Some(since + self.failback_delay(group))
+    /// This node claims the group.
+    pub(super) fn note_takeover(&mut self, id: GroupId) {
+        let has_failed = |node: &NodeId| {
+            let handicaps = self.ranking(id).handicaps(*node);
+            let has_left = self.peers[node.index()].body.flags.leaving();
+            handicaps.has_any(UNHEALTHY) && !has_left
+        };
+        let last_owner = self.groups[id.index()].last_owner.filter(|node| *node != self.config.me);
+        // The target of a move may fail before it has claimed the group.
+        let lost_by = last_owner.or(self.placement(id).damping.given_to()).filter(has_failed);
+        let (now, failback) = (self.now, self.config.failback_delay);
+        self.change_placement(id).damping.taken(now, lost_by, failback);
+        if let Some(node) = lost_by.filter(|node| self.hears(*node)) {
+            let cause = self.ranking(id).difference(node, self.config.me);
+            if cause.is_some_and(Handicap::is_fault) {
+                self.report_move(id, HealthChange::Moving(node, self.config.me, cause));
+            }
+        }
     }
 
-    /// The delay before a failback, doubled for each one that did not last.
-    fn failback_delay(&self, group: GroupId) -> Duration {
-        let unsteady = self.groups[group.index()].unsteady.min(6);
-        self.config.failback_delay.times(1 << unsteady)
+    /// The group has failed here.
+    pub(super) fn note_failure(&mut self, id: GroupId, kind: FailureKind, timeout: Duration) {
+        let (now, outage) = (self.now, self.health.groups[id.index()].outage());
+        let lasts = outage.map(|outage| outage.since.until(now)).unwrap_or_default();
+        self.change_placement(id).failure.note(now, kind, [timeout, lasts]);
     }
 
-    /// Whether somebody has moved `group` by hand, here or there: then it moves between nodes with
-    /// different lists of voters, too.
-    pub(super) fn moved_by_hand(&self, group: GroupId) -> bool {
-        let state = &self.groups[group.index()];
-        let here = self.standby || state.declined || state.hand_back || state.wanted.is_some();
-        here || self.config.others().any(|node| {
-            let peer = &self.peers[node.index()];
-            let flags = part(&peer.body, group).flags;
-            let there = flags.wanted() || flags.declined() || peer.body.flags.standby();
-            there && peer.speaks(self.now, self.dead(node))
-        })
+    /// An administrator says that what has failed is repaired.
+    pub(super) fn clear_failures(&mut self, id: GroupId) {
+        let placement = self.change_placement(id);
+        (placement.failure, placement.damping) = Default::default();
+        self.groups[id.index()].back_off_until = None;
+    }
+
+    /// When something about the group's placement changes by itself.
+    pub(super) fn placement_deadline(&self, id: GroupId) -> Option<Instant> {
+        let placement = self.placement(id);
+        let all = [
+            placement.failure.deadline(self.now),
+            placement.damping.deadline(self.config.failback_delay),
+            placement.order.map(|order| order.until),
+            self.planned_move(id).map(|(_, at)| at),
+        ];
+        all.into_iter().flatten().filter(|at| *at > self.now).min()
     }
 }

@@ -1,19 +1,23 @@
 //! Frame reception: from the bytes of a link to the tables.
 use super::appendix::{self, Mark};
 use super::cluster::Cluster;
-use super::id::{GroupSet, LinkId};
+use super::id::{GroupSet, LinkId, NodeId};
 use super::io::Event;
 use super::limits::FRAME_MAX;
 use super::outline::Tail;
 use super::peer::{Judge, Taken};
 use super::peer_configs::{Letter, listing};
 use super::quality::Reception;
+use super::replicas::Places;
 use super::time::{Duration, Instant};
 use super::wire::{Body, DecodeError, Header};
 use super::witness::health::Health;
 
 /// Between two answers out of turn, where heartbeats are slow.
 const ANSWERS_APART: Duration = Duration::from_millis(50);
+
+/// The bytes after a frame's body, and the placement section among them.
+type FrameRest<'a> = (&'a [u8], Option<(&'a Places, &'a [u8])>);
 
 impl Cluster {
     /// Whether the frame changed anything but counters. What stands in it is shown, if one of our
@@ -70,10 +74,14 @@ impl Cluster {
         let witness = body.flags.witness();
         let restarted = self.peers[header.node.index()].incarnation != Some(header.incarnation);
         let health = appendix::read(Mark::Health, rest).filter(|_| self.health.used);
-        let needed = health.is_some() || !self.replicas.used.is_empty();
+        let observations = appendix::read(Mark::Observations, rest);
+        let placement = appendix::read(Mark::Placement, rest);
+        let needed =
+            health.or(observations).or(placement).is_some() || !self.replicas.used.is_empty();
         let places = (needed && !witness).then(|| self.places(&body));
         let booted = restarted && body.predecessor.is_none();
-        let changed = self.take(link, &header, &mut body, rest);
+        let placement = places.as_ref().zip(placement);
+        let changed = self.take(link, &header, &mut body, (rest, placement));
         if let Some(places) = &places {
             self.learn_replicas(&header, (places, rest), restarted);
         }
@@ -85,28 +93,40 @@ impl Cluster {
         }
         if changed && newest && !witness {
             self.learn_balance(header.node, rest);
+            self.learn_observations(header.node, places.as_ref().zip(observations));
         }
         self.learn_disks(&header, rest, restarted);
         self.take_board(&header, Health::behind(rest).filter(|_| witness));
         changed
     }
 
-    fn take(&mut self, link: LinkId, header: &Header, body: &mut Body, rest: &[u8]) -> bool {
-        let tail = Tail::behind(rest).filter(|_| !body.flags.witness());
-        // Whoever shows our configuration has our groups.
-        let same = body.digest == self.config.digest && body.voters == self.config.voters_digest;
-        let listed = if same { Default::default() } else { listing(body) };
-        let left = tail.as_ref().map_or(GroupSet::EMPTY, |tail| self.left_by(tail, body));
-        // Where its list of groups is another, their numbers are too.
-        body.align(self.config.names());
-        let judge = Judge {
+    fn judge(&self, header: &Header) -> Judge {
+        Judge {
             me: self.config.me,
             now: self.now,
             dead: self.dead(header.node),
             incarnation: self.own.incarnation,
             sent: self.outbox.sent,
             listens: self.config.rule.presumes_death(),
-        };
+        }
+    }
+
+    /// `rest` is what follows the body.
+    fn take(
+        &mut self,
+        link: LinkId,
+        header: &Header,
+        body: &mut Body,
+        rest: FrameRest<'_>,
+    ) -> bool {
+        let tail = Tail::behind(rest.0).filter(|_| !body.flags.witness());
+        // Whoever shows our configuration has our groups.
+        let same = body.digest == self.config.digest && body.voters == self.config.voters_digest;
+        let listed = if same { Default::default() } else { listing(body) };
+        let left = tail.as_ref().map_or(GroupSet::EMPTY, |tail| self.left_by(tail, body));
+        // Where its list of groups is another, their numbers are too.
+        body.align(self.config.names());
+        let judge = self.judge(header);
         // The sender names its proven incarnation of us first; either may be our present one.
         let ours = |heard: &&super::wire::Heard| {
             heard.node == self.config.me && heard.incarnation == self.own.incarnation
@@ -124,6 +144,9 @@ impl Cluster {
         self.learn(header, &listed, tail.as_ref(), left);
         self.reception = Reception::of(&judge, header, link, echo, shown, taken);
         self.heard_of(header, taken, echo.map(|echo| echo.sequence));
+        if matches!(taken, Taken::Fresh(_) | Taken::Deaf) {
+            self.learn_placement(header.node, rest.1); // The vote goes by the ranking.
+        }
         match taken {
             Taken::Fresh(new) => {
                 self.counters.fresh += 1;
@@ -161,15 +184,17 @@ impl Cluster {
             Taken::Replaced | Taken::Twin => self.counters.replaced += 1,
             Taken::Unproven => {
                 self.counters.stale += 1;
-                // So that it can prove itself.
-                self.answer();
+                self.answer(); // So that it can prove itself.
             }
-            Taken::FromTheFuture => {
-                self.events.push(Event::Clone(header.node));
-                self.own.cloned = true;
-            }
+            Taken::FromTheFuture => self.note_clone(header.node),
         }
         !matches!(taken, Taken::Stale | Taken::Replaced | Taken::Doubled)
+    }
+
+    /// `node` has echoed a frame that this one has not sent yet.
+    fn note_clone(&mut self, node: NodeId) {
+        self.events.push(Event::Clone(node));
+        self.own.cloned = true;
     }
 
     /// Sends a frame out of turn; but nobody makes us shout.

@@ -1,13 +1,14 @@
 //! The rules by which placement follows the data: a group runs on the best copy of its files that
 //! is known (rule 16).
 use super::cluster::Cluster;
-use super::fitness::SCORE_FAILING;
 use super::generation::Relation;
 use super::group::part;
+use super::handicap::{Handicap, Handicaps};
 use super::id::{GroupId, NodeId, NodeSet, Term};
 use super::io::Phase;
 use super::limits::VOTERS_MAX;
 use super::mutation::{Mutation, on};
+use super::placement_frames::SCORE_FAILING;
 use super::replica::{Integrity, Replica};
 use core::cmp::Ordering;
 
@@ -159,12 +160,12 @@ impl Cluster {
         if !self.replicas.used.contains(id) || on(Mutation::StaysOnOlderFiles) {
             return None;
         }
+        let cannot_claim = Handicaps::VETOES.with(Handicap::Starting, true);
         self.members_besides(id, me).iter().find(|node| {
             let idle = part(&self.peers[node.index()].body, id).phase == Phase::Stopped;
             idle && self.outranks(id, *node, me)
                 && !self.cannot_serve(id, *node)
-                && self.rank(id, *node).is_some()
-                && self.could_take(id, *node)
+                && !self.ranking(id).handicaps(*node).has_any(cannot_claim)
         })
     }
 
@@ -265,7 +266,7 @@ impl Cluster {
         node == self.config.me || heard() && !self.was_off(node)
     }
 
-    fn phase_at(&self, id: GroupId, node: NodeId) -> Phase {
+    pub(super) fn phase_at(&self, id: GroupId, node: NodeId) -> Phase {
         match node == self.config.me {
             true => self.groups[id.index()].phase,
             false => part(&self.peers[node.index()].body, id).phase,
@@ -283,10 +284,6 @@ impl Cluster {
     }
 
     fn cannot_serve(&self, id: GroupId, node: NodeId) -> bool {
-        let score = match node == self.config.me {
-            true => self.score(id),
-            false => part(&self.peers[node.index()].body, id).score,
-        };
-        score <= SCORE_FAILING
+        self.score_at(id, node) <= SCORE_FAILING
     }
 }

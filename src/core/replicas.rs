@@ -116,6 +116,15 @@ impl Announced {
 /// Our group for each place in the body of another node's frame.
 pub(super) type Places = [Option<GroupId>; GROUPS_MAX];
 
+/// Translates a set of places in a peer's body into this node's groups.
+pub(super) fn own_groups(places: &Places, theirs: u32) -> GroupSet {
+    if theirs == 0 {
+        return GroupSet::EMPTY;
+    }
+    let listed = places.iter().enumerate().filter(|(place, _)| theirs >> place & 1 != 0);
+    listed.filter_map(|(_, id)| *id).fold(GroupSet::EMPTY, GroupSet::with)
+}
+
 impl Cluster {
     pub(super) fn copies(&self, id: GroupId) -> &Copies {
         &self.replicas.groups[id.index()]
@@ -201,7 +210,7 @@ impl Cluster {
             copies.awaited.set(node, false);
             if before.is_some_and(|before| before.refusals != entry.refusals) {
                 // Our request was answered with no.
-                self.groups[id.index()].wanted = None;
+                self.groups[id.index()].placement.order = None;
             }
         }
     }

@@ -68,6 +68,9 @@ impl Cluster {
         if self.tracking.iter().any(|it| it.0 != super::tracking::Tracking::Passing) {
             len += save_section(Mark::Tracking, &self.tracking, out.get_mut(len..)?)?;
         }
+        if self.observations != Default::default() {
+            len += save_section(Mark::Observations, &self.observations, out.get_mut(len..)?)?;
+        }
         let (used, rest) = (!self.replicas.used.is_empty(), out.get_mut(len..)?);
         Some(len + if used { save_section(Mark::Replicas, &self.replicas, rest)? } else { 0 })
     }
@@ -94,6 +97,9 @@ impl Cluster {
         }
         if let Some(tracking) = appendix::find(Mark::Tracking, rest) {
             cluster.tracking = postcard::from_bytes(tracking).ok()?;
+        }
+        if let Some(observations) = appendix::find(Mark::Observations, rest) {
+            cluster.observations = postcard::from_bytes(observations).ok()?;
         }
         appendix::is_sections(rest).then_some(cluster)
     }

@@ -159,14 +159,16 @@ impl Cluster {
 
     /// Notes when claims may be made.
     pub(super) fn watch_ready(&mut self) {
-        if self.ready {
-            return;
-        }
         let seen = |node: NodeId| {
             self.peers[node.index()].alive(self.now, self.dead(node)) || self.is_proven(node)
         };
-        if self.now >= self.ready_at() || self.config.others().all(seen) {
-            self.ready = true;
+        if !self.ready && (self.now >= self.ready_at() || self.config.others().all(seen)) {
+            self.end_startup_wait();
+        }
+    }
+
+    pub(super) fn end_startup_wait(&mut self) {
+        if !core::mem::replace(&mut self.ready, true) {
             self.saving.dirty = true;
             self.events.push(Event::Ready);
         }

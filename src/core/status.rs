@@ -1,7 +1,9 @@
 //! The node's status for people: a snapshot of the tables.
 use super::cluster::Cluster;
-use super::id::GroupId;
-use super::io::{GroupStatus, LinkState, NodeState, NodeStatus, PeerLink, Phase, Status};
+use super::group::part;
+use super::handicap::{Handicap, Handicaps};
+use super::id::{GroupId, NodeSet};
+use super::io::{GroupStatus, LinkState, NodeState, NodeStatus, PeerLink, Status};
 use super::limits::LINKS_MAX;
 use super::time::Duration;
 
@@ -70,40 +72,42 @@ impl Cluster {
         status
     }
 
+    /// The nodes that could own a group now, given the votes. A node that has failed counts only
+    /// if no other one is better.
+    pub(super) fn candidates(&self, id: GroupId) -> NodeSet {
+        let ranking = self.ranking(id);
+        let unfit = Handicaps::VETOES.without(Handicaps::of(&[Handicap::NoQuorum]));
+        let able = ranking.nodes.iter().filter(|(_, handicaps)| !handicaps.has_any(unfit));
+        let able = able.map(|(node, _)| *node).filter(|node| self.score_at(id, *node) > 0);
+        able.fold(NodeSet::EMPTY, NodeSet::with)
+    }
+
     fn group_status(&self, id: GroupId) -> GroupStatus {
         let group = &self.groups[id.index()];
-        let mut owner = group
-            .claim
-            .filter(|_| group.phase != Phase::Stopped)
-            .map(|claim| (claim.term, self.config.me, group.phase, group.pinned));
-        for node in self.config.others() {
-            let peer = &self.peers[node.index()];
-            let part = super::group::part(&peer.body, id);
-            let there = part.claim.is_some() && peer.speaks(self.now, self.dead(node));
-            let better = owner.is_none_or(|(term, ..)| part.term > term);
-            if there && part.phase != Phase::Stopped && better {
-                owner = Some((part.term, node, part.phase, part.flags.pinned()));
-            }
-        }
+        let owner = self.owner(id);
+        let theirs = owner.filter(|node| *node != self.config.me);
+        let theirs = theirs.map(|node| part(&self.peers[node.index()].body, id));
+        let own_term = group.claim.filter(|_| owner.is_some()).map(|claim| claim.term);
+        let is_wished = owner.is_some() && group.placement.wish.target == owner;
         GroupStatus {
             health: self.group_health(id),
-            owner: owner.map(|owner| owner.1),
-            phase: owner.map_or(group.phase, |owner| owner.2),
+            owner,
+            phase: theirs.map_or(group.phase, |theirs| theirs.phase),
             local: group.phase,
-            term: owner.map_or(group.term, |owner| owner.0),
+            term: theirs.map(|theirs| theirs.term).or(own_term).unwrap_or(group.term),
             lease_left: group.claim.and_then(|_| self.lease_left(id)),
             blind_left: self
                 .blind_until(id, Duration::ZERO)
                 .filter(|end| self.now < *end)
                 .map(|end| end.since(self.now)),
-            failed_here: group.failed.until.is_some(),
+            failed_here: group.placement.failure.is_remembered(),
             held_back: group.held_back,
-            pinned: owner.is_some_and(|owner| owner.3),
+            pinned: is_wished || theirs.is_some_and(|theirs| theirs.flags.pinned()),
             by_hand: self.is_stopped_by_hand(id),
             left: self.left_on(id),
             able: group.able,
-            failing: group.fitness.failing.is_some(),
-            unsuited: group.fitness.unsuited,
+            failing: group.placement.failing.is_some(),
+            unsuited: group.placement.unsuited,
             candidates: self.candidates(id),
             varies: self.varies(id),
             waits_for: self.waits_for(id),

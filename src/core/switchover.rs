@@ -9,7 +9,7 @@
 //! The last step needs no message: if the rest was not copied, this node's copy is the newest one,
 //! and the group can start nowhere else (rule 16).
 use super::cluster::Cluster;
-use super::group::part;
+use super::command::FORCED;
 use super::id::{GroupId, JobId, NodeId};
 use super::io::{Event, Output, Phase, StopReason};
 use super::mutation::{Mutation, on};
@@ -20,9 +20,6 @@ use super::time::{Duration, Instant};
 const FIRST_PAUSE: Duration = Duration::from_millis(5_000);
 /// A shutdown copies files for so long at most before it stops the group.
 const SHUTDOWN: Duration = Duration::from_millis(45_000);
-/// [`Command::Force`](super::io::Command::Force) holds for a switchover that begins within this
-/// time.
-const FORCED: Duration = Duration::from_millis(10_000);
 /// The next owner is waited for at least so long: it has to hear that it has all the files.
 const SUCCESSOR: Duration = Duration::from_millis(500);
 
@@ -50,7 +47,7 @@ pub(super) struct Switchover {
     retry_at: Option<Instant>,
     /// Until then files do not count: a person has said so.
     forced_until: Option<Instant>,
-    /// Another node asked for the group at the last turn.
+    /// An order was pending at the last turn.
     asked: bool,
 }
 
@@ -129,8 +126,8 @@ impl Cluster {
     /// One step of what ends by itself.
     pub(super) fn watch_switchover(&mut self, id: GroupId) {
         let (now, phase) = (self.now, self.groups[id.index()].phase);
-        let wants = |node: NodeId| part(&self.peers[node.index()].body, id).flags.wanted();
-        let asked = self.config.others().any(wants);
+        let asked = self.ordered_targets(id).next().is_some();
+        let is_wanted = self.placement(id).order.is_some_and(|order| order.to == self.config.me);
         let owner = self.config.others().find(|node| self.is_running_at(id, *node));
         let switchover = &mut self.copies_mut(id).switchover;
         switchover.forced_until.take_if(|until| now >= *until);
@@ -141,7 +138,7 @@ impl Cluster {
         if owner.is_some() {
             (switchover.step, switchover.failures) = (SwitchoverStep::Idle, 0);
         }
-        let forces = switchover.forced_until.is_some() && self.groups[id.index()].wanted.is_some();
+        let forces = switchover.forced_until.is_some() && is_wanted;
         let forced = self.is_forced(id);
         self.announce_copy(id, |own| {
             own.forces = forces;
@@ -191,12 +188,13 @@ impl Cluster {
 
     /// Forgets what people have asked for of a group that has not moved yet.
     pub(super) fn call_off(&mut self, id: GroupId) {
-        let group = &mut self.groups[id.index()];
-        group.declined &= group.claim.is_none();
-        (group.hand_back, group.wanted) = (false, None);
+        self.change_placement(id).order = None;
         self.copies_mut(id).switchover.unforce();
-        self.saving.dirty = true;
-        self.outbox.urgent = true;
+    }
+
+    /// Whether the owner is copying the group's files for a switchover.
+    pub(super) fn is_copying(&self, id: GroupId) -> bool {
+        self.owner(id).and_then(|owner| self.announced(id, owner)).is_some_and(|it| it.copying)
     }
 
     /// The answer to [`Output::Copy`].

@@ -1,7 +1,6 @@
 //! Tracked checks, which run on every node and decide where a group may run (rule 15), and the role
 //! that results for this node.
 use super::cluster::Cluster;
-use super::fitness::SCORE_UNSUITED;
 use super::id::GroupId;
 use super::io::Phase;
 use super::mutation::{Mutation, on};
@@ -71,7 +70,7 @@ impl Cluster {
     /// This node's role for a group; `None` while that is changing or not yet known.
     pub fn role(&self, id: GroupId) -> Option<GroupRole> {
         let (group, tracking) = (&self.groups[id.index()], self.tracking[id.index()].0);
-        let has_failed = group.failed.until.is_some() && group.claim.is_none();
+        let has_failed = group.placement.failure.is_remembered() && group.claim.is_none();
         Some(match group.phase {
             Phase::Unknown | Phase::Starting | Phase::Stopping => return None,
             Phase::Running => GroupRole::Master,
@@ -86,20 +85,6 @@ impl Cluster {
     /// Whether a tracked check of `id` fails here.
     pub(super) fn fails_tracking(&self, id: GroupId) -> bool {
         matches!(self.tracking[id.index()].0, Tracking::Failing | Tracking::Forbidden)
-    }
-
-    /// Whether the tracked checks make this node no candidate. A low score would not do: standby
-    /// and switchovers outweigh it, and would keep a group where its service is dead.
-    pub(super) fn is_excluded_by_tracking(&self, id: GroupId) -> bool {
-        let is_better = |node| {
-            self.rank(id, node).is_some_and(|rank| rank.exceeds(SCORE_UNSUITED))
-                && self.could_take(id, node)
-        };
-        match self.tracking[id.index()].0 {
-            Tracking::Passing | Tracking::Pending => false,
-            Tracking::Failing => self.config.others().any(is_better),
-            Tracking::Forbidden => true,
-        }
     }
 
     /// Whether a start of `id` must wait for the first result of a check.

@@ -5,9 +5,7 @@ use super::id::{GroupId, LinkId, LinkSet};
 use super::io::Output;
 use super::mutation::{Mutation, on};
 use super::time::{Duration, Instant};
-use super::wire::{
-    Body, ClaimPart, FrameBuf, GrantPart, GroupFlags, GroupPart, Header, Heard, NodeFlags,
-};
+use super::wire::{Body, ClaimPart, FrameBuf, GrantPart, GroupPart, Header, Heard, NodeFlags};
 
 /// The allowance for early heartbeats recovers by one interval over this many heartbeats.
 const FORGOTTEN: u64 = 256;
@@ -94,7 +92,8 @@ impl Cluster {
         self.fill(&mut body, sequence);
         let tail = self.tell(sequence);
         let request = self.power_request.request;
-        let (parts, sections) = ((&body, request, tail.as_ref()), |out: &mut _| self.sections(out));
+        let (parts, sections) =
+            ((&body, request, tail.as_ref()), |out: &mut _| self.sections(&body, out));
         let len = self.config.keys.seal_sections(&header, parts, sections, frame)?;
         self.outbox.sent = sequence;
         self.counters.sent += 1;
@@ -102,11 +101,13 @@ impl Cluster {
     }
 
     /// Writes the sections that end a frame into `out`; their length.
-    fn sections(&self, out: &mut [u8]) -> usize {
+    fn sections(&self, body: &Body, out: &mut [u8]) -> usize {
         let mut len = self.write_disks(out);
+        len += self.write_placement(body, out.get_mut(len..).unwrap_or_default());
         len += self.write_health(out.get_mut(len..).unwrap_or_default());
         len += self.write_replicas(out.get_mut(len..).unwrap_or_default());
-        len + self.write_balance(out.get_mut(len..).unwrap_or_default())
+        len += self.write_balance(out.get_mut(len..).unwrap_or_default());
+        len + self.write_observations(out.get_mut(len..).unwrap_or_default())
     }
 
     /// The links whose turn it is: a slow one carries every n-th heartbeat.
@@ -170,13 +171,10 @@ impl Cluster {
         GroupPart {
             name: name.unwrap_or_default(),
             phase: group.phase,
-            flags: GroupFlags::default()
-                .with_wanted(group.wanted.is_some())
-                .with_pinned(group.pinned)
-                .with_declined(group.declined)
+            flags: self
+                .placement_flags(id)
                 .with_blind(self.is_blind(id) || self.awaits_tracking(id))
-                .with_word(group.word.count())
-                .with_failed(group.failed.until.is_some() && group.able && !self.parting.begun),
+                .with_word(group.word.count()),
             claim,
             term: group.claim.map_or(group.term, |claim| claim.term),
             score: self.score(id),

@@ -81,9 +81,6 @@ impl Cluster {
                 Some(claim) => {
                     group.last_owner = Some(node);
                     group.free_since = None;
-                    if part.phase == Phase::Stopping && part.flags.failed() {
-                        group.fitness.moved = Some(self.now);
-                    }
                     self.grant(id, node, claim, part.phase);
                 }
                 None if part.phase == Phase::Stopped => self.free(id, header),
@@ -163,8 +160,8 @@ impl Cluster {
             let part = part(&peer.body, id);
             let claim = part.claim.filter(|_| peer.speaks(self.now, self.dead(node)))?;
             // First a node that owns the group already, then the best placed one.
-            let rank = self.rank(id, node);
-            Some(((part.phase == Phase::Stopped, rank.is_none(), rank), node, claim, part.phase))
+            let rank = self.ranking(id).rank(node);
+            Some(((part.phase == Phase::Stopped, rank), node, claim, part.phase))
         };
         let best = self.config.others().filter_map(claims).min_by_key(|known| known.0);
         if let Some((_, node, claim, phase)) = best {
@@ -234,11 +231,7 @@ impl Cluster {
         if phase != Phase::Stopped {
             return true;
         }
-        match (self.rank(id, node), self.rank(id, self.config.me)) {
-            (Some(theirs), Some(ours)) => theirs < ours,
-            (Some(_), None) => true,
-            (None, _) => false,
-        }
+        self.ranking(id).above(self.config.me).any(|better| better == node)
     }
 
     /// Whether `node` said goodbye or has been silent for `dead`, and its silence means something.

@@ -101,9 +101,14 @@ impl Cluster {
 
     /// A list of voters is in force once all its nodes were heard showing it.
     pub(super) fn watch_force(&mut self, node: NodeId) {
-        if self.list.in_force || self.peers[node.index()].body.voters != self.config.voters_digest {
-            return;
+        if !self.list.in_force && self.peers[node.index()].body.voters == self.config.voters_digest
+        {
+            self.accepts_list(node);
         }
+    }
+
+    /// A node has this list of voters, or an administrator has confirmed that it is dead.
+    pub(super) fn accepts_list(&mut self, node: NodeId) {
         self.list.showing = self.list.showing.with(node);
         if self.config.others().all(|node| self.list.showing.contains(node)) {
             self.list.in_force = true;

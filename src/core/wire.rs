@@ -229,7 +229,7 @@ flags!(GroupFlags {
     wanted, with_wanted = 0;
     /// The group was moved by hand: no failback on its own.
     pinned, with_pinned = 1;
-    /// The sender gave the group away by hand: takes it only when nobody else can.
+    /// The sender ranks below another node for more than `prefer`: it is the last resort.
     declined, with_declined = 2;
     /// The sender does not know to whom it granted it: it can neither vote for it nor take it yet.
     blind, with_blind = 3;

@@ -1,6 +1,6 @@
-//! Administrative state that must survive a reboot: whether this node is in standby, and which
-//! groups must stay stopped. A standby caused by poor machine health is not saved, because nothing
-//! would end it.
+//! Administrative state that must survive a reboot: whether this node is in standby, which groups
+//! must stay stopped, and where switchovers have sent them. A standby caused by poor machine health
+//! is not saved, because nothing would end it.
 use crate::control::Defects;
 use latido_api::Level;
 use latido_config::{Durability, NodeConfig, StateFile};
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::SyncSender;
 
 /// Maximum size of the encoded state, in bytes.
-const NOTE_MAX: usize = 512;
+const NOTE_MAX: usize = 1024;
 /// The file's header. Files in a later format are not read.
 const FORMAT: &str = "latido wishes 1\n";
 

@@ -7,6 +7,7 @@
 //! needs are started. A separate thread supervises them, and nothing blocks on it.
 use super::uplinks::{UplinkRouting, ways_of};
 use crate::control::{CompanionReports, Defects};
+use latido_api::companion::CHECK_USER;
 use latido_api::{Client, EXPIRING, Order, UNNAMED, UNSERVED, UNTOLD, watched};
 use latido_config::{NodeConfig, Question, format_duration};
 use latido_messages::{Message, msg};
@@ -374,7 +375,7 @@ impl Companion {
         command.arg0("latido").args(name.split(' '));
         // For the checks, monitors and alerts that it starts.
         command.env(super::RUNTIME_DIR, runtime);
-        command.args(self.user.iter().map(|user| format!("--user={user}")));
+        command.env_remove(CHECK_USER).envs(self.user.iter().map(|user| (CHECK_USER, user)));
         let launch = Launch { limits, outlives, ..Launch::default() };
         let (child, pipe) = spawn_connected(command, connection, &launch).map_err(|error| {
             msg!(companion_cannot_start, command = name, user = self.user, error)

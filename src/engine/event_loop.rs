@@ -66,6 +66,8 @@ pub(super) struct EngineParts {
     pub(super) dead: Duration,
     pub(super) resources: Resources,
     pub(super) ports: Ports,
+    /// The floating addresses. None of them identifies a peer.
+    pub(super) floating: Vec<std::net::IpAddr>,
     /// For each link with a vote-only key, its witness.
     pub(super) link_witnesses: [Option<NodeId>; LINKS_MAX],
     pub(super) reports: Mailbox<JobResult>,
@@ -116,8 +118,9 @@ pub(super) struct Engine {
     timer: OwnedFd,
     /// Links whose interface has a carrier (serial lines always).
     carrier: LinkSet,
-    /// Groups that this node cannot run, for lack of an interface or of IPVS.
+    /// Groups that this node cannot run, for lack of an interface, of its own address or of IPVS.
     no_interface: GroupSet,
+    no_own_address: GroupSet,
     no_ipvs: GroupSet,
     link_errno: [i32; LINKS_MAX],
     /// Serial links whose modem lines say that the other end is gone.
@@ -156,6 +159,7 @@ impl Engine {
             timer,
             carrier: LinkSet(u8::MAX),
             no_interface: GroupSet::EMPTY,
+            no_own_address: GroupSet::EMPTY,
             no_ipvs: GroupSet::EMPTY,
             link_errno: [0; LINKS_MAX],
             lines_down: LinkSet::EMPTY,
@@ -327,6 +331,7 @@ impl Engine {
                 signal::TERMINATE | signal::INTERRUPT => {
                     self.parts.tongue.tell(self.now, Notice::AskedToEnd);
                     self.parts.notify.stopping();
+                    self.parts.control.begin_shutdown();
                     let command = Command::Shutdown;
                     self.feed(Input::Command { id: NOBODY, command }, memory);
                 }

@@ -8,6 +8,7 @@ use crate::control::facts::Facts;
 use crate::supervisor;
 use latido_config::{Durability, NodeConfig, TrackedCheck, replace_file};
 use latido_core::id::GroupId;
+use latido_core::observations::Observation;
 use latido_core::tracking::Tracking;
 use latido_node::resource::Orders;
 use latido_platform::mailbox::Sender;
@@ -18,7 +19,7 @@ use std::path::Path;
 /// The file in the runtime directory that preserves conditions for the next engine.
 const FILE: &str = "conditions";
 const STACK: usize = 128 << 10;
-/// The result of `[health]` is a condition that every group needs.
+/// The condition that holds the result of `[health]`. It is a warning for every group.
 pub(super) const HEALTH: &str = "health";
 
 impl Startup<'_> {
@@ -61,12 +62,14 @@ fn start(
     super::roles::watch(config, runtime, orders.clone())?;
     let file = runtime.join(FILE);
     let needs = |group: &latido_config::GroupConfig| {
-        let always = [HEALTH, super::programs::FAILFAST].map(str::to_owned);
-        group.conditions().into_iter().chain(always).collect()
+        let always = [super::programs::FAILFAST.to_owned()];
+        let has_address = group.resources.iter().any(latido_config::Resource::is_address);
+        let network = has_address.then(|| super::own_network::CONDITION.to_owned());
+        group.conditions().into_iter().chain(always).chain(network).collect()
     };
     let needs: Vec<Vec<String>> = config.groups.iter().map(needs).collect();
     let (conditions, tracked) = (facts.conditions.clone(), facts.tracked.clone());
-    let mut told = (vec![(true, Tracking::Passing); needs.len()], false);
+    let mut told = (vec![(true, Tracking::Passing, false); needs.len()], false);
     // Before the first group is claimed.
     pass_on(&conditions, (&needs, &tracked), &orders, &sender, &mut told);
     thread::start("conditions", STACK, move || {
@@ -94,7 +97,7 @@ fn pass_on(
     (needs, tracked): (&[Vec<String>], &[TrackedCheck]),
     orders: &Orders,
     sender: &Sender<SensorEvent>,
-    (suited, maintained): &mut (Vec<(bool, Tracking)>, bool),
+    (suited, maintained): &mut (Vec<(bool, Tracking, bool)>, bool),
 ) -> bool {
     let now = conditions.maintained(clock::now()).is_some();
     if std::mem::replace(maintained, now) != now {
@@ -106,9 +109,12 @@ fn pass_on(
     for ((id, needs), told) in GroupId::all().zip(needs).zip(suited) {
         let suits = conditions.suit(needs);
         let (tracking, since) = super::tracking::of_group(id.index(), tracked, conditions);
-        let before = std::mem::replace(told, (suits, tracking));
+        let warns = conditions.is_bad(HEALTH) == Some(true);
+        let before = std::mem::replace(told, (suits, tracking, warns));
         if before.0 != suits && !sender.put(SensorEvent::Suits(id, suits))
             || before.1 != tracking && !sender.put(SensorEvent::Tracked(id, tracking, since))
+            || before.2 != warns
+                && !sender.put(SensorEvent::Observed(id, Observation::Warning, warns))
         {
             return false;
         }

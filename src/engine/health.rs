@@ -1,6 +1,5 @@
-//! Machine health monitoring. It moves this node's groups away when the machine is too hot, has a
-//! weak supply or a bad disk, before it fails: a thread of its own reports a condition that every
-//! group needs.
+//! Machine health monitoring. A thread reports a warning when the machine is too hot, or has a weak
+//! supply or a bad disk, so that its groups move to a healthy node before it fails.
 use super::external_inputs::HEALTH;
 use crate::control::Conditions;
 use latido_api::{Client, Level, Order};

@@ -7,6 +7,7 @@ use latido_config::{AddressConfig, NodeConfig, ResourceSpec};
 use latido_core::id::{GroupId, JobId, LinkId, NodeId};
 use latido_core::replica::Replica;
 use latido_core::time::Duration;
+use latido_node::resource::Orders;
 use latido_platform::mailbox::Sender;
 use latido_platform::netlink::{NetChange, NetlinkMonitor, NetlinkSocket};
 use latido_platform::thread;
@@ -32,6 +33,10 @@ pub(super) enum SensorEvent {
     Beat(NodeId),
     /// The clients of a group can be served through its addresses' interfaces, or not.
     Able(GroupId, bool),
+    /// Those interfaces have the machine's own address, or floating ones no longer wait for it.
+    OwnAddress(GroupId, bool),
+    /// An observation about a group holds, or has ended.
+    Observed(GroupId, latido_core::observations::Observation, bool),
     /// The kernel can run a group's virtual services, or cannot.
     Ipvs(GroupId, bool),
     /// What the load balancer shares with its peers.
@@ -69,6 +74,7 @@ struct CarrierWatcher {
     /// Each link; `None`: a serial line.
     links: Vec<Option<WatchedLink>>,
     groups: Vec<ServedAddresses>,
+    orders: Orders,
     netlink: NetlinkSocket,
     /// The interfaces could not be listed; that has to be tried again.
     failed: bool,
@@ -80,7 +86,11 @@ struct CarrierWatcher {
 ///
 /// # Errors
 /// Cannot open a netlink socket or start a thread.
-pub(super) fn watch(config: &NodeConfig, sender: Sender<SensorEvent>) -> io::Result<()> {
+pub(super) fn watch(
+    config: &NodeConfig,
+    orders: Orders,
+    sender: Sender<SensorEvent>,
+) -> io::Result<()> {
     let watched = |link: &latido_config::Link| {
         let interface = link.medium.interface()?.to_owned();
         Some(WatchedLink { interface, direct: link.direct, carrier: true })
@@ -88,6 +98,7 @@ pub(super) fn watch(config: &NodeConfig, sender: Sender<SensorEvent>) -> io::Res
     let mut watch = CarrierWatcher {
         links: config.links.iter().map(watched).collect(),
         groups: config.groups.iter().map(|group| (addresses(group), true)).collect(),
+        orders,
         netlink: NetlinkSocket::open()?,
         failed: false,
         sender,
@@ -180,12 +191,14 @@ impl CarrierWatcher {
         }
         for (index, (addresses, told)) in self.groups.iter_mut().enumerate() {
             let Some(id) = GroupId::new(index) else { continue };
-            let netlink = &mut self.netlink;
+            let (netlink, orders) = (&mut self.netlink, &self.orders);
             let mut reached =
                 |(address, found): &mut (AddressConfig, Option<u32>)| match &address.interface {
                     Some(name) => carrier(name),
                     None => {
-                        *found = interface_towards(netlink, address, *found);
+                        // A suspended address stays with its interface, whatever the routes say.
+                        let held = orders.interface_of(id, address.address);
+                        *found = held.or_else(|| interface_towards(netlink, address, *found));
                         known.iter().any(|link| Some(link.index) == *found && link.carrier)
                     }
                 };

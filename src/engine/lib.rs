@@ -19,6 +19,7 @@ mod external_inputs;
 mod file_sync;
 mod gate;
 mod health;
+mod inspection;
 mod interfaces;
 mod keys;
 mod last_good;
@@ -26,11 +27,15 @@ mod leases;
 mod leftovers;
 mod mon;
 mod notes;
+mod observations;
+mod outside;
+mod own_network;
 mod panel;
 mod programs;
 mod recorder_dumps;
 mod reload;
 mod reload_conflicts;
+mod reload_trial;
 mod removed_groups;
 mod resource_changes;
 mod roles;
@@ -46,6 +51,8 @@ mod watchdog;
 mod web;
 mod wires;
 pub mod witness;
+
+pub use inspection::REPLACEMENT_FILE;
 
 pub use adoption::{AWAITING_PEER, Adoption};
 pub use child_roles::run_child_role;
@@ -307,6 +314,7 @@ fn serve(
     if code == 0 {
         startup.ways.end();
         balance::remove(runtime.path());
+        own_network::restore_arp_settings(runtime.path());
     }
     teller.finish();
     Ok(code)

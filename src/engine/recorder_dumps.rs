@@ -5,6 +5,7 @@
 //! aftermath, and rewritten when more events follow.
 use latido_api::{Level, Names};
 use latido_config::{Durability, NodeConfig, replace_file};
+use latido_core::health::HealthChange;
 use latido_core::io::{Event, Reason as ClaimReason, StopReason, Subject};
 use latido_core::time::{Duration, Instant};
 use latido_node::logging::{self, Logger};
@@ -74,6 +75,9 @@ fn weight(event: Event) -> Option<DumpTrigger> {
         Event::Claim(_, _, ClaimReason::OwnerDead(_))
         | Event::Stopping(_, StopReason::LeaseOver)
         | Event::Rival(..) => Some(DumpTrigger::Asked),
+        Event::Health(_, HealthChange::Moving(_, _, Some(cause))) if cause.is_fault() => {
+            Some(DumpTrigger::Asked)
+        }
         Event::HeldBack(..)
         | Event::NobodyAble(_)
         | Event::StartFailed(_)

@@ -3,9 +3,9 @@
 //! Changes take effect through a restart of the engine, which adopts running resources and starts
 //! new ones. First this engine stops removed resources, using their old definitions
 //! ([`super::change`]). A change of keys alone needs no restart and misses no heartbeat.
-use super::EngineOptions;
 use super::keys::{KeyChange, KeyHandle};
 use super::resource_changes::ConfigChange;
+use super::{EngineOptions, reload_trial};
 use crate::control::Reloaded;
 use crate::control::facts::Facts;
 use latido_api::ControlReply;
@@ -89,19 +89,9 @@ impl Reload {
         let me = new.local_node(self.options.node.as_deref()).map_err(|error| {
             ControlReply::no(format!("nothing was changed: {error}"), "keep this node in the list")
         })?;
-        if me != self.me || !new.voters().eq(self.config.voters()) {
-            let one_by_one = "the list may change by one voter at a time: add one first, then \
-                              remove another; for each, stop Latido on all nodes, change the list \
-                              everywhere, and start it again";
-            let at_once = "fix this file if it is wrong; otherwise stop Latido on all nodes, \
-                 change the list everywhere, and start it again";
-            // Under the majority rule, two different lists could each have a majority.
-            let counted = [&self.config, &new].iter().all(|it| it.rule == Rule::Majority);
-            let apart = self.config.voters_apart(&new);
-            return Err(ControlReply::no(
-                "nothing was changed: the list of voters differs",
-                if counted && apart > 1 { one_by_one } else { at_once },
-            ));
+        let keeps_voters = new.voters().eq(self.config.voters());
+        if me != self.me || !keeps_voters && !super::voters::gains_witness(&self.config, &new) {
+            return Err(self.refuse_other_voters(&new));
         }
         // A node that has not heard any other has no connection that the new file could cut.
         let wary = self.peers().any(|(node, _)| self.clerk.key_of(node).is_some());
@@ -109,11 +99,19 @@ impl Reload {
             self.peers_are_reached(&new)?;
             self.keys_reach_the_peer(&new)?;
         }
-        let change =
-            match (NodeConfig { keys: self.config.keys.clone(), ..new.clone() }) == self.config {
-                true => None,
-                false => Some(self.change(new.clone())?),
-            };
+        let is_tried = !self.facts.obstacles.take_reload_forced()
+            && reload_trial::is_needed(&self.config, &new);
+        let place = self.place.clone();
+        let trial = move || is_tried.then(|| reload_trial::run(place.path())).flatten();
+        let is_same = (NodeConfig { keys: self.config.keys.clone(), ..new.clone() }) == self.config;
+        let change = match (!is_same).then(|| self.change(new.clone())).transpose() {
+            // The trial may find the cause, such as another daemon that has a new address.
+            Err(refusal) if is_tried => {
+                return Ok(Reloaded::Rest(Box::new(move || trial().unwrap_or(refusal))));
+            }
+            change => change?,
+        };
+        let apply = move |change: ConfigChange| trial().unwrap_or_else(|| change.carry_out());
         if wary
             && !sure
             && let Err(_) = self.keys().peers_have(&new.keys)
@@ -122,16 +120,31 @@ impl Reload {
             let (keys, next) = (self.keys(), self.next.clone());
             return Ok(Reloaded::Rest(Box::new(move || match keys.ask(&new.keys) {
                 Err(refusal) => refusal,
-                Ok(()) => change.map_or_else(|| keys.put(new, &next), |change| change.carry_out()),
+                Ok(()) => change.map_or_else(|| keys.put(new, &next), apply),
             })));
         }
         match change {
-            Some(change) => Ok(Reloaded::Rest(Box::new(move || change.carry_out()))),
+            Some(change) => Ok(Reloaded::Rest(Box::new(move || apply(change)))),
             None => {
                 let answer = self.keys().put(new, &self.next);
                 Ok(Reloaded::Done(Box::new(self.facts.clone()), answer))
             }
         }
+    }
+
+    fn refuse_other_voters(&self, new: &NodeConfig) -> ControlReply {
+        let one_by_one = "the list may change by one voter at a time: add one first, then \
+                              remove another; for each, stop Latido on all nodes, change the list \
+                              everywhere, and start it again";
+        let at_once = "fix this file if it is wrong; otherwise stop Latido on all nodes, \
+                 change the list everywhere, and start it again";
+        // Under the majority rule, two different lists could each have a majority.
+        let counted = [&self.config, new].iter().all(|it| it.rule == Rule::Majority);
+        let apart = self.config.voters_apart(new);
+        ControlReply::no(
+            "nothing was changed: the list of voters differs",
+            if counted && apart > 1 { one_by_one } else { at_once },
+        )
     }
 
     /// Prepares a change that affects more than the keys.

@@ -1,92 +1,79 @@
-//! The thread that checks, for each group that does not run here, whether it could start here.
+//! The readiness of this node for each group that does not run here.
+use crate::observations::{Observations, Observer};
 use latido_api::Level;
 use latido_config::{GroupConfig, NodeConfig};
+use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
 use latido_node::logging::log_event;
-use latido_node::resource::{Inspection, Obstacle, ResourceStatus, ResourceTable, obstacles};
-use latido_platform::thread::{self, lock};
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use latido_node::resource::{Inspection, Obstacle, obstacles, prepare_units};
 use std::time::{Duration, Instant};
 
-const STACK: usize = 128 << 10;
-/// Between two looks at files.
-const FILES: Duration = Duration::from_secs(3);
-/// Between two runs of programs, and while they find something: its fix shows soon.
+/// Between two runs of programs. While they find something they run each time: its fix shows soon.
 const PROGRAMS: Duration = Duration::from_secs(60);
-const PROGRAMS_AGAIN: Duration = Duration::from_secs(10);
+/// Between two requests for a unit that does not start.
+const REQUESTS: Duration = Duration::from_secs(10);
 
-/// What would make a takeover fail on this node, by the group's index.
-#[derive(Clone, Debug, Default)]
-pub struct StandbyObstacles(Arc<Mutex<BTreeMap<usize, Vec<Message>>>>);
+/// The groups that this node may run, and that have more than addresses.
+pub(super) struct StandbyInspection(Vec<StandbyGroup>);
 
-impl StandbyObstacles {
-    /// Those of one group, each with the name of its resource.
-    pub(crate) fn of(&self, group: usize) -> Vec<Message> {
-        lock(&self.0).get(&group).cloned().unwrap_or_default()
-    }
-}
-
-/// A group that this node may run.
 struct StandbyGroup {
     index: usize,
-    /// What programs have found, and when they are run again.
+    /// What programs have found.
     asked: Vec<Obstacle>,
+    /// What its units would wait for.
+    awaited: Vec<Obstacle>,
+    /// When programs are run again.
     next: Instant,
 }
 
-/// Starts the thread, if this node may run a group that has more than addresses.
-///
-/// # Errors
-/// The thread cannot be started.
-pub(super) fn start(
-    (config, me): (&NodeConfig, usize),
-    running: ResourceTable,
-    found: StandbyObstacles,
-) -> std::io::Result<()> {
-    let all = config.groups.clone();
-    let concerns_us = |(_, group): &(usize, &GroupConfig)| {
-        let is_plain = |one: &latido_config::Resource| one.is_address() && one.checks.is_empty();
-        group.prefer.contains(&me) && !group.resources.iter().all(is_plain)
-    };
-    let ours = all.iter().enumerate().filter(concerns_us);
-    let new = |(index, _)| StandbyGroup { index, asked: Vec::new(), next: Instant::now() };
-    let mut ours: Vec<StandbyGroup> = ours.map(new).collect();
-    if ours.is_empty() {
-        return Ok(());
+impl StandbyInspection {
+    pub(super) fn new(config: &NodeConfig, me: usize) -> StandbyInspection {
+        let concerns_us = |(_, group): &(usize, &GroupConfig)| {
+            let is_plain =
+                |one: &latido_config::Resource| one.is_address() && one.checks.is_empty();
+            group.prefer.contains(&me) && !group.resources.iter().all(is_plain)
+        };
+        let (asked, awaited, next) = (Vec::new, Vec::new, Instant::now());
+        let new = |(index, _)| StandbyGroup { index, asked: asked(), awaited: awaited(), next };
+        StandbyInspection(config.groups.iter().enumerate().filter(concerns_us).map(new).collect())
     }
-    thread::start("standby", STACK, move || {
-        loop {
-            for one in &mut ours {
-                let known = running.of(one.index);
-                let runs = !known.is_empty() && known.iter().all(ResourceStatus::is_up);
-                let now = one.look(&all, runs);
-                let before = lock(&found.0).insert(one.index, now.clone()).unwrap_or_default();
-                log_changes(&all[one.index].name, &before, &now);
-            }
-            std::thread::sleep(FILES);
+
+    /// `running`: whether each group runs here. `may_act`: units may be started.
+    pub(super) fn turn(
+        &mut self,
+        all: &[GroupConfig],
+        (running, may_act): (&[bool], bool),
+        observations: &Observations,
+    ) {
+        for one in &mut self.0 {
+            let now = one.look(all, running[one.index], may_act);
+            let what = (Observation::NotReady, Observer::Resources);
+            let before = observations.set(one.index, what, now.clone());
+            log_changes(&all[one.index].name, &before, &now);
         }
-    })
-    .map(drop)
+    }
 }
 
 impl StandbyGroup {
-    fn look(&mut self, all: &[GroupConfig], runs_here: bool) -> Vec<Message> {
+    fn look(&mut self, all: &[GroupConfig], runs_here: bool, may_act: bool) -> Vec<Message> {
         let group = &all[self.index];
         if runs_here {
-            (self.asked, self.next) = (Vec::new(), Instant::now());
+            (self.asked, self.awaited, self.next) = (Vec::new(), Vec::new(), Instant::now());
             return Vec::new();
         }
-        if Instant::now() >= self.next {
+        let is_due = Instant::now() >= self.next;
+        if is_due || !self.awaited.is_empty() || !self.asked.is_empty() {
+            self.awaited = prepare_units(group, all, is_due && may_act);
             self.asked = obstacles(group, all, Inspection::Programs);
-            let pause = if self.asked.is_empty() { PROGRAMS } else { PROGRAMS_AGAIN };
-            self.next = Instant::now() + pause;
+        }
+        if is_due {
+            self.next = Instant::now() + if self.awaited.is_empty() { PROGRAMS } else { REQUESTS };
         }
         let seen = obstacles(group, all, Inspection::Files);
         let labelled = |one: &Obstacle| {
             msg!(labelled, label = group.resources[one.resource].name, text = one.why)
         };
-        seen.iter().chain(&self.asked).map(labelled).collect()
+        seen.iter().chain(&self.asked).chain(&self.awaited).map(labelled).collect()
     }
 }
 

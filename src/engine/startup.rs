@@ -5,6 +5,7 @@ use super::event_loop::{Engine, EngineParts};
 use super::gate::LeaseGate;
 use super::interfaces::{self, SensorEvent};
 use super::notes::{OwnedResources, note};
+use super::outside::OutsideChecks;
 use super::programs::{self, who};
 use super::recorder_dumps::DumpSender;
 use super::uplinks::{self, UplinkRouting};
@@ -40,7 +41,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 /// Mailbox capacity: before the loop starts there may be several messages per group.
-const LETTERS: usize = 128 + GROUPS_MAX;
+const LETTERS: usize = 128 + 4 * GROUPS_MAX;
 
 /// The handle for changing running resources, and the leftovers among them.
 type RunningParts = (latido_node::resource::GroupChanger, Arc<latido_node::resource::Leftovers>);
@@ -96,8 +97,6 @@ impl Startup<'_> {
         let ports = opener(config).and_then(Ports::new).map_err(say("cannot open links"))?;
         let (fences, fenced) = fences(config, me).map_err(say("cannot prepare fencing"))?;
         let own = own(config, me).map_err(say("cannot prepare self_fence"))?;
-        let wires = self.wires(inputs.clone())?;
-        interfaces::watch(config, inputs.clone()).map_err(say("cannot monitor interfaces"))?;
         let (guards, findings) = self.guards(&resources)?;
         let inquest = inquest(config, &guards, teller).map_err(say("cannot start a thread"))?;
         let stats = StatsRecorder::open(runtime, config, me, started).map_err(|e| e.to_string())?;
@@ -108,14 +107,15 @@ impl Startup<'_> {
         (facts.fences, facts.references) = (fences.board().clone(), guards.board());
         (facts.inquests, facts.gaps) = (inquest.board(), stats.board());
         let disks = self.companions(&facts, inputs.clone())?;
-        facts.balancer = self.balancer(&resources, inputs)?;
+        self.observers(&facts, &resources, inputs.clone())?;
+        facts.balancer = self.balancer(&resources, inputs.clone())?;
         let Facts { files, copy, balancer, link_witnesses, .. } = facts.clone();
         let (ring, clerk) = keys::connect().map_err(say("cannot create a queue"))?;
         let control = control((options, config, me), runtime, teller, facts, clerk, running);
         let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;
         let vouch = runtime.vouch().map_err(|error| error.to_string())?;
         let (cluster, leases) = self.born(settings, remembered.as_deref(), &vouch, leases)?;
-        let (cluster, wishes, flight) = self.noted(cluster)?;
+        let (cluster, wishes, flight) = self.take_charge(cluster, &resources, inputs.clone())?;
         let parts = EngineParts {
             cluster,
             groups: config.groups.len(),
@@ -124,6 +124,7 @@ impl Startup<'_> {
             dead: latido_config::span(config.timing.dead),
             resources,
             ports,
+            floating: config.addresses().map(|it| it.address).collect(),
             link_witnesses,
             reports,
             senses,
@@ -151,7 +152,7 @@ impl Startup<'_> {
             ring,
             watchdog,
             flight,
-            wires,
+            wires: self.wires(inputs)?,
             copier,
             disks,
             balancer,
@@ -266,7 +267,11 @@ impl Startup<'_> {
         leases: leases::LeaseNote,
     ) -> Result<(Cluster, leases::LeaseWriter), String> {
         let waited = settings.blackout;
-        let identity = identity(memory, held_until(vouch))?;
+        let mut held_until = held_until(vouch);
+        let carried =
+            memory.and_then(|it| super::voters::carry_over(self.config, it, &mut held_until));
+        let memory = carried.as_deref().or(memory);
+        let identity = identity(memory, held_until)?;
         let mut cluster = Cluster::new(settings, &identity, clock::now());
         if supervisor::is_started_again() {
             cluster.goes_on(memory.unwrap_or_default());
@@ -286,16 +291,22 @@ impl Startup<'_> {
         note.clerk(noted, teller.clone(), self.defects.clone())
     }
 
-    /// The core with its flight recorder, and the writers of administrative state and dumps.
-    fn noted(
+    /// Takes over the administrative state and an old daemon's groups. Returns the core with its
+    /// flight recorder, and the writers of administrative state and dumps.
+    fn take_charge(
         &self,
         mut cluster: Cluster,
+        resources: &Resources,
+        senses: Sender<SensorEvent>,
     ) -> Result<(RecordedCluster, AdminStopWriter, DumpSender), String> {
         let say = |error: io::Error| format!("cannot start a thread: {error}");
         let wishes = self.wishes(&mut cluster).map_err(say)?;
         if let Some(adoption) = self.adoption {
             adoption.accept(self.config, self.runtime.path(), &mut cluster)?;
         }
+        // Not earlier: until they are adopted, the addresses look like the machine's own.
+        interfaces::watch(self.config, resources.orders(), senses)
+            .map_err(|error| format!("cannot monitor interfaces: {error}"))?;
         let cluster = RecordedCluster::new(cluster);
         let place = (self.me, self.options.state_dir.as_path());
         let flight =
@@ -326,6 +337,23 @@ impl Startup<'_> {
         Ok((guards, findings))
     }
 
+    /// Starts the threads that observe this node's network and readiness.
+    fn observers(
+        &self,
+        facts: &Facts,
+        resources: &Resources,
+        senses: Sender<SensorEvent>,
+    ) -> Result<(), String> {
+        let Startup { config, me, .. } = *self;
+        let places = (self.runtime.path(), self.options.state_dir.as_path());
+        facts.obstacles.connect(senses.clone(), OutsideChecks::new(config, me, places.1));
+        let first = !supervisor::is_started_again() && self.adoption.is_none();
+        let waits = resources.expected_addresses();
+        super::own_network::watch((config, me, first), places, (facts, waits), senses)
+            .and_then(|()| super::inspection::start((config, me), places, facts))
+            .map_err(say("cannot inspect this node"))
+    }
+
     /// Starts the threads that forward external inputs, and those that use the control socket.
     fn companions(
         &self,
@@ -339,10 +367,6 @@ impl Startup<'_> {
         health::start(config.health.as_ref(), runtime, found, teller)
             .and_then(|()| panel::start(&config.panel, runtime, self.defects.clone(), teller))
             .and_then(|()| systemd_status::start(runtime))
-            .and_then(|()| {
-                let (running, found) = (facts.resource_board.clone(), facts.obstacles.clone());
-                super::standby::start((config, self.me), running, found)
-            })
             .and_then(|()| {
                 let desk = super::web::place(&self.options.state_dir, config, self.me);
                 let node = &config.nodes[self.me];

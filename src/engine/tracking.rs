@@ -77,6 +77,10 @@ pub(super) fn tasks(facts: &Facts) -> Vec<TrackingTask> {
 
 /// Takes a result from the companion.
 pub(super) fn take_result(request: &ControlRequest, facts: &Facts) -> ControlReply {
+    if let Some(reply) = facts.obstacles.outside().and_then(|it| it.take(request, &facts.obstacles))
+    {
+        return reply;
+    }
     let Some(check) = facts.tracked_as(request.name.as_deref().unwrap_or_default()) else {
         return ControlReply::no("no such check", "request the list again");
     };

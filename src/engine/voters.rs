@@ -2,10 +2,15 @@
 //! have a majority, so a list is used only after every node has announced it, and may change by one
 //! voter at a time.
 use crate::control::Defects;
+use crate::supervisor;
 use latido_api::Level;
+use latido_config::lease::Silencer;
 use latido_config::{Durability, NodeConfig, Rule, StateFile};
+use latido_core::time::Instant;
+use latido_core::{MEMORY_MAX, change_voters};
 use latido_messages::{Message, msg};
 use latido_node::logging::Logger;
+use latido_platform::clock;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -83,6 +88,36 @@ impl VoterListFile {
     fn note(&self) -> io::Result<()> {
         self.file.write(&self.voters.iter().cloned().collect())
     }
+}
+
+/// Whether a reload gives a cluster under `assume-dead` its first witness. No other change of the
+/// voters can be reloaded: this one replaces no majority by another.
+pub(super) fn gains_witness(old: &NodeConfig, new: &NodeConfig) -> bool {
+    let (was_alone, has_one) = (old.witnesses.is_empty(), new.witnesses.len() == 1);
+    (old.rule, new.rule) == (Rule::AssumeDead, Rule::Majority)
+        && old.nodes == new.nodes
+        && was_alone
+        && has_one
+}
+
+/// After such a reload: the previous engine's state under the new list. Its groups keep running
+/// for one lease, within which the voters grant them.
+pub(super) fn carry_over(
+    config: &NodeConfig,
+    memory: &[u8],
+    held_until: &mut [Instant],
+) -> Option<Vec<u8>> {
+    let config =
+        Some(config).filter(|it| it.witnesses.len() == 1 && supervisor::is_started_again())?;
+    let before = NodeConfig { witnesses: Vec::new(), ..config.clone() };
+    let mut changed = vec![0; MEMORY_MAX];
+    let digests = [before.voters_digest(), config.voters_digest()];
+    let len = change_voters(memory, digests, &mut changed)?;
+    changed.truncate(len);
+    let leases = config.groups.iter().map(|group| config.takeover(group, Silencer::Lifetime).total);
+    let (now, longest) = (clock::now(), latido_config::span(leases.max().unwrap_or_default()));
+    held_until.iter_mut().filter(|held| now < **held).for_each(|held| *held = now + longest);
+    Some(changed)
 }
 
 fn file(path: PathBuf) -> StateFile<Vec<String>> {

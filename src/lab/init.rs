@@ -212,7 +212,14 @@ fn set_up(machine: &NodeSetup) -> LabResult<Vec<String>> {
 
 /// A node must not control the host's services or arm its watchdog.
 fn hide_host(warnings: &mut Vec<String>) {
-    for dir in ["/run/systemd", "/run/dbus", "/run/latido", "/etc/latido", "/etc/ha.d"] {
+    for dir in [
+        "/run/systemd",
+        "/run/dbus",
+        "/run/NetworkManager",
+        "/run/latido",
+        "/etc/latido",
+        "/etc/ha.d",
+    ] {
         if Path::new(dir).is_dir() {
             let flags = MountFlags::NOSUID | MountFlags::NODEV;
             if let Err(why) = rustix::mount::mount("tmpfs", dir, "tmpfs", flags, None) {

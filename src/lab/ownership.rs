@@ -2,10 +2,12 @@
 use super::error::{ErrorContext, LabResult};
 use super::namespace::Namespace;
 use latido_platform::netlink::{NetChange, NetlinkMonitor};
+use latido_platform::thread::lock;
 use rustix::event::{EventfdFlags, PollFd, PollFlags};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::os::fd::OwnedFd;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
@@ -30,6 +32,8 @@ pub struct Holding {
 #[derive(Clone, Debug, Default)]
 pub struct Ownership {
     holdings: Arc<Mutex<Vec<Holding>>>,
+    /// The sockets of the nodes that have power, by node name.
+    monitors: Arc<Mutex<BTreeMap<String, NetlinkMonitor>>>,
 }
 
 /// Ownership statistics of an address over a period.
@@ -65,10 +69,12 @@ impl Ownership {
         let stop = rustix::event::eventfd(0, EventfdFlags::CLOEXEC).doing("watching addresses")?;
         let stop = Arc::new(stop);
         let monitor = namespace.run(NetlinkMonitor::open).doing("watching addresses")?;
-        let (history, name, wake) = (self.clone(), node.to_owned(), Arc::clone(&stop));
+        let socket = monitor.fd().try_clone_to_owned().doing("watching addresses")?;
+        lock(&self.monitors).insert(node.to_owned(), monitor);
+        let (history, wake) = (self.clone(), Arc::clone(&stop));
         let thread = std::thread::Builder::new()
             .name(format!("watch {node}"))
-            .spawn(move || history.listen(&name, monitor, &wake))
+            .spawn(move || history.listen(&socket, &wake))
             .doing("watching addresses")?;
         Ok(AddressWatcher {
             history: self.clone(),
@@ -78,31 +84,46 @@ impl Ownership {
         })
     }
 
-    fn listen(&self, node: &str, mut monitor: NetlinkMonitor, stop: &OwnedFd) {
+    fn listen(&self, socket: &OwnedFd, stop: &OwnedFd) {
         super::machine_of_its_own();
         loop {
-            let mut fds = [
-                PollFd::from_borrowed_fd(monitor.fd(), PollFlags::IN),
-                PollFd::new(stop, PollFlags::IN),
-            ];
+            let mut fds = [PollFd::new(socket, PollFlags::IN), PollFd::new(stop, PollFlags::IN)];
             match rustix::event::poll(&mut fds, None) {
                 Ok(_) | Err(rustix::io::Errno::INTR) => {}
                 Err(_) => return,
             }
-            let now = Instant::now();
             if fds[1].revents().contains(PollFlags::IN) {
                 return;
             }
-            while let Some(change) = monitor.next() {
-                if let NetChange::Address { index, address, prefix, added, .. } = change {
-                    self.note(node, address, (index, prefix), added, now);
-                }
+            self.read_changes();
+        }
+    }
+
+    /// Reads the sockets of all nodes until none has more, and gives their changes one time.
+    ///
+    /// The kernel's messages have no timestamps. If each thread read only its own node, a late one
+    /// would date a removal after the addition that followed it elsewhere: a false second owner.
+    /// An overlap that has ended before any of the threads wakes up is not seen.
+    fn read_changes(&self) {
+        let mut monitors = lock(&self.monitors);
+        let next = || monitors.iter_mut().find_map(|(node, it)| Some((it.next()?, node.clone())));
+        let changes: Vec<(NetChange, String)> = std::iter::from_fn(next).collect();
+        let (now, mut holdings) = (Instant::now(), self.lock());
+        for (change, node) in changes {
+            if let NetChange::Address { index, address, prefix, added, .. } = change {
+                Self::note(&mut holdings, &node, address, (index, prefix), added, now);
             }
         }
     }
 
-    fn note(&self, node: &str, address: IpAddr, place: (u32, u8), added: bool, now: Instant) {
-        let mut holdings = self.lock();
+    fn note(
+        holdings: &mut Vec<Holding>,
+        node: &str,
+        address: IpAddr,
+        place: (u32, u8),
+        added: bool,
+        now: Instant,
+    ) {
         let open = holdings.iter_mut().find(|holding| {
             holding.until.is_none()
                 && holding.node == node
@@ -121,7 +142,7 @@ impl Ownership {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Holding>> {
-        self.holdings.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.holdings)
     }
 }
 
@@ -177,6 +198,7 @@ impl AddressWatcher {
         let _ = rustix::io::write(&*self.stop, &1_u64.to_ne_bytes());
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
+            lock(&self.history.monitors).remove(&self.node);
         }
     }
 }
@@ -219,5 +241,36 @@ mod tests {
         // The same address twice on one node is one owner.
         let twice = [hold("pi", at(0), None), hold("pi", at(10), None)];
         assert_eq!(held(&twice, at(0), at(20)).both, Duration::ZERO);
+    }
+}
+
+#[cfg(test)]
+mod as_root {
+    use super::*;
+    use latido_platform::netlink::{IfAddress, NetlinkSocket};
+    use latido_testing::wait_for;
+
+    #[test]
+    fn a_quick_move_is_no_overlap_and_a_real_overlap_is_seen() {
+        let (history, begun) = (Ownership::default(), Instant::now());
+        let names = ["pi", "laptop"];
+        let nodes = names.map(|name| Namespace::new(name).expect("a namespace"));
+        let _watchers = [0, 1].map(|it| history.watch(names[it], &nodes[it]).expect("a thread"));
+        let mut sockets = nodes.each_ref().map(|it| it.run(NetlinkSocket::open).expect("a socket"));
+        let place = IfAddress::new(1, [10, 0, 0, 1].into(), 32);
+        let until_held_by = |nodes: &[&str]| {
+            let is_so = || (history.holders(place.address) == nodes).then_some(());
+            wait_for(Duration::from_secs(20), "the holders", is_so);
+            history.held(place.address, begun, Instant::now()).both
+        };
+        // Like a daemon, this thread goes before the watchers.
+        let _ = latido_platform::sched::realtime(crate::PRIORITY + 1);
+        for to in [0, 1].repeat(200) {
+            sockets[1 - to].delete_address(&place).expect("removed");
+            sockets[to].add_address(&place).expect("added");
+            assert_eq!(until_held_by(&[names[to]]), Duration::ZERO);
+        }
+        sockets[0].add_address(&place).expect("added");
+        assert!(until_held_by(&["laptop", "pi"]) > Duration::ZERO);
     }
 }

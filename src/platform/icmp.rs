@@ -48,6 +48,15 @@ impl IcmpSocket {
         self.send_to(SocketAddr::new(to, 0), message)
     }
 
+    /// As [`IcmpSocket::send`], but through this interface. The socket stays bound to it.
+    ///
+    /// # Errors
+    /// As [`IcmpSocket::send`], or `NODEV`.
+    pub fn send_through(&self, interface: &str, to: IpAddr, message: &[u8]) -> io::Result<()> {
+        self.socket.bind_device(Some(interface.as_bytes()))?;
+        self.send(to, message)
+    }
+
     /// As [`IcmpSocket::send`], to an address that may need an interface to be one (`fe80::…`).
     ///
     /// # Errors

@@ -1,4 +1,5 @@
 //! Address probes ("does anybody have this address?") as Ethernet frames, and their answers.
+use crate::netlink::{Flags, IfAddress};
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{
     ArpOperation, ArpPacket, ArpRepr, EthernetAddress, EthernetFrame, EthernetProtocol,
@@ -23,6 +24,9 @@ const ETHERNET_HEADER: usize = 14;
 const FRAME_MAX: usize = 96;
 /// Only a neighbour sends with this hop limit (RFC 4861).
 const HOP_LIMIT: u8 = 255;
+
+/// The sender of a machine that has no address (RFC 7600, section 4.8).
+const DUMMY_SENDER: Ipv4Addr = Ipv4Addr::new(192, 0, 0, 8);
 
 /// How long the kernel may take to learn an Ethernet address.
 const LEARNS: Duration = Duration::from_millis(100);
@@ -61,21 +65,60 @@ fn entry(line: &str, wanted: Ipv4Addr) -> Option<[u8; 6]> {
 
 /// A frame that asks for an address without claiming anything: an ARP probe (RFC 5227, sender
 /// 0.0.0.0), or a neighbour solicitation from `::` (RFC 4862). `mac`: of the interface.
+///
+/// Only for our own and floating addresses; see [`request`].
 pub fn probe(mac: [u8; 6], address: IpAddr) -> Vec<u8> {
     let mac = EthernetAddress(mac);
     let mut buffer = [0; FRAME_MAX];
     match address {
-        IpAddr::V4(address) => arp(&mut buffer, mac, address),
-        IpAddr::V6(address) => solicitation(&mut buffer, mac, address),
+        IpAddr::V4(address) => arp(&mut buffer, mac, Ipv4Addr::UNSPECIFIED, address),
+        IpAddr::V6(address) => solicitation(&mut buffer, mac, Ipv6Addr::UNSPECIFIED, address),
     }
     .to_vec()
 }
 
-fn arp(buffer: &mut [u8; FRAME_MAX], mac: EthernetAddress, address: Ipv4Addr) -> &[u8] {
+/// An ordinary ARP request or neighbour solicitation for another machine's address, on the
+/// interface `index`. That machine could take a [`probe`] for a conflict: dhcpcd then gives up its
+/// lease, and the kernel an IPv6 address that it is about to use.
+///
+/// The frame claims the most similar of `own`, which must be current and have no floating address.
+/// `None`: there is no IPv6 address to ask from.
+pub fn request(
+    mac: [u8; 6],
+    (own, index): (&[IfAddress], u32),
+    address: IpAddr,
+) -> Option<Vec<u8>> {
+    let usable = own.iter().filter(|it| it.index == index && !it.flags.contains(Flags::TENTATIVE));
+    match address {
+        IpAddr::V4(theirs) => {
+            let ours = usable.filter_map(|it| match it.address {
+                IpAddr::V4(ours) => Some(ours),
+                IpAddr::V6(_) => None,
+            });
+            let sender = ours.min_by_key(|ours| ours.to_bits() ^ theirs.to_bits());
+            Some(arp_request(mac, sender.unwrap_or(DUMMY_SENDER), theirs))
+        }
+        IpAddr::V6(theirs) => {
+            let ours = usable.filter_map(|it| match it.address {
+                IpAddr::V6(ours) => Some(ours),
+                IpAddr::V4(_) => None,
+            });
+            let sender = ours.min_by_key(|ours| ours.to_bits() ^ theirs.to_bits())?;
+            Some(solicitation(&mut [0; FRAME_MAX], EthernetAddress(mac), sender, theirs).to_vec())
+        }
+    }
+}
+
+/// An ARP request from `sender`, as a broadcast frame.
+pub fn arp_request(mac: [u8; 6], sender: Ipv4Addr, address: Ipv4Addr) -> Vec<u8> {
+    arp(&mut [0; FRAME_MAX], EthernetAddress(mac), sender, address).to_vec()
+}
+
+fn arp(buffer: &mut [u8], mac: EthernetAddress, sender: Ipv4Addr, address: Ipv4Addr) -> &[u8] {
     let repr = ArpRepr::EthernetIpv4 {
         operation: ArpOperation::Request,
         source_hardware_addr: mac,
-        source_protocol_addr: Ipv4Addr::UNSPECIFIED,
+        source_protocol_addr: sender,
         target_hardware_addr: EthernetAddress([0; 6]),
         target_protocol_addr: address,
     };
@@ -91,14 +134,20 @@ fn arp(buffer: &mut [u8; FRAME_MAX], mac: EthernetAddress, address: Ipv4Addr) ->
     &buffer[..length]
 }
 
-fn solicitation(buffer: &mut [u8; FRAME_MAX], mac: EthernetAddress, address: Ipv6Addr) -> &[u8] {
+fn solicitation(
+    buffer: &mut [u8],
+    mac: EthernetAddress,
+    sender: Ipv6Addr,
+    address: Ipv6Addr,
+) -> &[u8] {
     let [.., b, c, d] = address.octets();
     // The solicited-node multicast address (RFC 4291, section 2.7.1).
     let group = Ipv6Address::from([0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0xff, b, c, d]);
     let group_mac = EthernetAddress([0x33, 0x33, 0xff, b, c, d]);
     // From `::` it names no hardware address, and the answer goes to all nodes.
-    let message = NdiscRepr::NeighborSolicit { target_addr: address, lladdr: None };
-    discovery(buffer, (mac, Ipv6Address::UNSPECIFIED), (group_mac, group), message)
+    let lladdr = (!sender.is_unspecified()).then(|| mac.into());
+    let message = NdiscRepr::NeighborSolicit { target_addr: address, lladdr };
+    discovery(buffer, (mac, sender), (group_mac, group), message)
 }
 
 /// A message of the neighbour discovery (RFC 4861) as an Ethernet frame, from one pair of addresses

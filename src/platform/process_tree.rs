@@ -309,7 +309,7 @@ mod tests {
     /// Runs a shell that starts detached daemons with an empty environment, then exits.
     fn scatter(family: &Family) {
         let mut command = Command::new("/bin/sh");
-        let daemons = "env -i setsid sh -c 'trap \"\" TERM; sleep 60 & sleep 61' & sleep 0.05";
+        let daemons = "env -i setsid sh -c 'trap \"\" TERM; sleep 60 & sleep 61' &";
         command.args(["-c", daemons]);
         let launch = Launch { family: Some(family), ..Launch::default() };
         let (mut child, _pipe) = spawn_as(command, &launch).expect("a shell");
@@ -319,7 +319,7 @@ mod tests {
     fn found_and_killed(family: &Family) {
         assert!(family.is_empty());
         scatter(family);
-        assert!(family.processes().len() >= 2, "{:?}", family.processes());
+        wait_until("the daemon has forked", || family.processes().len() >= 2);
         let heads = family.heads();
         assert_eq!(heads.len(), 1, "the one whose parent has ended: {heads:?}");
         assert!(!heads[0].has_ended() && !family.is_frozen());

@@ -1,6 +1,7 @@
 //! One entry of the flight recorder: a single step of a node.
-use latido_core::id::LinkId;
+use latido_core::id::{GroupId, LinkId};
 use latido_core::io::{Input, Output};
+use latido_core::observations::Observation;
 use latido_core::time::Duration;
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +18,8 @@ pub(super) enum TapeEntry<'a> {
     Keys(Duration, #[serde(borrow)] &'a [u8]),
     /// A frame.
     Frame(Duration, #[serde(borrow)] RecordedFrame<'a>),
+    /// An observation, or its end.
+    Observed(Duration, GroupId, Observation, bool),
 }
 
 /// A frame that came.

@@ -174,6 +174,11 @@ fn tell(
             let bytes = frame(changes, came)?;
             give(after, Input::Frame { link: came.link, bytes: &bytes });
         }
+        TapeEntry::Observed(after, group, what, holds) => {
+            let at = cluster.time() + after;
+            cluster.observe(at, group, what, holds);
+            look(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
+        }
         TapeEntry::Quiet | TapeEntry::Said(_) => {}
     }
     Some(())

@@ -6,9 +6,11 @@ use super::delta::{CHANGE_MAX, DeltaCodec, FrameDelta, SLOTS};
 use super::entry::{RecordedFrame, TapeEntry};
 use heapless::Vec as Bounded;
 use latido_core::Cluster;
+use latido_core::id::GroupId;
 use latido_core::id::LinkId;
 use latido_core::io::{Input, Output};
 use latido_core::limits::FRAME_MAX;
+use latido_core::observations::Observation;
 use latido_core::quality::Reception;
 use latido_core::time::{Duration, Instant};
 use latido_core::wire::{FrameBuf, HEADER_LEN, Header};
@@ -78,6 +80,14 @@ impl RecordedCluster {
             input => recorder.waiting.note(&TapeEntry::Told(after, input)),
         }
         cluster.handle(now, input);
+    }
+
+    /// As [`Cluster::observe`].
+    pub fn observe(&mut self, now: Instant, group: GroupId, what: Observation, holds: bool) {
+        self.recorder.make_room(&self.cluster);
+        let after = now.since(self.cluster.time());
+        self.recorder.waiting.note(&TapeEntry::Observed(after, group, what, holds));
+        self.cluster.observe(now, group, what, holds);
     }
 
     /// As [`Cluster::poll`].

@@ -131,6 +131,22 @@ fn many_minutes_are_kept_and_replayed_up_to_the_takeover() {
     assert!(heard > seconds * 5, "{heard} frames in {seconds} s");
 }
 
+#[test]
+fn an_observation_reaches_the_peer_and_is_replayed() {
+    let (mut pair, group) = (Pair::new(), latido_core::id::GroupId::default());
+    pair.run(Duration::from_millis(5_000));
+    let standby = pair.nodes[1].as_mut().expect("it runs");
+    standby.observe(pair.now, group, latido_core::observations::Observation::NotReady, true);
+    pair.run(Duration::from_millis(5_000));
+    for me in 0..2 {
+        let mut not_ready = 0;
+        let replayed = pair.record(me).replay(|_, node| {
+            not_ready = node.status().groups[group.index()].health.not_ready.len();
+        });
+        assert_eq!((replayed.expect("of this version").difference, not_ready), (None, 1));
+    }
+}
+
 fn sizes(record: &Dump) -> Vec<(usize, usize)> {
     record.parts.iter().map(|part| (part.state.len(), part.steps.len())).collect()
 }

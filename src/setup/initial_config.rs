@@ -2,6 +2,11 @@
 use super::Profile;
 use latido_config::{per_node_value, toml_string};
 
+/// The comment on the rule `assume-dead`.
+pub(crate) const SPLIT_BRAIN: &str = "\
+    # If every link is cut, both nodes run the group (split brain).\n\
+    # A witness or fencing prevents that: see docs/rules.md.\n";
+
 /// The choices for a first configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InitialConfig {
@@ -76,10 +81,7 @@ impl ConfigTemplate<'_> {
             Some(name) => {
                 format!("rule = \"majority\"\n\n[[witness]]\nname = {}", toml_string(name))
             }
-            None => "# If every link is cut, both nodes run the group (split brain).\n\
-                     # A witness or fencing prevents that: see docs/rules.md.\n\
-                     rule = \"assume-dead\""
-                .to_owned(),
+            None => format!("{SPLIT_BRAIN}rule = \"assume-dead\""),
         };
         let (host, any) = match self.address.split('/').next().unwrap_or_default() {
             ipv6 if ipv6.contains(':') => (format!("[{ipv6}]"), "[::]"),

@@ -1,4 +1,5 @@
 //! The invariants, looked at after every event.
+use super::availability::AvailabilityWatch;
 use super::machine::{RunState, SimMachine};
 use super::world::{Violation, World};
 use latido_core::Rule;
@@ -14,11 +15,7 @@ pub(super) struct Checker {
     terms: BTreeMap<(usize, Term), (usize, u64)>,
     /// Since when two nodes serve a group.
     two_since: Vec<Option<u64>>,
-    /// When each group was last given away because it failed.
-    failed_over: Vec<Option<u64>>,
-    /// When a node's engine was started last, or was asked for something: it may have forgotten
-    /// what failed before.
-    pub(super) forgotten_at: u64,
+    pub(super) availability: AvailabilityWatch,
     /// When the nodes must agree on the health of each group, unless there is news before.
     pub(super) agreed_at: Option<u64>,
     /// Since when the cables and machines have been good without a break.
@@ -42,7 +39,10 @@ impl World {
         let list = |machine: &SimMachine| machine.version >= super::Setup::SHORTER;
         let one_list = nodes.iter().all(|machine| list(machine) == list(&nodes[0]));
         let machines_run = nodes.iter().all(run) && !copied && one_list;
-        let good = machines_run && (0..self.network.links()).any(|link| self.link_good(link, now));
+        let all = Vec::from_iter(0..self.setup.nodes);
+        let good =
+            machines_run && (0..self.network.links()).any(|link| self.link_connects(link, &all));
+        self.judge_connections();
         if !good {
             self.checker.good_since = None;
         } else if self.checker.good_since.is_none() {
@@ -50,12 +50,14 @@ impl World {
         }
     }
 
-    fn link_good(&mut self, link: usize, now: u64) -> bool {
-        let (nodes, prompt) = (self.setup.nodes, self.setup.dead / 4);
-        if !self.machines.iter().take(nodes).all(|machine| machine.carrier[link]) {
+    /// Whether a link passes every frame promptly between all of these machines.
+    pub(super) fn link_connects(&mut self, link: usize, machines: &[usize]) -> bool {
+        let (now, prompt) = (self.now, self.setup.dead / 4);
+        if !machines.iter().all(|machine| self.machines[*machine].carrier[link]) {
             return false;
         }
-        let mut pairs = (0..nodes).flat_map(|from| (0..nodes).map(move |to| (from, to)));
+        let mut pairs =
+            machines.iter().flat_map(|from| machines.iter().map(move |to| (*from, *to)));
         pairs.all(|(from, to)| from == to || self.network.wire(link, from, to).is_good(now, prompt))
     }
 
@@ -63,6 +65,7 @@ impl World {
         self.checker.two_since.resize(self.setup.groups, None);
         for group in 0..self.setup.groups {
             self.check_owners(group)?;
+            self.check_availability(group)?;
         }
         for node in 0..self.machines.len() {
             self.check_votes(node)?;
@@ -255,34 +258,10 @@ impl World {
         }
     }
 
-    /// Who hears each other moves a group once at most for its failures in the time that is set for
-    /// that, unless people see to it or a restart has not helped.
-    fn check_bounce(&mut self, node: usize, group: usize) -> Result<(), Violation> {
-        let (now, settled) = (self.now, 2 * self.setup.dead);
-        self.checker.failed_over.resize(self.setup.groups, None);
-        let Some(last) = self.checker.failed_over[group].replace(now) else { return Ok(()) };
-        let good = self.checker.good_since.is_some_and(|since| since + settled < last);
-        let known = self.checker.forgotten_at < last;
-        // Of two machines with one name nobody knows which one has failed.
-        let known = known && self.setup.clones == 0;
-        let paced = !self.machines[node].services[group].restart_failed;
-        // By a clock that is fast.
-        if good && known && paced && now < last + self.setup.failure_timeout * 98 / 100 {
-            return Err(self.violation(format!(
-                "g{group} leaves n{node} because it fails, {} µs after it left a node for that",
-                now - last
-            )));
-        }
-        Ok(())
-    }
-
     /// A term names one ownership, for ever.
     pub(super) fn check_event(&mut self, node: usize, event: Event) -> Result<(), Violation> {
         if let Event::Stopping(group, StopReason::LeaseOver) = event {
             return self.check_lease_over(node, group.index());
-        }
-        if let Event::Stopping(group, StopReason::Failing) = event {
-            return self.check_bounce(node, group.index());
         }
         let Event::Starting(group, term) = event else { return Ok(()) };
         self.moves += 1;

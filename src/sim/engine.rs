@@ -6,8 +6,9 @@ use super::setup::Setup;
 use super::trace::TraceLine;
 use super::world::{SimEvent, Violation, World};
 use latido_core::id::{GroupId, Incarnation, JobId, LinkId, LinkSet};
-use latido_core::io::{Input, Output, Phase};
+use latido_core::io::{Command, Input, Output, Phase};
 use latido_core::limits::{FRAME_MAX, LINKS_MAX};
+use latido_core::observations::Observation;
 use latido_core::time::Instant;
 use latido_core::{Cluster, Identity, MEMORY_MAX, Rule};
 use std::collections::VecDeque;
@@ -128,12 +129,16 @@ impl World {
             PendingInput::References { reached } => {
                 self.give(node, now, Input::References { reached })
             }
+            PendingInput::Confirmed { references } => {
+                self.give(node, now, Input::Confirmed { references })
+            }
             PendingInput::Suits { group, suits } => {
                 self.give(node, now, Input::Suits { group, suits })
             }
             PendingInput::Tracked { group, tracking } => {
                 self.give(node, now, Input::Tracked { group, result: tracking, since: now })
             }
+            PendingInput::Warning { on } => self.give_warning(node, now, on),
             PendingInput::Maintained { on } => self.give(node, now, Input::Maintained { on }),
             PendingInput::Report { group, job, outcome } => {
                 self.trace.push(self.now, node, TraceLine::Report(group.index(), outcome));
@@ -155,12 +160,30 @@ impl World {
                 self.give(node, now, Input::Copied { group: Setup::group(0), job, all })
             }
             PendingInput::Command { id, command } => {
-                self.note_command(node, command);
-                self.checker.forgotten_at = self.now;
-                self.trace.push(self.now, node, TraceLine::Command(command));
+                self.expect_command(node, command);
                 self.give(node, now, Input::Command { id, command })
             }
         }
+    }
+
+    /// Tells the checker and the trace of a command.
+    fn expect_command(&mut self, node: usize, command: Command) {
+        self.note_command(node, command);
+        self.restart_bound();
+        use Command::{Failback, HandOver, Standby, Start, Takeover};
+        if matches!(command, Takeover(_) | Failback(_) | Start(_) | HandOver(_) | Standby) {
+            self.forget_failures();
+        }
+        self.trace.push(self.now, node, TraceLine::Command(command));
+    }
+
+    fn give_warning(&mut self, node: usize, now: Instant, on: bool) -> Result<(), Violation> {
+        for group in (0..self.setup.groups).map(Setup::group) {
+            if let Some(engine) = &mut self.machines[node].engine {
+                engine.cluster.observe(now, group, Observation::Warning, on);
+            }
+        }
+        self.drain(node)
     }
 
     fn give(&mut self, node: usize, now: Instant, input: Input<'_>) -> Result<(), Violation> {
@@ -197,6 +220,10 @@ impl World {
                 Output::Watchdog(told) => self.watchdog(node, told),
                 // Its devices stand for the witness's relays.
                 Output::Power { .. } => {}
+                Output::Ask { on: true, .. } if self.setup.settle.is_some() => {
+                    let references = self.machines[node].references;
+                    self.enqueue(node, PendingInput::Confirmed { references });
+                }
                 // No LAN to be asked yet.
                 Output::Ask { .. } => {}
                 Output::Announce { group } => {
@@ -212,6 +239,7 @@ impl World {
                     self.machines[node].events.push((self.now, event));
                     self.expect_agreement();
                     self.check_event(node, event)?;
+                    self.check_return(node, event)?;
                     self.check_files_at(node, event)?;
                 }
                 Output::Restart => {
@@ -309,7 +337,6 @@ impl World {
         let first = std::mem::take(&mut machine.exited) || machine.memory.is_none();
         machine.process += 1;
         machine.starts = [machine.starts[1], self.now];
-        self.checker.forgotten_at = self.now;
         let identity = Identity {
             incarnation: identity.0,
             memory: machine.memory.as_deref(),
@@ -354,6 +381,12 @@ impl World {
         if machine.maintained {
             queue.push_back(PendingInput::Maintained { on: true });
         }
+        if machine.warning {
+            queue.push_back(PendingInput::Warning { on: true });
+        }
+        if self.setup.settle.is_some() {
+            queue.push_front(PendingInput::References { reached: machine.references });
+        }
         machine.engine =
             Some(SimEngine { cluster, queue, queued_frames: [0; LINKS_MAX], wake: None });
         machine.awake_since = self.now;
@@ -361,6 +394,7 @@ impl World {
         machine.ticks = (0, 0);
         self.wake_at(node, self.now + 1);
         self.data_revive(node, first);
+        self.restart_bound();
         self.judge_conditions();
     }
 }

@@ -93,6 +93,10 @@ pub enum Fault {
     Tracked(usize, usize, latido_core::tracking::Tracking),
     /// People begin or end their work on a machine.
     Maintain(usize, bool),
+    /// A machine gets or loses a warning, such as a weak power supply.
+    Warning(usize, bool),
+    /// A machine reaches so many [reference hosts](Setup::settle).
+    References(usize, u8),
     /// An operator's command.
     Command(usize, Command),
     /// Something happens to the files of group 0.
@@ -128,14 +132,7 @@ impl World {
             Fault::Thaw(node) => self.thaw(node),
             Fault::Suspend(node, stands) => self.suspend(node, stands),
             Fault::Resume(node) => self.resume(node),
-            Fault::Configure(node, version) => {
-                let machine = &mut self.machines[node];
-                machine.version = version;
-                let in_force = machine.in_force == (version >= Setup::SHORTER);
-                machine.config = self.setup.version(node, version, in_force);
-                self.kill(node);
-                self.revive(node);
-            }
+            Fault::Configure(node, version) => self.reload(node, version),
             Fault::Device(node, device) => self.devices[node] = device,
             Fault::Disk(node, works) => self.machines[node].disk = works,
             Fault::Word(node, about) => {
@@ -174,14 +171,30 @@ impl World {
             }
             Fault::Tracked(node, group, tracking) => self.track(node, group, tracking),
             Fault::Maintain(node, on) => self.maintain(node, on),
-            Fault::Command(node, command) => {
-                self.command_sent(node, command);
+            Fault::Warning(node, on) => {
+                self.machines[node].warning = on;
+                self.enqueue(node, PendingInput::Warning { on });
             }
+            Fault::References(node, reached) => {
+                self.machines[node].references = reached;
+                self.reach(node, reached);
+                self.enqueue(node, PendingInput::Confirmed { references: reached });
+            }
+            Fault::Command(node, command) => _ = self.command_sent(node, command),
             Fault::Data(fault) => self.apply_to_data(fault),
             Fault::Mend => self.mend(),
         }
         self.judge_conditions();
         self.expect_agreement();
+    }
+
+    fn reload(&mut self, node: usize, version: u32) {
+        let machine = &mut self.machines[node];
+        machine.version = version;
+        let in_force = machine.in_force == (version >= Setup::SHORTER);
+        machine.config = self.setup.version(node, version, in_force);
+        self.kill(node);
+        self.revive(node);
     }
 
     fn quality(&mut self, link: usize, quality: SimWire) {
@@ -241,6 +254,7 @@ impl World {
         if !self.machines[node].services.iter().any(|service| service.stuck) {
             self.close_watchdog(node);
         }
+        self.restart_bound();
         let machine = &mut self.machines[node];
         machine.engine = None;
         machine.ended = self.now;
@@ -428,6 +442,8 @@ impl Fault {
             Fault::Suits(..) => "condition",
             Fault::Tracked(..) => "tracked check",
             Fault::Maintain(..) => "maintenance",
+            Fault::Warning(..) => "warning",
+            Fault::References(..) => "reference hosts",
             Fault::Command(..) => "command",
             Fault::Data(DataFault::Write) => "write",
             Fault::Data(DataFault::Block(_)) => "blocked copying",

@@ -57,6 +57,7 @@ pub fn setup(seed: u64) -> Setup {
         blackout: if random.chance(800_000) { 0 } else { 2 * lease },
         drift: (0..=nodes).map(|_| swarm::drift(&mut random)).collect(),
         latency,
+        settle: None,
         files: ConfigSkew::default(),
     }
 }

@@ -86,7 +86,7 @@ impl World {
     pub(super) fn obey(&mut self, node: usize, order: ClusterOrder) {
         self.machines[node].obeyed.push(order);
         match order {
-            ClusterOrder::ClearFailures(_) => self.checker.forgotten_at = self.now,
+            ClusterOrder::ClearFailures(_) => self.forget_failures(),
             ClusterOrder::Maintenance(lasts) => self.maintain(node, lasts.is_some()),
         }
     }
@@ -98,7 +98,10 @@ impl World {
 
     /// Something has happened that may change a group's health.
     pub(super) fn expect_agreement(&mut self) {
-        self.checker.agreed_at = Some(self.now + QUIET * self.setup.dead);
+        // Lost reference hosts change it only after the settle time.
+        let is_isolated = self.machines[..self.setup.nodes].iter().any(|it| it.references == 0);
+        let changed_at = self.now + self.setup.settle.filter(|_| is_isolated).unwrap_or(0);
+        self.checker.agreed_at = Some(changed_at + QUIET * self.setup.dead);
     }
 
     /// Once it is quiet, nodes that hear each other give each group the same state for the same

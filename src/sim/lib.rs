@@ -8,8 +8,10 @@
 //! * [`network`], [`clock`], [`machine`]: the parts;
 //! * [`swarm`]: each seed draws its own settings and its own mix of faults;
 //! * [`data_swarm`]: the same for a group with files;
+//! * [`order_swarm`]: the same for orders and failing services;
 //! * [`seats`]: candidates for a witness's seat, and their etcd.
 
+mod availability;
 mod checker;
 pub mod clock;
 mod data;
@@ -23,6 +25,7 @@ pub mod harsh;
 mod health;
 pub mod machine;
 pub mod network;
+pub mod order_swarm;
 mod power;
 pub mod random;
 mod script;

@@ -29,9 +29,11 @@ pub(super) enum PendingInput {
     Failing { group: GroupId, failing: Option<Duration> },
     Health { group: GroupId, health: LocalHealth },
     References { reached: u8 },
+    Confirmed { references: u8 },
     Suits { group: GroupId, suits: bool },
     Tracked { group: GroupId, tracking: Tracking },
     Maintained { on: bool },
+    Warning { on: bool },
     Report { group: GroupId, job: JobId, outcome: Outcome },
     Fenced { node: NodeId, request: JobId, outcome: Fenced },
     Noted { number: JobId },
@@ -200,6 +202,10 @@ pub struct SimMachine {
     pub(super) frozen: bool,
     /// People are at work on it.
     pub(super) maintained: bool,
+    /// The reference hosts that it reaches.
+    pub(super) references: u8,
+    /// It has a warning, such as a weak power supply.
+    pub(super) warning: bool,
     /// The runtime directory; gone with the power.
     pub(super) memory: Option<Vec<u8>>,
     pub(super) held_until: [Instant; GROUPS_MAX],

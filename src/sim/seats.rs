@@ -2,14 +2,16 @@
 //!
 //! Every running witness with an open gate answers a node in every step. Between its start and any
 //! of its answers, no other witness may have answered. Then the candidates look like one witness
-//! that restarts, which the other swarms cover.
+//! that restarts, which the other swarms cover. One that inherits votes must get those of the
+//! witness that answered last.
 use crate::Violation;
 use crate::clock::Clock;
 use crate::random::Random;
 use latido_core::id::Incarnation;
 use latido_core::time::Instant;
 use latido_core::witness::seat::{
-    REQUEST_TIMEOUT, SEAT_TIME, Seat, SeatGate, SeatPermit, SeatReply, SeatRequest, SeatValue,
+    HAND_OVER, REQUEST_TIMEOUT, SEAT_TIME, Seat, SeatGate, SeatPermit, SeatReply, SeatRequest,
+    SeatValue,
 };
 
 const SECOND: u64 = 1_000_000;
@@ -23,6 +25,8 @@ pub const REPLACED_WITHIN: u64 = 50 * SECOND;
 pub enum SeatFault {
     /// The machine is off, and then boots.
     PowerOff(usize),
+    /// The witness is stopped cleanly, which releases its seat, and then started.
+    Restart(usize),
     /// The companion is killed, and then restarted.
     KillCompanion(usize),
     /// The companion is stopped.
@@ -56,6 +60,9 @@ struct SeatCandidate {
     /// A result that the witness has not read yet.
     unread: Option<Option<SeatPermit>>,
     gate: SeatGate,
+    /// The tenure of the last permit, and whether the gate has been open ever since its first one.
+    tenure: Option<SeatValue>,
+    inherits: bool,
     companion_stopped: u64,
     witness_stopped: u64,
     partitioned: u64,
@@ -78,8 +85,12 @@ pub struct SeatWorld {
     replies: Vec<(u64, u64, SeatReply)>,
     slow: (u64, u64),
     leaderless: u64,
+    /// The place in `values` of the last restore.
+    restored: usize,
     /// The witness that answered last: its candidate, its start, and when.
     answered: Option<(usize, u64, u64)>,
+    /// Each released value, with the candidate and the start of the witness that has released it.
+    releases: Vec<(SeatValue, (usize, u64))>,
     trace: String,
 }
 
@@ -97,7 +108,9 @@ impl SeatWorld {
             replies: Vec::new(),
             slow: (0, 0),
             leaderless: 0,
+            restored: 0,
             answered: None,
+            releases: Vec::new(),
             trace: String::new(),
         }
     }
@@ -113,6 +126,7 @@ impl SeatWorld {
         let (end, all) = (self.now + span, &mut self.candidates);
         match fault {
             SeatFault::PowerOff(one) => all[one] = boot(&mut self.random, end),
+            SeatFault::Restart(one) => self.restart(one, end),
             SeatFault::KillCompanion(one) => {
                 let one = &mut all[one];
                 one.seat = Seat::new(Incarnation(self.random.bits()), one.clock.local(end));
@@ -131,13 +145,35 @@ impl SeatWorld {
                 all[one].seat.displace(now);
             }
             SeatFault::Slow(delay) => self.slow = (end, delay),
-            SeatFault::NoLeader => self.leaderless = end,
+            SeatFault::NoLeader => self.leaderless = self.leaderless.max(end),
             SeatFault::Restore(age) => {
                 self.values.push(self.values.iter().rev().nth(age).copied().flatten());
                 self.requests.clear();
-                self.leaderless = end;
+                // Rule 18 assumes that for a hand-over.
+                let shortest =
+                    if self.releases.is_empty() { 0 } else { HAND_OVER.ratio(102, 100).micros() };
+                self.leaderless = end.max(self.now + shortest);
+                self.restored = self.values.len() - 1;
             }
         }
+    }
+
+    fn restart(&mut self, index: usize, end: u64) {
+        let (arrival, one) = (self.arrival(), &mut self.candidates[index]);
+        if self.now < one.witness_stopped.max(one.companion_stopped) {
+            return;
+        }
+        let local = one.clock.local(self.now);
+        let (permit, since) = (one.gate.permit(local), one.gate.open_since(local));
+        let release = permit.and_then(|permit| one.seat.release(local, permit.tenure));
+        if let (Some(request @ SeatRequest::Swap { new, .. }), Some(since)) = (release, since) {
+            self.releases.push((new, (index, one.clock.when(since))));
+            self.requests
+                .extend((self.now >= one.partitioned).then_some((arrival, 0, index, request)));
+        }
+        one.seat = Seat::new(Incarnation(self.random.bits()), one.clock.local(end));
+        permit.into_iter().for_each(|permit| one.seat.recall(permit.tenure.holder, local));
+        (one.call, one.unread, one.gate) = (None, None, SeatGate::default());
     }
 
     /// Runs for `span` µs.
@@ -172,7 +208,9 @@ impl SeatWorld {
                     SeatReply::Swapped
                 }
                 SeatRequest::Read if self.now < self.candidates[from].reads_stale => {
-                    SeatReply::Found(self.values[self.random.index(self.values.len())])
+                    let known =
+                        &self.values[if self.releases.is_empty() { 0 } else { self.restored }..];
+                    SeatReply::Found(known[self.random.index(known.len())])
                 }
                 SeatRequest::Read | SeatRequest::Swap { .. } => SeatReply::Found(value),
             };
@@ -213,12 +251,25 @@ impl SeatWorld {
         // After a pause, frames may be read before the companion's message.
         let local = one.clock.local(self.now);
         let since = one.gate.open_since(local).map(|since| one.clock.when(since));
+        let released =
+            one.gate.permit(local).and_then(|permit| permit.released).filter(|_| one.inherits);
         if let Some(permit) = one.unread.take() {
+            let tenure = permit.map(|permit| permit.tenure);
+            if one.gate.permit(local).map(|permit| permit.tenure) != tenure {
+                one.inherits = std::mem::replace(&mut one.tenure, tenure) != tenure;
+            }
             one.gate.update(local, permit);
         }
         let Some(since) = since else { return Ok(()) };
+        let heir_of = self.releases.iter().find(|it| Some(it.0) == released).map(|it| it.1);
         match self.answered.replace((index, since, self.now)) {
             Some((other, began, _)) if (other, began) == (index, since) => return Ok(()),
+            // One that never answered may have inherited from the last one that did.
+            Some((other, began, at))
+                if heir_of.is_some_and(|it| it != (other, began) && at >= it.1) =>
+            {
+                return Err(self.violation(format!("{index} does not know the votes of {other}")));
+            }
             Some((other, _, at)) if other != index && at >= since => {
                 return Err(self.violation(format!("two witnesses vote: {other} and {index}")));
             }
@@ -239,7 +290,7 @@ impl SeatWorld {
     fn random_fault(&mut self) -> SeatFault {
         let any = self.random.index(self.candidates.len());
         let one = self.active().filter(|_| self.random.chance(500_000)).unwrap_or(any);
-        match self.random.below(15) {
+        match self.random.below(18) {
             0 => SeatFault::PowerOff(one),
             1 => SeatFault::KillCompanion(one),
             2 => SeatFault::FreezeCompanion(one),
@@ -252,6 +303,7 @@ impl SeatWorld {
             10 => SeatFault::NoLeader,
             11 => SeatFault::Restore(usize::MAX),
             12 => SeatFault::Displace(any),
+            13..16 => SeatFault::Restart(one),
             _ => SeatFault::Restore(self.random.index(8)),
         }
     }
@@ -266,6 +318,8 @@ fn boot(random: &mut Random, at: u64) -> SeatCandidate {
         call: None,
         unread: None,
         gate: SeatGate::default(),
+        tenure: None,
+        inherits: false,
         companion_stopped: 0,
         witness_stopped: 0,
         partitioned: 0,
@@ -298,7 +352,7 @@ pub fn run(seed: u64) -> Result<u64, Violation> {
         }
         world.apply(fault, span);
         // Requests sent during the fault may still arrive.
-        healed = healed.max(world.now + span + T);
+        healed = healed.max(world.now + span + T).max(world.leaderless);
     }
     world.run(healed.saturating_sub(world.now) + REPLACED_WITHIN)?;
     let dark = || world.violation("no witness votes after the faults".to_owned());

@@ -71,6 +71,8 @@ pub struct Setup {
     pub drift: Vec<i64>,
     /// From an input to the engine's wake: at most so long, in µs.
     pub latency: u64,
+    /// With reference hosts: how long a better connected node is waited for.
+    pub settle: Option<u64>,
     /// What node 1's file says otherwise.
     pub files: ConfigSkew,
 }
@@ -105,6 +107,7 @@ impl Default for Setup {
             blackout: 0,
             drift: vec![0, 0],
             latency: 20,
+            settle: None,
             files: ConfigSkew::default(),
         }
     }
@@ -113,6 +116,8 @@ impl Default for Setup {
 impl Setup {
     /// From this version on the list of voters is shorter by one.
     pub const SHORTER: u32 = 2;
+    /// The number of reference hosts, if there are any.
+    pub const REFERENCES: u8 = 2;
 
     /// The core's settings for one node.
     ///
@@ -164,8 +169,8 @@ impl Setup {
             off_first: if self.relays { GroupSet::first(self.groups) } else { GroupSet::EMPTY },
             reset_takes: self.reset_takes.map(Duration::from_micros),
             watchdog: self.watchdog.map(Duration::from_micros),
-            references: 0,
-            settle: None,
+            references: self.settle.map_or(0, |_| Setup::REFERENCES),
+            settle: self.settle.map(Duration::from_micros),
             groups: (0..self.groups).map(group).collect(),
             every: (1..=self.links)
                 .map(|link| if link == self.links { self.last_link_every } else { 1 })

@@ -8,6 +8,7 @@ use super::network::SimWire;
 use super::random::Random;
 use super::setup::Setup;
 use super::world::{Violation, World};
+use latido_core::handicap::Handicap;
 use latido_core::id::{GroupSet, NodeSet};
 use latido_core::io::Command;
 use latido_core::limits::VOTERS_MAX;
@@ -119,6 +120,7 @@ pub fn setup(seed: u64) -> Setup {
         blackout: 0,
         drift: (0..2).map(|_| random.between(0, 20_000).cast_signed() - 10_000).collect(),
         latency: random.between(1, 300),
+        settle: None,
         files: ConfigSkew::default(),
     }
 }
@@ -265,13 +267,35 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
         }
     }
     let settle = settle_bound(&world.setup, &mix);
-    world.run_until(world.now + settle)?;
+    run_past_damping(world, settle)?;
     check_settled(world)?;
     let moves = world.moves;
-    world.run_until(world.now + 2 * settle_bound(&world.setup, &Mix { scripts: false, ..mix }))?;
+    // Long enough for a failback whose delay was doubled six times.
+    let failback = if world.setup.failback { 64 * world.setup.failback_delay * 51 / 50 } else { 0 };
+    let watch = 2 * (settle_bound(&world.setup, &Mix { scripts: false, ..mix }) + failback);
+    world.run_until(world.now + watch)?;
     check_settled(world)?;
     if world.moves != moves {
         return Err(world.violation("a group moved in steady conditions".to_owned()));
+    }
+    Ok(())
+}
+
+/// Runs for `span`, and longer if the return to a flapping node is still to come.
+fn run_past_damping(world: &mut World, span: u64) -> Result<(), Violation> {
+    let mut end = world.now + span;
+    // The wait is doubled six times at most (docs/placement.md).
+    let limit = end + 64 * world.setup.failback_delay.max(2 * SECOND) * 51 / 50;
+    while world.now < end {
+        let groups =
+            (0..world.setup.nodes).filter_map(|it| world.status(it)).flat_map(|it| it.groups);
+        if groups.flat_map(|it| it.health.nodes).any(|it| it.handicaps.has(Handicap::Flapping)) {
+            if world.now > limit {
+                return Err(world.violation("a healthy node still counts as flapping".to_owned()));
+            }
+            end = end.max(world.now + SECOND + settle_bound(&world.setup, &Mix::CALM));
+        }
+        world.run_until(end.min(world.now + SECOND))?;
     }
     Ok(())
 }
@@ -288,8 +312,8 @@ fn settle_bound(setup: &Setup, mix: &Mix) -> u64 {
             moves += 3 * setup.longest_lease();
         }
     }
-    // A failback that did not last doubles the delay, six times at most.
-    let failback = if setup.failback { 64 * setup.failback_delay } else { 0 };
+    // A group may fail back once for each node that returns.
+    let failback = if setup.failback { setup.nodes as u64 * setup.failback_delay } else { 0 };
     // A failed start or a blocked stop is tried again after these times.
     let failed = if mix.scripts { 310 * SECOND } else { 0 };
     // A group returns once the node on which it failed counts as able again.

@@ -173,6 +173,8 @@ impl World {
             ended: 0,
             frozen: false,
             maintained: false,
+            references: Setup::REFERENCES,
+            warning: false,
             memory: None,
             held_until: [Instant::default(); GROUPS_MAX],
             carrier: vec![true; setup.links],
@@ -339,6 +341,8 @@ impl World {
     pub fn inject(&mut self, at: u64, node: usize, link: usize, bytes: &[u8]) {
         let link = LinkId::new(link).expect("links are few");
         self.schedule(at, SimEvent::Arrive { node, link, bytes: bytes.into() });
+        self.checker.availability.is_attacked = true;
+        self.judge_connections();
     }
 
     pub(super) fn enqueue(&mut self, node: usize, pending: PendingInput) {

@@ -15,10 +15,14 @@ pub use temp_dir::TempDir;
 pub use time_zone::is_in_central_europe;
 pub use wait::{wait_for, wait_until};
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// A path in the repository, such as `docs/protocol.md`.
+///
+/// Cargo starts a test in its crate's directory. The path is not compiled in, so that another
+/// checkout can reuse the build.
 pub fn repository(path: &str) -> PathBuf {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2);
-    root.expect("this crate is src/testing").join(path)
+    let here = std::env::current_dir().expect("a working directory");
+    let root = here.ancestors().find(|dir| dir.join("Cross.toml").exists());
+    root.expect("tests are started inside the repository").join(path)
 }

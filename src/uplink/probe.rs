@@ -119,7 +119,7 @@ impl UplinkCheck {
             return UplinkResult::Bad(msg!(uplink_silent));
         };
         let answers = match self.place.mac {
-            Some(mac) => is_there(self.place.index, mac, router),
+            Some(mac) => is_there(self.place.index, (mac, self.place.own), router),
             None => latido_checks::ask_echo(router, CheckLimit::within(ROUTER).by(way)).is_ok(),
         };
         UplinkResult::Bad(match answers {
@@ -174,10 +174,10 @@ fn first(
 }
 
 /// Whether a machine on the same network has an address: ARP, which each must answer.
-fn is_there(index: u32, mac: [u8; 6], address: Ipv4Addr) -> bool {
+fn is_there(index: u32, (mac, own): ([u8; 6], Ipv4Addr), address: Ipv4Addr) -> bool {
     let end = Instant::now() + ROUTER;
     let Ok(socket) = PacketSocket::receiver(index, neighbour::ETHERTYPE_ARP) else { return false };
-    if socket.send(index, &neighbour::probe(mac, address.into())).is_err() {
+    if socket.send(index, &neighbour::arp_request(mac, own, address)).is_err() {
         return false;
     }
     let mut buffer = [0; 128];

@@ -1,7 +1,7 @@
 //! History statistics for pages and metrics, computed once for all clients.
 use super::state::WebState;
 use super::view::{EVENTS, GroupUptime, now};
-use latido_api::history::{Objective, Record, Span, availability};
+use latido_api::history::{Objective, Record, Span, availability, date_blackouts, present_state};
 use latido_platform::thread::lock;
 use std::sync::{Arc, Mutex};
 
@@ -46,7 +46,10 @@ impl WebState {
     }
 
     fn count_past(&self, now: f64) -> HistoryStats {
-        let (history, status) = (self.history(), self.status());
+        let (mut history, status) = (self.history(), self.status());
+        let stored = history.len();
+        history
+            .extend(status.iter().flat_map(|(it, age)| present_state(it, now - age.as_secs_f64())));
         let mut past = HistoryStats::default();
         for group in status.iter().flat_map(|(report, _)| &report.groups) {
             let (name, objective) = (&group.name, group.objective.map(Objective));
@@ -57,6 +60,8 @@ impl WebState {
                 past.ratios.extend(ratio.map(|ratio| (name.clone(), window, ratio)));
             }
         }
+        history.truncate(stored);
+        date_blackouts(&mut history);
         past.events = history.into_iter().rev().take(EVENTS).collect();
         past
     }

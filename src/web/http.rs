@@ -59,6 +59,8 @@ pub(super) struct HttpCall {
     pub(super) by_ipv6: Option<bool>,
     /// Taken out of the answer: some servers quote the request, and people are shown what they say.
     pub(super) secret: String,
+    /// So many bytes of the answer are read; `None`: [`ANSWER`].
+    pub(super) answer_max: Option<usize>,
 }
 
 /// What a server has answered.
@@ -119,7 +121,7 @@ pub(super) async fn ask(
 ) -> Result<HttpReply, HttpError> {
     let url = UrlParts::of(&call.url);
     let (host, port) = url.host_and_port().ok_or_else(|| HttpError::Refused(msg!(http_no_host)))?;
-    let request = request(call, &url)?;
+    let (request, limit) = (request(call, &url)?, call.answer_max.unwrap_or(ANSWER));
     let stream = connect(host, port, call.by_ipv6).await?;
     let mut answer = if url.scheme == "https" {
         let connector = tokio_rustls::TlsConnector::from(tls()?);
@@ -128,9 +130,9 @@ pub(super) async fn ask(
                 trust::refusal(&error)
                     .unwrap_or_else(|| HttpError::Later(msg!(labelled, label = host, text = error)))
             })?;
-        exchange(Box::new(stream), request, reads).await?
+        exchange(Box::new(stream), request, (reads, limit)).await?
     } else {
-        exchange(Box::new(stream), request, reads).await?
+        exchange(Box::new(stream), request, (reads, limit)).await?
     };
     answer.text = without(&call.secret, &answer.text);
     Ok(answer)
@@ -229,21 +231,25 @@ fn request(call: &HttpCall, url: &UrlParts<'_>) -> Result<Request<Full<Bytes>>, 
 async fn exchange(
     stream: Box<dyn ByteStream>,
     request: Request<Full<Bytes>>,
-    reads: BodyFilter,
+    (reads, limit): (BodyFilter, usize),
 ) -> Result<HttpReply, HttpError> {
     let lost = |error: hyper::Error| HttpError::Later(msg!(http_closed, error = error.to_string()));
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(lost)?;
     let connection = tokio::spawn(connection);
     let answer = sender.send_request(request).await.map_err(lost);
     let outcome = match answer {
-        Ok(answer) => Ok(read(answer, reads).await),
+        Ok(answer) => Ok(read(answer, reads, limit).await),
         Err(failure) => Err(failure),
     };
     connection.abort();
     outcome
 }
 
-async fn read(answer: hyper::Response<hyper::body::Incoming>, reads: BodyFilter) -> HttpReply {
+async fn read(
+    answer: hyper::Response<hyper::body::Incoming>,
+    reads: BodyFilter,
+    limit: usize,
+) -> HttpReply {
     let status = answer.status();
     let line = |name: &str| answer.headers().get(name)?.to_str().ok().map(str::to_owned);
     let location = line("location");
@@ -251,12 +257,12 @@ async fn read(answer: hyper::Response<hyper::body::Incoming>, reads: BodyFilter)
     let mut body = answer.into_body();
     let mut text = Vec::new();
     while reads(status)
-        && text.len() < ANSWER
+        && text.len() < limit
         && let Some(Ok(frame)) = body.frame().await
     {
         text.extend(frame.data_ref().into_iter().flatten());
     }
-    text.truncate(ANSWER);
+    text.truncate(limit);
     HttpReply {
         status: status.as_u16(),
         said: status.to_string(),

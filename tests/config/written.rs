@@ -195,7 +195,7 @@ resources = [
   { ocf = "redis", promotable = true, failure_timeout = "10m", on_failure = "report" },
   { run = ["/usr/sbin/vsftpd", "a b"], user = "ftp", group = "www-data", directory = "/srv", env = { A = "b\"c" }, limits = { nofile = 65536, core = 0 }, check = [{ tcp = "10.0.0.20:21", every = "1s", timeout = "500ms", rise = 2, fall = 4 }, { exec = ["/bin/true", "x y"], user = "ftp" }] },
   { script = "/srv/job", check = { http = "http://10.0.0.20/", status = 204, contains = "it's" } },
-  { script = "/srv/api", check = [{ http = "http://10.0.0.20/", host = "www", head = true, follow_redirects = true }, { tcp = "10.0.0.20:6379", send = "PING\r\n", matches = '^\+PONG' }, { exec = ["/bin/true"], strict = true }] },
+  { script = "/srv/api", check = [{ http = "http://10.0.0.20/", host = "www", head = true, follow_redirects = true, outside = false }, { tcp = "10.0.0.20:6379", send = "PING\r\n", matches = '^\+PONG' }, { exec = ["/bin/true"], strict = true }] },
 ]
 [[sync]]
 group = "files"

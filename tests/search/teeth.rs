@@ -48,7 +48,7 @@ fn mistakes_are_found() {
         choose(Some(mutation));
         print!("{name}, ");
         let outcome = search(model, Some(std::time::Duration::from_secs(120)));
-        choose(None);
+        choose(None::<Mutation>);
         match outcome.broken {
             Some((what, story)) => {
                 println!("  found: not \"{what}\"");

@@ -61,7 +61,7 @@ fn a_few_failures_are_the_workers_business() {
 }
 
 #[test]
-fn what_fails_on_every_node_moves_once_in_the_time_that_is_set_for_that() {
+fn what_fails_on_every_node_returns_to_none_before_the_failure_timeout() {
     for nodes in [2, 3] {
         let mut world = if nodes == 2 { pair(setup()) } else { three(setup()) };
         let at = world.now;
@@ -69,40 +69,27 @@ fn what_fails_on_every_node_moves_once_in_the_time_that_is_set_for_that() {
             world.apply(Fault::Breaks(node, 0, true));
         }
         run(&mut world, 6 * REST);
-        let moved = (0..nodes).flat_map(|node| world.events(node));
-        let moved = moved.filter(|(when, event)| {
-            *when >= at && matches!(event, Event::Stopping(_, StopReason::Failing))
-        });
-        let mut moved: Vec<u64> = moved.map(|(when, _)| *when).collect();
-        moved.sort_unstable();
-        // It goes on to be tried where it is, and where nobody has tried it for long.
-        assert!((4..=6).contains(&moved.len()), "{nodes} nodes: {moved:?}\n{}", world.story());
-        // One clock is 1 % fast.
-        let rests = moved.windows(2).all(|pair| pair[1] - pair[0] >= REST * 99 / 100);
-        assert!(rests, "{moved:?}");
+        for node in 0..nodes {
+            let (mut since, mut rounds) = (at, 0);
+            while let Some(gone) = left(&world, node, since)
+                && let Some(back) = told(&world, node, gone, starting)
+            {
+                // One clock is 1 % fast.
+                assert!(back - gone >= REST * 99 / 100, "n{node}: {}", world.story());
+                (since, rounds) = (back, rounds + 1);
+            }
+            assert!(rounds >= 2, "n{node} is not tried again: {}", world.story());
+        }
         assert_eq!(world.serving(0).len(), 1);
     }
 }
 
 #[test]
-fn a_node_that_heard_of_the_failure_does_not_pass_it_on() {
+fn a_group_that_fails_on_two_nodes_goes_to_the_third_at_once() {
     let mut world = three(setup());
-    for node in 0..3 {
-        world.service(node, 0).stop_takes = 50 * MS;
-        world.apply(Fault::Breaks(node, 0, true));
-    }
-    while left(&world, 0, 0).is_none() {
-        run(&mut world, MS);
-    }
-    let at = world.now;
-    // Unplugged meanwhile, the first node no longer says that it has failed there.
-    run(&mut world, 30 * MS);
-    world.apply(Fault::Able(0, 0, false));
-    run(&mut world, REST * 9 / 10);
-    assert_eq!(world.serving(0), [1], "{}", world.story());
-    assert_eq!(left(&world, 1, at), None, "there is a third node, but it would fail there, too");
-    run(&mut world, REST / 5);
-    assert_eq!(world.serving(0), [2], "{}", world.story());
+    (0..2).for_each(|node| world.apply(Fault::Breaks(node, 0, true)));
+    run(&mut world, REST / 4);
+    assert_eq!((world.serving(0), world.moves), (vec![2], 3), "{}", world.story());
 }
 
 #[test]
@@ -132,7 +119,7 @@ fn with_automatic_failback_each_one_that_does_not_last_makes_the_next_one_wait_l
         at = when(&world, 0, gone, starting);
         waits.push((at - gone - REST) / SECOND);
     }
-    assert_eq!(waits, [1, 2, 4, 8], "{}", world.story());
+    assert_eq!(waits, [1, 5, 9, 17], "{}", world.story());
 }
 
 #[test]
@@ -150,11 +137,16 @@ fn a_failed_service_returns_at_once_where_nobody_else_can_run_it() {
         }
         run(&mut world, SECOND);
         assert_eq!(world.serving(0), [0], "{}", world.story());
-        // And stays there: it is no reason to go that it fails there still.
-        let moves = world.moves;
+        // Only a node without a remembered failure is better.
+        let moves = world.moves + u64::from(dies);
         world.apply(Fault::PowerOn(1));
         run(&mut world, 3 * SECOND);
-        assert_eq!((world.serving(0), world.moves), (vec![0], moves), "{}", world.story());
+        assert_eq!(
+            (world.serving(0), world.moves),
+            (vec![usize::from(dies)], moves),
+            "{}",
+            world.story()
+        );
     }
 }
 
@@ -192,16 +184,15 @@ fn a_bad_condition_moves_a_group_to_a_node_where_all_are_good() {
 }
 
 #[test]
-fn for_a_bad_condition_no_node_in_standby_is_troubled() {
+fn a_node_in_standby_is_better_than_a_bad_condition_but_not_than_a_warning() {
     let mut world = pair(setup());
     assert_eq!(ask(&mut world, 1, Command::Standby), Ok(()));
-    world.apply(Fault::Suits(0, 0, false));
+    world.apply(Fault::Warning(0, true));
     run(&mut world, 30 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![0], 1), "{}", world.story());
-    // A service that does not run at all is another matter.
-    world.apply(Fault::Breaks(0, 0, true));
-    run(&mut world, 2 * SECOND);
-    assert_eq!(world.serving(0), [1]);
+    world.apply(Fault::Suits(0, 0, false));
+    run(&mut world, 30 * SECOND);
+    assert_eq!((world.serving(0), world.moves), (vec![1], 2), "{}", world.story());
 }
 
 #[test]

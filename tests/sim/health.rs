@@ -101,6 +101,27 @@ fn a_node_that_boots_during_an_outage_learns_when_it_began() {
 }
 
 #[test]
+fn a_node_that_boots_does_not_blame_its_own_shutdown_on_the_new_owner() {
+    let mut world = all_on(telling(2));
+    let service = world.service(1, 0);
+    (service.start_takes, service.limit) = (5 * SECOND, 10 * SECOND);
+    world.apply(Fault::Command(0, Command::Shutdown));
+    run(&mut world, 500 * MS);
+    world.apply(Fault::PowerOff(0));
+    world.apply(Fault::PowerOn(0));
+    let booted = world.now;
+    run(&mut world, SECOND);
+    let outage = |(at, event): &(u64, Event)| match event {
+        Event::Health(_, HealthChange::Outage(cause, _, owner)) if *at >= booted => {
+            Some((*cause, *owner))
+        }
+        _ => None,
+    };
+    let first = world.events(0).iter().find_map(outage);
+    assert_eq!(first, Some((HealthReason::Shutdown, None)), "{}", world.story());
+}
+
+#[test]
 fn a_node_that_boots_learns_how_long_the_owner_has_had_the_group() {
     let mut world = all_on(telling(2));
     world.apply(Fault::PowerOff(1));

@@ -31,4 +31,5 @@ mod teeth;
 mod tracking;
 mod turns;
 mod wires;
+mod wishes;
 mod witnesses;

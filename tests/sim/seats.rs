@@ -73,3 +73,19 @@ fn a_second_restore_may_give_the_seat_back() {
     }
     assert!(given_back > 40, "{given_back}");
 }
+
+#[test]
+fn a_released_seat_is_taken_at_once() {
+    for seed in 0..50 {
+        let (mut world, holder) = settled(seed);
+        world.apply(SeatFault::Restart(holder), 60 * SECOND);
+        run(&mut world, SECOND);
+        assert_eq!(world.active(), Some(1 - holder), "seed {seed}");
+
+        let mut alone = SeatWorld::new(seed, 1);
+        run(&mut alone, 17 * SECOND + seed * SECOND / 10);
+        alone.apply(SeatFault::Restart(0), SECOND / 5);
+        run(&mut alone, SECOND / 2);
+        assert_eq!((alone.active(), alone.witnesses), (Some(0), 2), "seed {seed}");
+    }
+}

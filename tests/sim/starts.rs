@@ -134,11 +134,11 @@ fn failbacks_that_do_not_last_wait_longer() {
         run(&mut world, SECOND);
         let at = world.now;
         world.apply(Fault::PowerOn(0));
-        run(&mut world, 8 * SECOND);
+        run(&mut world, 12 * SECOND);
         waits.push((when(&world, 0, at, starting) - at) / SECOND);
         assert_eq!(world.serving(0), [0]);
     }
-    assert_eq!(waits, [1, 2, 4]);
+    assert_eq!(waits, [1, 5, 9]);
 }
 
 #[test]

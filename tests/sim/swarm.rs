@@ -1,7 +1,7 @@
 //! Random faults from fresh seeds; every seed that ever failed stays here.
 //!
 //! `LATIDO_SIM_SEED=…` replays one seed, `LATIDO_SIM_SECONDS=…` runs for so long instead of 30 s.
-use latido_sim::{Fingerprint, Setup, Violation, data_swarm, harsh, swarm};
+use latido_sim::{Fingerprint, Setup, Violation, data_swarm, harsh, order_swarm, swarm};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 /// Seeds that once failed, and why. What a seed draws changes with the swarm: scenarios keep, too,
@@ -33,6 +33,8 @@ const FAILED_ONCE_MAJORITY: &[u64] = &[
 const FAILED_ONCE_FILES: &[u64] = &[
     // A deaf owner that remembered its peer from before that one's power cut started anew.
     61_687_714_844_361,
+    // The checker did not wait for a node in standby to return a group to one that had flapped.
+    129_126_070_385_498,
 ];
 /// The same, of the swarm whose group has files.
 const FAILED_ONCE_DATA: &[u64] = &[
@@ -94,6 +96,13 @@ const FAILED_ONCE_WATCHDOG: &[u64] = &[
     // A group was started beside a node that said that it could not stop it.
     39_728_719_867_279,
 ];
+/// The same, with random orders.
+const FAILED_ONCE_ORDERS: &[u64] = &[
+    // The checker left no time for a move after a remembered failure had expired.
+    128_361_084_286_868,
+    // It compared the nodes' health between the end of the settle time and the next heartbeat.
+    128_725_499_046_856,
+];
 
 fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().expect("a number"))
@@ -147,6 +156,11 @@ fn play_data(seed: u64) -> swarm::Summary {
     data_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
 }
 
+fn play_orders(seed: u64) -> swarm::Summary {
+    let (told, setup) = ("order_seeds", order_swarm::setup(seed));
+    order_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+}
+
 fn fail(violation: &Violation, seed: u64, test: &str, setup: &Setup) -> ! {
     panic!(
         "{violation}\nseed {seed}: {setup:?}\nreplay: LATIDO_SIM_SEED={seed} cargo test \
@@ -176,6 +190,9 @@ fn seeds_that_failed_once() {
     }
     for seed in FAILED_ONCE_WATCHDOG {
         play_watchdog(*seed);
+    }
+    for seed in FAILED_ONCE_ORDERS {
+        play_orders(*seed);
     }
 }
 
@@ -224,12 +241,22 @@ fn data_seeds() {
     swarm(play_data);
 }
 
+#[test]
+fn order_seeds() {
+    swarm(play_orders);
+}
+
+#[test]
+fn groups_are_served_under_random_orders() {
+    (1..=40).for_each(|seed| drop(play_orders(seed)));
+}
+
 /// Prints one fingerprint for each swarm. Whoever moves code without wanting to change what it does
 /// runs this before and after, and compares; `LATIDO_SIM_SEEDS=…` plays more than 20 seeds of each.
 #[test]
 #[ignore = "for comparing two versions"]
 fn fingerprints() {
-    let swarms: [(&str, Play); 9] = [
+    let swarms: [(&str, Play); 10] = [
         ("pair", play),
         ("files", play_files),
         ("majority", play_majority),
@@ -239,6 +266,7 @@ fn fingerprints() {
         ("relays", play_relays),
         ("fencing", play_fencing),
         ("data", play_data),
+        ("orders", play_orders),
     ];
     for (name, play) in swarms {
         let seeds = 0..variable("LATIDO_SIM_SEEDS").unwrap_or(20);

@@ -6,9 +6,9 @@
 //! `LATIDO_SIM_SEED=…` begins elsewhere, to see how much was luck; `LATIDO_SIM_SEEDS=…` plays so
 //! many seeds for each mistake without stopping, and counts; `LATIDO_SIM_MUTATION=…` plays one.
 use latido_core::Rule;
-use latido_core::mutation::{Mutation, choose};
+use latido_core::mutation::{AnyMutation, Mutation, PlacementMutation, choose};
 use latido_sim::machine::ScriptBehaviour;
-use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, swarm};
+use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, order_swarm, swarm};
 use std::process::Command;
 use std::sync::Mutex;
 
@@ -21,22 +21,33 @@ fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().expect("a number"))
 }
 
-fn all() -> impl Iterator<Item = Mutation> {
+fn all() -> impl Iterator<Item = AnyMutation> {
     Mutation::ALL
         .into_iter()
         .chain(Mutation::OF_FILES)
         .chain(Mutation::OF_TRACKING)
         .chain(Mutation::OF_SEATS)
+        .map(AnyMutation::from)
+        .chain(PlacementMutation::ALL.map(AnyMutation::from))
+}
+
+fn name(mutation: AnyMutation) -> String {
+    match mutation {
+        AnyMutation::Safety(mutation) => format!("{mutation:?}"),
+        AnyMutation::Placement(mutation) => format!("{mutation:?}"),
+    }
 }
 
 /// The swarm in which a mistake matters.
-fn play(mutation: Mutation) -> Play {
+fn play(mutation: AnyMutation) -> Play {
+    let AnyMutation::Safety(mutation) = mutation else { return order_swarm::run };
     match mutation {
         Mutation::KeepsProof | Mutation::LateFence | Mutation::OldProofs => harsh::run_fencing,
         Mutation::WitnessTwice => counted_twice,
         Mutation::PetsToTheEnd => harsh::run_watchdog,
         Mutation::StartsBesideWhatHangs => harsh::run_relays,
         Mutation::IgnoresHeirs => swarm::run,
+        Mutation::FailedTakesBack => order_swarm::run,
         Mutation::IgnoresOtherNames | Mutation::OwnTimesOnly => swarm::run_files,
         Mutation::ForgetsLeases => forgotten_leases,
         Mutation::StartsBesideWhatIsHeard => heard_to_be_there,
@@ -132,7 +143,7 @@ fn heard_to_be_there(seed: u64) -> Result<swarm::Summary, Violation> {
 }
 
 /// Plays one mistake; whether it was caught.
-fn bites(mutation: Mutation) -> bool {
+fn bites(mutation: AnyMutation) -> bool {
     let first = variable("LATIDO_SIM_SEED").unwrap_or(1);
     let all = variable("LATIDO_SIM_SEEDS");
     let play = play(mutation);
@@ -141,13 +152,13 @@ fn bites(mutation: Mutation) -> bool {
     while played < all.unwrap_or(BOUND) && (all.is_some() || found.is_empty()) {
         choose(Some(mutation));
         let caught = play(first + played).err();
-        choose(None);
+        choose(None::<AnyMutation>);
         // A panic may be the simulator's own.
         let caught = caught.filter(|violation| !violation.what.starts_with("panicked"));
         found.extend(caught.map(|violation| (first + played, violation.what)));
         played += 1;
     }
-    println!("{mutation:?}: caught in {} of {played} seeds", found.len());
+    println!("{}: caught in {} of {played} seeds", name(mutation), found.len());
     let Some((seed, what)) = found.first() else { return false };
     println!("    {seed}: {what}");
     // The seed and not the core at fault would be no proof.
@@ -159,7 +170,7 @@ fn bites(mutation: Mutation) -> bool {
 #[test]
 fn teeth() {
     if let Ok(only) = std::env::var("LATIDO_SIM_MUTATION") {
-        let mutation = all().find(|one| format!("{one:?}") == only);
+        let mutation = all().find(|one| name(*one) == only);
         assert!(bites(mutation.expect("no such mistake")), "{only} is not caught");
         return;
     }
@@ -167,19 +178,16 @@ fn teeth() {
     let (waiting, missed) = (Mutex::new(all()), Mutex::new(Vec::new()));
     let next = || waiting.lock().unwrap().next();
     let work = || {
-        while let Some(mutation) = next() {
+        while let Some(mutation) = next().map(name) {
             let mut command = Command::new(&program);
             command.args(["teeth::teeth", "--exact", "--nocapture"]);
-            let done =
-                command.env("LATIDO_SIM_MUTATION", format!("{mutation:?}")).output().unwrap();
+            let done = command.env("LATIDO_SIM_MUTATION", &mutation).output().unwrap();
             let text = String::from_utf8_lossy(&done.stdout);
-            let told = |line: &&str| {
-                line.starts_with(&format!("{mutation:?}")) || line.starts_with("    ")
-            };
+            let told = |line: &&str| line.starts_with(&mutation) || line.starts_with("    ");
             text.lines().filter(told).for_each(|line| println!("{line}"));
             if !done.status.success() {
                 let why = String::from_utf8_lossy(&done.stderr).into_owned();
-                missed.lock().unwrap().push(format!("{mutation:?}: {why}"));
+                missed.lock().unwrap().push(format!("{mutation}: {why}"));
             }
         }
     };

@@ -28,6 +28,7 @@ mod mon;
 mod notify;
 mod page;
 mod pair;
+mod placement;
 mod privileges;
 mod serial;
 mod services;

@@ -67,3 +67,37 @@ fn a_mixed_pair_fails_over_both_ways_and_keeps_its_history() {
     let held = scene.lab.ownership().held(VIRTUAL, scene.begun, std::time::Instant::now());
     assert_eq!(held.arrivals, 5, "the address has moved without need: {held:?}");
 }
+
+#[test]
+#[ignore = "needs a released program: ./test --only upgrade"]
+fn a_mixed_pair_obeys_each_order_once_and_does_not_flap() {
+    let scene = Scene::pair();
+    let automatic = PAIR.replace("failback = \"manual\"\n", "needs = [\"db\"]\n");
+    scene.toml(&automatic.replace("[quorum]", "failback_delay = \"300ms\"\n[quorum]"));
+    scene.start_program("pi", &released_program());
+    scene.start("laptop");
+    scene.met();
+    scene.settled(GROUP, "pi");
+    let steps = [
+        ("laptop", "takeover", "laptop"),
+        ("pi", "takeover", "pi"),
+        ("pi", "standby --group web", "laptop"),
+        ("pi", "failback", "pi"),
+        ("pi", "condition db bad", "laptop"),
+        ("laptop", "condition db bad", "pi"),
+        ("laptop", "condition db good", "laptop"),
+        ("pi", "condition db good", "pi"),
+        ("pi", "standby", "laptop"),
+        ("pi", "failback", "pi"),
+        ("laptop", "takeover", "laptop"),
+        ("laptop", "standby --group web", "pi"),
+    ];
+    for (node, command, owner) in steps {
+        done(&scene, node, &Vec::from_iter(command.split(' ')));
+        scene.taken_by(owner);
+        scene.settled(GROUP, owner);
+        scene.stays(Some(owner), crate::world::ms(1_000));
+    }
+    let held = scene.lab.ownership().held(VIRTUAL, scene.begun, std::time::Instant::now());
+    assert_eq!((held.arrivals, held.both.is_zero()), (1 + steps.len(), true), "{held:?}");
+}

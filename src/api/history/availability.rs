@@ -314,6 +314,62 @@ mod tests {
         assert_eq!(lengths(&records), [("power".into(), false, 212)], "a served until 300");
     }
 
+    /// The standby `b` goes off at 100, boots at 500, and cannot run the group at 530.
+    fn standby_boots_unable(then: &[Record]) -> Vec<(String, bool, i64)> {
+        let before = [
+            health(0.0, "b", "serving", "a", 0.0),
+            booted(500.0, "b", 400.0),
+            at(530.0, "b", "group-nowhere", ""),
+        ];
+        lengths(&[&before, then].concat())
+    }
+
+    #[test]
+    fn a_blackout_counts_in_full_if_the_standby_returns_alone_and_cannot_serve_at_once() {
+        let late_switch = [
+            at(530.0, "b", "health", "unknown"),
+            health(540.0, "b", "boot", "b", 0.0),
+            ends(541.0, "b", "b", 1.0),
+        ];
+        assert_eq!(standby_boots_unable(&late_switch), [("power".into(), false, 441)]);
+        let failing_check = [at(530.0, "b", "health", "nowhere"), ends(541.0, "b", "b", 11.0)];
+        assert_eq!(standby_boots_unable(&failing_check), [("power".into(), false, 441)]);
+    }
+
+    #[test]
+    fn a_standby_that_boots_without_a_network_invents_no_outage() {
+        let isolated = at(530.0, "b", "health", "unknown");
+        let served = health(600.0, "b", "serving", "a", 0.0);
+        assert_eq!(standby_boots_unable(&[isolated, served.clone()]), []);
+        let later = at(900.0, "b", "health", "nowhere");
+        assert_eq!(standby_boots_unable(&[served, later]), [("nowhere".into(), false, 100)]);
+        let from_peer = health(530.0, "b", "nowhere", "a", 130.0);
+        assert_eq!(standby_boots_unable(&[from_peer]), [("nowhere".into(), false, 600)]);
+    }
+
+    #[test]
+    fn the_record_that_ends_a_blackout_gets_its_whole_length() {
+        let mut records = [
+            health(0.0, "a", "serving", "a", 0.0),
+            booted(116.0, "a", 16.0),
+            health(116.0, "a", "boot", "a", 0.0),
+            ends(116.044, "a", "a", 0.044),
+        ];
+        crate::history::date_blackouts(&mut records);
+        assert_eq!(records[3].text, "group web: served by a, after an outage of 16 s");
+    }
+
+    #[test]
+    fn an_outage_whose_end_was_not_saved_ends_when_the_service_began() {
+        let mut records =
+            vec![health(0.0, "a", "serving", "a", 0.0), health(70.0, "a", "check", "a", 0.0)];
+        let mut group = crate::report::GroupReport { name: "web".into(), ..Default::default() };
+        (group.health.state, group.health.since_s) = ("serving".into(), 925);
+        let status = crate::report::Report { groups: vec![group], ..Default::default() };
+        records.extend(crate::history::present_state(&status, T + 1000.0));
+        assert_eq!(lengths(&records), [("check".into(), false, 5)]);
+    }
+
     #[test]
     fn a_node_that_was_away_claims_no_outage() {
         let served = health(0.0, "a", "serving", "a", 0.0);

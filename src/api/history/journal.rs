@@ -1,15 +1,12 @@
 //! The event journal, written on a thread of its own so that no caller waits for the disk.
+use super::clock_steps::ClockSteps;
 use super::{Record, Ring, rings};
 use latido_messages::{Message, msg};
 use latido_platform::process::{Wake, wait_readable};
 use latido_platform::{clock, thread};
-use rustix::fd::{AsFd, OwnedFd};
-use rustix::time::{
-    Itimerspec, TimerfdClockId, TimerfdFlags, TimerfdTimerFlags, Timespec, timerfd_create,
-    timerfd_settime,
-};
 use std::collections::VecDeque;
 use std::io;
+use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
@@ -26,8 +23,8 @@ const GAP: u64 = 300;
 const GATHER: Duration = Duration::from_millis(200);
 /// What is no news of a group may wait for so long: memory cards wear out by writing.
 const FLUSH: Duration = Duration::from_secs(10);
-/// After a failure the next try follows so much later.
-const AGAIN: Duration = Duration::from_secs(60);
+/// The time between a failed write and the next attempt.
+const RETRY: Duration = Duration::from_secs(10);
 const STACK: usize = 128 << 10;
 
 /// The history of this node while its daemon runs.
@@ -56,8 +53,6 @@ struct JournalState {
     waiting: Vec<Record>,
     /// Whom to wake when there is a new one.
     listeners: Vec<Arc<Wake>>,
-    /// Why it is not written.
-    trouble: Option<Message>,
     /// Nothing more comes: what waits is written at once.
     ending: bool,
 }
@@ -82,6 +77,10 @@ impl Journal {
         node: &str,
         tell: impl Fn(Option<&Message>) + Send + 'static,
     ) -> io::Result<Journal> {
+        JournalWriter::new(Journal::load(place, node)?, ClockSteps::watch(), Box::new(tell)).start()
+    }
+
+    fn load(place: &Path, node: &str) -> io::Result<Journal> {
         let last: Vec<(u64, bool)> = rings(place).iter().filter_map(Ring::last).collect();
         // After a power cut the last ones may be missing here, while others have heard of them:
         // their numbers are not used again.
@@ -102,15 +101,7 @@ impl Journal {
             written: Condvar::new(),
             bell: Wake::new()?,
         };
-        let journal = Journal(Arc::new(shared));
-        let writer = JournalWriter {
-            rings: rings(place),
-            journal: journal.clone(),
-            clock: clock_changes(),
-            tell: Box::new(tell),
-        };
-        thread::start("history", STACK, move || writer.run())?;
-        Ok(journal)
+        Ok(Journal(Arc::new(shared)))
     }
 
     /// Notes an event; returns its number. Never waits for the disk.
@@ -213,40 +204,38 @@ fn wall(up_us: u64) -> f64 {
     if is_set { at.as_millis() as f64 / 1e3 } else { 0.0 }
 }
 
-/// Readable when somebody has set the clock (timerfd_create(2)). Without it times are only less
-/// exact.
-fn clock_changes() -> Option<OwnedFd> {
-    let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
-    let timer = timerfd_create(TimerfdClockId::Realtime, flags).ok()?;
-    watch_clock(&timer)?;
-    Some(timer)
-}
-
-fn watch_clock(timer: &OwnedFd) -> Option<()> {
-    let never = Timespec { tv_sec: i64::from(i32::MAX), tv_nsec: 0 };
-    let none = Timespec { tv_sec: 0, tv_nsec: 0 };
-    let flags = TimerfdTimerFlags::ABSTIME | TimerfdTimerFlags::CANCEL_ON_SET;
-    timerfd_settime(timer, flags, &Itimerspec { it_interval: none, it_value: never }).ok()?;
-    Some(())
-}
-
 /// Is told what stands in the way of writing, and when nothing does any more.
 type WriteErrorFn = Box<dyn Fn(Option<&Message>) + Send>;
 
 struct JournalWriter {
     rings: [Ring; 2],
     journal: Journal,
-    clock: Option<OwnedFd>,
+    clock: Option<ClockSteps>,
     tell: WriteErrorFn,
+    /// When to write again, if the last write has failed.
+    retry_at: Option<Instant>,
 }
 
 impl JournalWriter {
+    fn new(journal: Journal, clock: Option<ClockSteps>, tell: WriteErrorFn) -> JournalWriter {
+        JournalWriter { rings: rings(journal.place()), journal, clock, tell, retry_at: None }
+    }
+
+    fn start(self) -> io::Result<Journal> {
+        let journal = self.journal.clone();
+        thread::start("history", STACK, move || self.run())?;
+        Ok(journal)
+    }
+
     fn run(mut self) {
         loop {
-            let due = self.due();
-            wait_readable(&[Some(self.journal.0.bell.as_fd()), self.clock_fd()], due);
+            let clock = self.clock.as_ref().map(ClockSteps::fd);
+            wait_readable(&[Some(self.journal.0.bell.as_fd()), clock], self.due());
             self.journal.0.bell.clear();
-            self.look_at_clock();
+            if self.clock.as_mut().is_some_and(ClockSteps::take) {
+                // `settle_times` corrects the earlier events by this one.
+                self.journal.note(Record::saying("clock", "info", &msg!(history_clock_set)));
+            }
             match self.due() {
                 Some(Duration::ZERO) => self.write(),
                 Some(left) if left <= GATHER => {
@@ -258,33 +247,16 @@ impl JournalWriter {
         }
     }
 
-    fn clock_fd(&self) -> Option<rustix::fd::BorrowedFd<'_>> {
-        self.clock.as_ref().map(AsFd::as_fd)
-    }
-
-    /// Times that were noted before belong to the clock as it is now: [`super::settle_times`].
-    fn look_at_clock(&mut self) {
-        let Some(timer) = &self.clock else { return };
-        // Nothing to be read: it was not set.
-        if rustix::io::read(timer, &mut [0u8; 8]) != Err(rustix::io::Errno::CANCELED) {
-            return;
-        }
-        if watch_clock(timer).is_none() {
-            self.clock = None;
-        }
-        self.journal.note(Record::saying("clock", "info", &msg!(history_clock_set)));
-    }
-
     /// How long what waits may still wait; `None`: nothing does.
     fn due(&self) -> Option<Duration> {
         let table = self.journal.0.lock();
         let first = table.waiting.first()?;
         let urgent = table.waiting.iter().find(|record| record.is_of_group());
-        let (since, patience) = match urgent {
+        let (since, patience) = match (self.retry_at, urgent) {
             _ if table.ending => return Some(Duration::ZERO),
-            _ if table.trouble.is_some() => (first, AGAIN),
-            Some(urgent) => (urgent, GATHER),
-            None => (first, FLUSH),
+            (Some(at), _) => return Some(at.saturating_duration_since(Instant::now())),
+            (None, Some(urgent)) => (urgent, GATHER),
+            (None, None) => (first, FLUSH),
         };
         let waited = Duration::from_micros(clock::now().micros().saturating_sub(since.up_us));
         Some(patience.saturating_sub(waited))
@@ -310,8 +282,8 @@ impl JournalWriter {
         if trouble.is_none() || waiting.len() == WAITING_MAX || table.ending {
             table.waiting.drain(..waiting.len());
         }
-        let news = table.trouble.is_some() != trouble.is_some();
-        table.trouble.clone_from(&trouble);
+        let news = self.retry_at.is_some() != trouble.is_some();
+        self.retry_at = trouble.is_some().then(|| Instant::now() + RETRY);
         drop(table);
         self.journal.0.written.notify_all();
         if news {
@@ -325,12 +297,20 @@ mod tests {
     use super::*;
     use latido_testing::TempDir;
 
+    /// A journal that does not watch the clock, which may be set during a test.
+    fn start(place: &Path) -> Journal {
+        let journal = Journal::load(place, "pi").expect("loads");
+        JournalWriter::new(journal, None, Box::new(|why| panic!("{why:?}")))
+            .start()
+            .expect("starts")
+    }
+
     #[test]
     fn what_was_noted_is_there_after_a_restart_and_numbers_go_on() {
         let temp = TempDir::new();
         let dir = temp.path("state");
         let place = super::super::place(&dir, "a/b", "pi");
-        let journal = Journal::start(&place, "pi", |why| panic!("{why:?}")).expect("starts");
+        let journal = start(&place);
         assert_eq!(journal.last(), 0);
         let listener = journal.listen().expect("a descriptor");
         for number in 1..=150 {
@@ -347,7 +327,7 @@ mod tests {
         assert_eq!(all.iter().map(|one| one.number).collect::<Vec<_>>(), Vec::from_iter(1..=151));
         assert!(all.iter().all(|one| one.node == "pi" && one.time > 1.7e9 && one.boot.len() == 8));
 
-        let again = Journal::start(&place, "pi", |why| panic!("{why:?}")).expect("starts");
+        let again = start(&place);
         assert_eq!(again.last(), 151);
         assert_eq!(again.note(Record::new("started", "notice", "text")), 152);
         let numbers = |since| again.since(since).iter().map(|one| one.number).collect::<Vec<_>>();
@@ -357,7 +337,7 @@ mod tests {
         again.finish(Duration::from_secs(20));
 
         // It did not end in order: what others may have heard of it has other numbers.
-        let third = Journal::start(&place, "pi", |why| panic!("{why:?}")).expect("starts");
+        let third = start(&place);
         assert_eq!((third.last(), third.since(152).len()), (152, 0));
         assert_eq!(third.note(Record::new("node-alive", "notice", "text")), 153 + GAP);
         assert_eq!(third.since(152).len(), 1);
@@ -369,9 +349,29 @@ mod tests {
         let (sender, told) = std::sync::mpsc::channel();
         let tell = move |why: Option<&str>| sender.send(why.map(str::to_owned)).expect("heard");
         let journal = Journal::start(Path::new("/dev/null/x"), "pi", tell).expect("starts");
-        journal.note(Record { group: Some("web".into()), ..Record::default() });
+        let number = journal.note(Record { group: Some("web".into()), ..Record::default() });
         let why = told.recv_timeout(Duration::from_secs(20)).expect("told").expect("why");
         assert!(why.contains("/dev/null/x") && why.contains("--state-dir"), "{why}");
-        assert_eq!(journal.since(0).len(), 1, "those who follow have it all the same");
+        let recent = journal.since(number - 1);
+        assert_eq!(
+            recent[0].group.as_deref(),
+            Some("web"),
+            "those who follow have it all the same"
+        );
+    }
+
+    #[test]
+    fn a_failed_write_is_repeated_after_a_pause_however_old_its_events_are() {
+        let temp = TempDir::new();
+        let (obstacle, place) = (temp.path("state"), temp.path("state/history"));
+        std::fs::write(&obstacle, "").expect("written");
+        let journal = Journal::load(&place, "pi").expect("loads");
+        journal.note(Record { up_us: 1, ..Record::new("started", "notice", "text") });
+        let mut writer = JournalWriter::new(journal, None, Box::new(|_| {}));
+        writer.write();
+        assert!(writer.due() > Some(Duration::ZERO), "it would keep a CPU busy");
+        std::fs::remove_file(&obstacle).expect("removed");
+        writer.write();
+        assert_eq!((super::super::read(&place).len(), writer.due()), (1, None));
     }
 }

@@ -7,6 +7,8 @@
 //! Nodes have clocks of their own, and some have none before they reach a time server.
 //! [`merge`] puts the records of several nodes into one order all the same.
 mod availability;
+mod clock_steps;
+mod corrections;
 mod journal;
 mod merge;
 mod outages;
@@ -14,6 +16,7 @@ mod record;
 mod ring;
 
 pub use availability::{Availability, Day, Objective, Outage, Span, availability};
+pub use corrections::{date_blackouts, present_state};
 pub use journal::{BATCH, Journal};
 pub use merge::{merge, settle_times};
 pub use record::{EVENTS, HEALTH_EVENT, Record, RecordTerm};

@@ -5,7 +5,7 @@
 //! upgraded.
 use super::{HEALTH_EVENT, Outage, Record, Span};
 use crate::health::is_planned;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// By so much the clocks of two nodes may differ, in seconds.
 const CLOCKS: f64 = 10.0;
@@ -31,6 +31,10 @@ pub(super) struct OutageTracker<'a> {
     nodes: BTreeSet<&'a str>,
     /// Nodes that have noted the group's health since their last start.
     note_health: BTreeSet<&'a str>,
+    /// When each node first recorded the health of a group.
+    first_health: BTreeMap<&'a str, f64>,
+    /// Nodes that have not seen the group served since their start, and when that was.
+    started_at: BTreeMap<&'a str, f64>,
     service: ServedBy,
     /// From when on something is known.
     known: Option<f64>,
@@ -47,9 +51,15 @@ pub(super) struct OutageTracker<'a> {
 
 impl<'a> OutageTracker<'a> {
     pub(super) fn new(records: &'a [Record]) -> OutageTracker<'a> {
+        let mut first_health = BTreeMap::new();
+        for record in records.iter().filter(|it| it.event == HEALTH_EVENT && it.time > 0.0) {
+            first_health.entry(record.node.as_str()).or_insert(record.time);
+        }
         OutageTracker {
             nodes: records.iter().map(|record| record.node.as_str()).collect(),
             note_health: BTreeSet::new(),
+            first_health,
+            started_at: BTreeMap::new(),
             service: ServedBy::Unknown,
             known: None,
             went_off: None,
@@ -86,6 +96,8 @@ impl<'a> OutageTracker<'a> {
                     _ => self.not_serving(record, cause),
                 }
             }
+            // A node that boots without a network records this even if its peer serves.
+            "group-nowhere" if self.records_health(record) => {}
             _ if self.note_health.contains(record.node.as_str()) => {}
             _ => self.take_earlier(record, cause),
         }
@@ -98,8 +110,15 @@ impl<'a> OutageTracker<'a> {
         }
     }
 
+    /// Whether the release that wrote this record also records health.
+    fn records_health(&self, record: &Record) -> bool {
+        let first = self.first_health.get(record.node.as_str());
+        first.is_some_and(|first| *first < record.time + EXCHANGED)
+    }
+
     /// A node was off, or its daemon was.
-    fn started(&mut self, record: &Record) {
+    fn started(&mut self, record: &'a Record) {
+        self.started_at.insert(&record.node, record.time);
         self.note_health.remove(record.node.as_str());
         let since = record.time - seconds(record.lost_ms);
         self.went_off = Some(since);
@@ -120,9 +139,13 @@ impl<'a> OutageTracker<'a> {
     fn not_serving(&mut self, record: &Record, cause: &str) {
         let (began, planned) = (record.time - seconds(record.took_ms), is_planned(cause));
         let new = ServedBy::Nobody { since: began, planned, cause: cause.to_owned() };
+        // An outage that began before the node's start is one that a running peer has reported.
+        let is_since_start =
+            self.started_at.get(record.node.as_str()).is_some_and(|at| began >= *at);
+        let found_no_owner = cause == "boot" || cause == "nowhere" && is_since_start;
         self.service = match self.service.clone() {
             // The owner is not back to say when it went off: most likely, together with this node.
-            ServedBy::By(Some(owner)) if cause == "boot" && owner != record.node => {
+            ServedBy::By(Some(owner)) if found_no_owner && owner != record.node => {
                 self.blackout = Some((owner, self.outages.len()));
                 let after = self.outages.last().map_or(f64::MIN, |last| last.span.to);
                 let since = self.went_off.unwrap_or(began).max(after).min(began);
@@ -143,6 +166,7 @@ impl<'a> OutageTracker<'a> {
     }
 
     fn serving(&mut self, record: &'a Record) {
+        self.started_at.remove(record.node.as_str());
         let to = record.time - seconds(record.took_ms);
         let from = to - seconds(record.lost_ms);
         let is_seen = record.lost_ms.is_some();

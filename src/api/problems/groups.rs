@@ -1,8 +1,10 @@
 //! Problems of groups: why one is blocked, has failed, runs nowhere or could not be taken over.
 use super::votes;
+use crate::placement::{describe, rank_of};
 use crate::report::{GroupReport, NodeReport, Report};
 use crate::span_message;
 use latido_core::Rule;
+use latido_core::handicap::Handicaps;
 use latido_core::io::{NodeState, Phase};
 use latido_core::time::Duration;
 use latido_messages::{Message, msg};
@@ -117,15 +119,14 @@ fn alone(group: &GroupReport, report: &Report) -> Option<Message> {
         return None;
     }
     let nodes: Vec<&String> = others.into_iter().filter(there).map(|node| &node.name).collect();
-    let tracks = |required| {
-        report
-            .conditions
-            .iter()
-            .any(|it| it.required == Some(required) && it.needed_by.contains(&group.name))
-    };
-    (!nodes.is_empty()).then(|| match tracks(false) && !tracks(true) {
-        true => msg!(problem_tracking_elsewhere, group = group.name, nodes),
-        false => msg!(problem_group_no_standby, group = group.name, nodes),
+    let ranks = || nodes.iter().filter_map(|node| rank_of(group, node));
+    let reasons = ranks().filter_map(|rank| Some(describe(rank.fault()?, &rank.node)));
+    let why = Some(Message::join(reasons, "; ")).filter(|why| !why.is_empty());
+    let is_last_resort =
+        why.is_some() && ranks().any(|it| it.heaviest_of(Handicaps::VETOES).is_none());
+    (!nodes.is_empty()).then(|| match is_last_resort {
+        true => msg!(problem_tracking_elsewhere, group = group.name, why, nodes),
+        false => msg!(problem_group_no_standby, group = group.name, why, nodes),
     })
 }
 

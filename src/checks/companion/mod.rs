@@ -1,5 +1,5 @@
-//! The companion `watch`: runs the checks of the resources that run here, of real servers, and
-//! those that groups track.
+//! The companion `watch`: runs the checks of the resources that run here, of real servers, those
+//! that groups track, and those that a standby repeats against the owner.
 //!
 //! A process of its own, because it reads what strangers say and waits for them. It runs ([`run`])
 //! as an unprivileged user of its own. Its standard input is a connection to the control socket
@@ -7,6 +7,7 @@
 //! When that connection ends it ends.
 //!
 //! Each question takes a thread for as long as it lasts, so that a slow one holds up no other.
+mod outside;
 mod real_servers;
 mod scheduler;
 mod tracking;
@@ -14,6 +15,7 @@ mod tracking;
 pub use crate::{CheckError, CheckResult, ask};
 pub use tracking::tracked_result;
 
+use latido_api::checks::CompanionChecks;
 use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::{ChecksReport, Client};
 use latido_config::{Check, Question, virtual_services_of};
@@ -30,7 +32,7 @@ pub fn run(user: Option<String>) -> u8 {
         all.retain(|(_, check)| user_of(check) == user.as_deref());
         Ok::<_, String>(all)
     };
-    let role = |listed: &ChecksReport| {
+    let role = |CompanionChecks { local: listed, .. }: &CompanionChecks| {
         let servers = of_servers(listed).unwrap_or_default();
         let all = listed.checks.iter().map(|it| &it.check).chain(servers.iter().map(|it| &it.1));
         let all = all.chain(listed.tracked.iter().map(|it| &it.check));
@@ -42,7 +44,7 @@ pub fn run(user: Option<String>) -> u8 {
         let list = ProgramList { user, commands, programs: Vec::new() };
         Privileges::Role(CompanionRole::Checks, Some(list))
     };
-    let work = |client, listed: ChecksReport| {
+    let work = |client, CompanionChecks { local: listed, outside }| {
         let client = Arc::new(Mutex::new(client));
         let start = |all| real_servers::start(all, client.clone()).map_err(|it| it.to_string());
         if let Err(why) = of_servers(&listed).and_then(start) {
@@ -53,13 +55,19 @@ pub fn run(user: Option<String>) -> u8 {
                 return CompanionExit::Failed(format!("cannot start a thread: {error}"));
             }
         }
+        let status = outside::SharedStatus::new(client.clone());
+        for task in outside.into_iter().filter(|_| user.is_none()) {
+            if let Err(error) = outside::start(task, status.clone()) {
+                return CompanionExit::Failed(format!("cannot start a thread: {error}"));
+            }
+        }
         let mut round = CheckLoop::new(client.clone(), user.clone());
         companion::repeat(|| {
             crate::report_warnings(&client);
             round.turn()
         })
     };
-    companion::main(c"latido-watch", AfterEngine::Killed, Client::all_checks, role, work)
+    companion::main(c"latido-watch", AfterEngine::Killed, Client::companion_checks, role, work)
 }
 
 /// The user that a check's program is configured to run as.

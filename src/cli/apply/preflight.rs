@@ -81,7 +81,8 @@ pub(super) fn compare(
         if !same && target.status.is_some() {
             return Err(machine.error(
                 "it is running with another cluster name, other nodes or other witnesses. To \
-                 change those, stop Latido on all nodes first",
+                 add a first witness, use `latido pair --witness HOST`. For other changes, \
+                 stop Latido on all nodes first",
             ));
         }
         // Nodes compare their copies by the group's name.

@@ -42,10 +42,16 @@ pub(super) fn taken(
         return Vec::new();
     }
     let others = other_nodes(config);
+    let mut own = here.addresses.clone();
+    own.retain(|own| config.addresses().all(|floating| floating.address != own.address));
     let asked = std::thread::scope(|scope| {
         let ask = |(index, mac, addresses): &(u32, [u8; 6], Vec<Ipv4Addr>)| {
-            let all: Vec<Ipv4Addr> = addresses.iter().chain(&others).copied().collect();
-            (addresses.clone(), ask(*index, *mac, &all).unwrap_or_default())
+            let probes = addresses.iter().map(|it| (*it, neighbour::probe(*mac, (*it).into())));
+            let requests = others.iter().filter_map(|&node| {
+                Some((node, neighbour::request(*mac, (&own, *index), node.into())?))
+            });
+            let all: Vec<_> = probes.chain(requests).collect();
+            (addresses.clone(), ask(*index, &all).unwrap_or_default())
         };
         let threads: Vec<_> = places.iter().map(|place| scope.spawn(move || ask(place))).collect();
         threads.into_iter().filter_map(|thread| thread.join().ok()).collect::<Vec<_>>()
@@ -100,22 +106,18 @@ fn other_nodes(config: &NodeConfig) -> Vec<Ipv4Addr> {
     nodes
 }
 
-/// The MAC address that replies for each address. Stops early once all have replied.
-fn ask(
-    index: u32,
-    mac: [u8; 6],
-    addresses: &[Ipv4Addr],
-) -> std::io::Result<Vec<(Ipv4Addr, [u8; 6])>> {
+/// The MAC address that replies to each address's frame. Stops early once all have replied.
+fn ask(index: u32, addresses: &[(Ipv4Addr, Vec<u8>)]) -> std::io::Result<Vec<(Ipv4Addr, [u8; 6])>> {
     let socket = packet::PacketSocket::sender()?;
-    let values: Vec<u32> = addresses.iter().map(|address| u32::from(*address)).collect();
+    let values: Vec<u32> = addresses.iter().map(|(address, _)| u32::from(*address)).collect();
     socket.only(&[], ARP_SENDER_AT, &values)?;
     socket.listen(index, ETHERTYPE_ARP)?;
     let mut answers: Vec<(Ipv4Addr, [u8; 6])> = Vec::new();
     for _ in 0..QUESTIONS {
         let silent =
-            addresses.iter().filter(|asked| answers.iter().all(|known| known.0 != **asked));
-        for address in silent {
-            socket.send(index, &neighbour::probe(mac, IpAddr::V4(*address)))?;
+            addresses.iter().filter(|asked| answers.iter().all(|known| known.0 != asked.0));
+        for (_, frame) in silent {
+            socket.send(index, frame)?;
         }
         let begun = Instant::now();
         while answers.len() < addresses.len()
@@ -126,7 +128,7 @@ fn ask(
             while let Some(frame) = socket.receive(&mut buffer)? {
                 if let Some(holder) = neighbour::holder(frame)
                     && let IpAddr::V4(address) = holder.address
-                    && addresses.contains(&address)
+                    && addresses.iter().any(|asked| asked.0 == address)
                     && answers.iter().all(|known| known.0 != address)
                 {
                     answers.push((address, holder.mac));

@@ -4,10 +4,11 @@ use super::{
     uplink,
 };
 use crate::setup::old_daemons::{self, OldDaemon};
-use latido_config::{Diagnostic, NodeConfig, ResourceSpec, Severity, about};
+use latido_config::{Diagnostic, Medium, NodeConfig, ResourceSpec, Severity, about};
 use latido_messages::ids;
 use latido_node::resource::Inspection;
 use latido_node::{fence, link, resource};
+use latido_platform::netlink::Lifetime;
 
 /// A finding, and the word in the configuration that it refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,6 +82,37 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
         }
     }
     found
+}
+
+/// Warnings about this machine that do not keep a node from working.
+pub(in crate::cli) fn advice(config: &NodeConfig) -> Vec<Diagnostic> {
+    let Some(here) = interfaces::LocalNetwork::look(config) else { return Vec::new() };
+    let found =
+        super::address_readers::look(config, &here).into_iter().chain(leases(config, &here));
+    found.map(|one| one.say(config)).collect()
+}
+
+/// The `peers` of unicast links that this machine has only by a lease.
+fn leases(config: &NodeConfig, here: &interfaces::LocalNetwork) -> Vec<HostFinding> {
+    let peers = config.links.iter().flat_map(|link| match &link.medium {
+        Medium::Unicast { peers, .. } => &peers[..],
+        _ => &[],
+    });
+    let is_leased = |peer: &&String| {
+        let own = here.addresses.iter().find(|own| peer.parse() == Ok(own.address));
+        own.is_some_and(|own| own.is_the_machines() && own.lifetime != Lifetime::FOREVER)
+    };
+    let warning = |peer: &String| {
+        HostFinding::warning(
+            peer,
+            format!(
+                "{peer} is a DHCP lease or autoconfigured: if this machine gets another \
+                 address, heartbeats no longer reach it"
+            ),
+            "reserve the address in the router, make it static, or use `udp = \"broadcast\"`",
+        )
+    };
+    peers.filter(is_leased).map(warning).collect()
 }
 
 /// Returns the errors and warnings for this machine, and informational notes. `node` is this

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 
 /// Interval between pings.
 const EVERY: Duration = Duration::from_millis(1);
+/// How long the first reply may take.
+const FIRST_REPLY: Duration = Duration::from_secs(2);
 
 /// Pings an address until stopped.
 pub(super) struct OutageMeter {
@@ -17,11 +19,13 @@ pub(super) struct OutageMeter {
 }
 
 impl OutageMeter {
+    /// Waits for the first reply: an outage that begins before it would not be measured.
     /// Returns `None` if not permitted: raw sockets require root.
     pub(super) fn start(address: IpAddr) -> Option<OutageMeter> {
         let mut echoes = Echoes::open(address).ok()?;
         let stop = Arc::new(AtomicBool::new(false));
         let ended = Arc::clone(&stop);
+        let (replied, first_reply) = std::sync::mpsc::sync_channel(1);
         let thread = std::thread::Builder::new().name("listener".into()).spawn(move || {
             let (mut last, mut longest) = (None::<Instant>, Duration::ZERO);
             while !ended.load(Ordering::Acquire) {
@@ -31,11 +35,13 @@ impl OutageMeter {
                     let now = Instant::now();
                     longest = longest.max(last.map_or(Duration::ZERO, |last| now - last));
                     last = Some(now);
+                    let _ = replied.try_send(());
                 }
             }
             // Include an outage that is still going on.
             last.map(|last| longest.max(last.elapsed()))
         });
+        let _ = first_reply.recv_timeout(FIRST_REPLY);
         Some(OutageMeter { address, stop, thread: thread.ok()? })
     }
 

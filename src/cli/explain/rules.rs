@@ -1,11 +1,14 @@
 //! The explanation of a decision: the rule of docs/protocol.md that applied, and the reasoning.
 use super::timeline::{StateAtEvent, Timeline};
 use super::times::RecordClock;
+use latido_api::placement::{describe, handicap_word};
 use latido_api::span;
 use latido_core::Rule;
+use latido_core::health::NodePlacement;
 use latido_core::id::{GroupId, NodeId};
 use latido_core::io::{Doubt, Event, Proof, Reason, StopReason};
 use latido_core::time::{Duration, Instant};
+use latido_messages::Message;
 
 /// The rules that are cited, by their numbers and names.
 const RULES: [(u8, &str); 10] = [
@@ -15,7 +18,7 @@ const RULES: [(u8, &str); 10] = [
     (12, "Terms are never reused"),
     (13, "A group starts only after it has stopped elsewhere"),
     (14, "A node whose frames arrive is not presumed dead"),
-    (15, "A failing group does not flap between nodes"),
+    (15, "One ranking decides where a group runs"),
     (16, "A group runs on the best copy of its files"),
     (17, "A switchover completes or does not happen"),
     (3, "A lease expires on the owner first"),
@@ -45,7 +48,7 @@ fn numbers(event: Event, rule: Rule) -> &'static [u8] {
         (Event::Stopping(..) | Event::Reset(_), _) => &[8],
         (Event::Rival(..), _) => &[12],
         (Event::StopFailed(..), _) => &[13],
-        (Event::StartFailed(_) | Event::NobodyAble(_), _) => &[15],
+        (Event::StartFailed(_) | Event::NobodyAble(_) | Event::Health(..), _) => &[15],
         _ => &[],
     }
 }
@@ -98,6 +101,7 @@ pub(super) fn because(
             };
             asked(story, known, group, times).into_iter().chain([so]).collect()
         }
+        Event::Health(group, _) | Event::NobodyAble(group) => ranking(story, known, group),
         Event::Rival(..) => {
             vec![
                 "With two owners, the one with the higher term continues and the other stops."
@@ -106,6 +110,19 @@ pub(super) fn because(
         }
         _ => Vec::new(),
     }
+}
+
+/// What spoke against each node.
+fn ranking(story: &Timeline, known: &StateAtEvent, group: GroupId) -> Vec<String> {
+    let places = story.names.nodes.iter().zip(known.status.groups[group.index()].health.nodes);
+    let line = |(node, place): (&String, NodePlacement)| {
+        let reasons = place.handicaps.iter().map(|it| describe(handicap_word(it), node));
+        match Message::join(reasons, "; ") {
+            reasons if reasons.is_empty() => format!("Nothing spoke against {node}."),
+            reasons => format!("Against {node}: {reasons}."),
+        }
+    };
+    places.map(line).collect()
 }
 
 /// Under `assume-dead`: the missing heartbeats, and any evidence that the node was still up.
@@ -221,8 +238,8 @@ mod tests {
 
     #[test]
     fn the_rules_have_the_names_of_the_protocols_description() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/protocol.md");
-        let text = std::fs::read_to_string(path).expect(path);
+        let path = latido_testing::repository("docs/protocol.md");
+        let text = std::fs::read_to_string(path).unwrap();
         for (number, name) in RULES {
             let heading = format!("### Rule {number}: {name}\n");
             assert!(text.contains(&heading), "{heading}");

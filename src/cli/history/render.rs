@@ -47,6 +47,8 @@ fn why(cause: &str) -> Message {
         "boot" => msg!(outage_boot),
         "better-files" => msg!(outage_better_files),
         "tracking" => msg!(outage_tracking),
+        "outside" => msg!(outage_outside),
+        "notify" => msg!(outage_notify),
         "cut-off" => msg!(outage_cut_off),
         "silent" => msg!(outage_silent),
         _ => msg!(outage_stopped),

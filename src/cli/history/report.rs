@@ -2,7 +2,7 @@
 use super::super::command::{CommandError, conclude};
 use super::{HistoryArgs, now, render};
 use latido_api::Order;
-use latido_api::history::{Availability, Objective, Record, Span, availability};
+use latido_api::history::{Availability, Objective, Record, Span, availability, present_state};
 use latido_api::report::Report;
 use latido_messages::{Language, Message, msg};
 use latido_platform::calendar;
@@ -74,6 +74,7 @@ fn write(args: &ReportArgs) -> Result<String, CommandError> {
     let mut found = args.whose.read()?;
     let status = found.client.as_mut().map(latido_api::Client::status).transpose()?;
     let (title, span) = wanted(args, now());
+    found.records.extend(status.iter().flat_map(|status| present_state(status, now())));
     let mut objectives = BTreeMap::new();
     for group in status.iter().flat_map(|status| &status.groups) {
         objectives.insert(group.name.clone(), group.objective.map(Objective));

@@ -1,11 +1,12 @@
 //! The discovery of the links between the machines.
 use crate::cli::remote::{
-    AgentSession, LinkEnd, NetworkPort, ProbeOutcome, ProbePlan, Survey, progress,
+    AgentSession, LinkEnd, NetworkPort, ProbeOutcome, ProbePlan, Survey, opening_command, progress,
 };
-use latido_config::{per_node_value, toml_string};
+use latido_config::{ServicePort, Transport, per_node_value, toml_string};
 use latido_core::limits::LINKS_MAX;
 
 const BAUD: u32 = 115_200;
+const HEARTBEAT_PORT: u16 = 694;
 
 /// A port to try, and the `[[link]]` table that opens it.
 struct LinkCandidate<'a> {
@@ -110,7 +111,7 @@ pub(super) fn for_both(machines: &[AgentSession], [one, other]: [&str; 2]) -> St
     per_node_value(&[(&machines[0].name, one), (&machines[1].name, other)])
 }
 
-fn report(what: &str, machines: &[AgentSession], [one, other]: [&str; 2]) {
+pub(super) fn report(what: &str, machines: &[AgentSession], [one, other]: [&str; 2]) {
     let (here, there) = (&machines[0].name, &machines[1].name);
     progress(format_args!("Found {what}: {one} on {here}, {other} on {there}"));
 }
@@ -121,6 +122,7 @@ pub(super) fn lan_link(machines: &[AgentSession], lan: &[&NetworkPort]) -> Resul
         lan.iter().map(|port| toml_string(port.address.as_deref().unwrap_or(""))).collect();
     let unicast = format!("\"unicast\"\npeers     = [{}]", peers.join(", "));
     let mut failure = String::new();
+    let port = ServicePort { transport: Transport::Udp, number: HEARTBEAT_PORT };
     for kind in ["\"broadcast\"", &unicast] {
         let table =
             |interface| format!("[[link]]\nudp       = {kind}\ninterface = {interface}\n\n");
@@ -139,15 +141,62 @@ pub(super) fn lan_link(machines: &[AgentSession], lan: &[&NetworkPort]) -> Resul
         let Some((from, to)) = blocked else {
             let devices = [lan[0].name.as_str(), &lan[1].name];
             report("the LAN", machines, devices);
+            if kind == unicast {
+                warn_of_unicast(machines, lan, &failure)?;
+            }
             return Ok(table(for_both(machines, devices)));
         };
         failure = machines[to].error(&format!(
-            "no test frames from {} arrive on {}. Allow UDP port 694 in the firewall of each \
-             machine, and check that no other program uses that port",
+            "no test frames from {} arrive on {}. Allow {port} in the firewall of each machine, \
+             and check that no other program uses that port",
             machines[from].name, lan[to].name
         ));
+        let is_deaf =
+            |to| (0..lan.len()).any(|from| from != to && !wiring.hears((to, 0), Some((from, 0))));
+        for (machine, card) in
+            machines.iter().zip(lan).enumerate().filter(|it| is_deaf(it.0)).map(|it| it.1)
+        {
+            let place = (card.address.as_deref().unwrap_or("0.0.0.0"), card.name.as_str());
+            failure += &format!(
+                "\n    fix on {}: {}",
+                machine.name,
+                opening_command(machine, port, place)?
+            );
+        }
     }
     Err(failure)
+}
+
+/// `why`: the reason why broadcasts do not work. `check` warns of the nodes' own leases.
+fn warn_of_unicast(
+    machines: &[AgentSession],
+    lan: &[&NetworkPort],
+    why: &str,
+) -> Result<(), String> {
+    progress(format_args!(
+        "warning: broadcasts do not arrive, so the file lists each machine's present address for \
+         unicast. These addresses must not change.\n  {why}"
+    ));
+    for (witness, card) in machines.iter().zip(lan).skip(2) {
+        let address = card.address.as_deref().unwrap_or_default();
+        let leases =
+            witness.test(&["ip", "-oneline", "address", "show", "to", address, "dynamic"])?;
+        if leases.success && !leases.text.is_empty() {
+            progress(format_args!(
+                "{}: warning: {address} is a DHCP lease\n    \
+                 fix: reserve it in the router, or make it static",
+                witness.name
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Whether raw Ethernet frames pass both ways between these cards of the two nodes.
+pub(super) fn connects(machines: &[AgentSession], devices: [&str; 2]) -> Result<bool, String> {
+    let wiring = Wiring::probe(machines, &devices.map(|device| vec![ethernet(device)]), 2)?;
+    wiring.report_skipped(machines);
+    Ok(wiring.connects((0, 0), (1, 0)))
 }
 
 /// The `[[link]]` tables for the crossover and serial cables between the two nodes.

@@ -18,17 +18,25 @@ pub(super) fn links_drop_in(interfaces: &[String]) -> FileContents {
     FileContents::new(&text, 0o644)
 }
 
-pub(super) fn write_files(plan: &MachinePlan<'_>) -> Result<(), String> {
+/// `adds_witness`: a running node gets its configuration only after the witness has started.
+pub(super) fn write_files(plan: &MachinePlan<'_>, adds_witness: bool) -> Result<(), String> {
     let machine = plan.machine;
+    let is_deferred = |path: &str| adds_witness && plan.running && path == LATIDO_TOML;
+    let files = || plan.files.iter().filter(|(path, _)| !is_deferred(path));
     if !machine.installed {
         machine.install_program()?;
     }
-    let mut reloads = vec![["systemctl", "daemon-reload"]];
-    if plan.running && plan.files.iter().any(|(path, _)| path == LATIDO_TOML) {
-        reloads.push(["latido", "reload"]);
+    let mut reloads: Vec<&[&str]> = vec![&["systemctl", "daemon-reload"]];
+    reloads.extend(&plan.manager_reloads);
+    if plan.running && files().any(|(path, _)| path == LATIDO_TOML) {
+        reloads.push(&["latido", "reload"]);
     }
     reloads.iter().try_for_each(|command| machine.on_rollback(command))?;
-    plan.files.iter().try_for_each(|(path, file)| machine.write(path, file))?;
+    if plan.files.iter().any(|(path, _)| path.starts_with(STATE_DIR)) {
+        // Not a part of the rollback: the daemon will keep its state there.
+        machine.run(&["mkdir", "-p", STATE_DIR])?;
+    }
+    files().try_for_each(|(path, file)| machine.write(path, file))?;
     reloads.iter().try_for_each(|command| machine.run(command).map(drop))
 }
 

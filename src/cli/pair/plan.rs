@@ -1,13 +1,17 @@
 //! The plan of `latido pair`: the difference between what each machine has and what it needs. An
 //! interrupted run needs no record, because the next one finds what is still missing.
 use super::discovery::{self, Newcomer};
-use super::{PairArgs, install};
+use super::network_managers::CableSettings;
+use super::{PairArgs, first_witness, install};
 use crate::cli::remote::{
-    AgentSession, ConfigDraft, ConfigSummary, FileContents, PROGRAM, Survey, progress,
+    AgentSession, ConfigDraft, ConfigSummary, FileContents, LinkEnd, NetworkPort, PROGRAM, Survey,
+    progress,
 };
 use crate::setup::card::{SYSUSERS, UNIT};
 use crate::setup::initial_config::ConfigTemplate;
+use crate::setup::old_daemons::OldProgram;
 use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, toml_string};
+use latido_node::run_dir::STATE_DIR;
 
 const WITNESS_TOML: &str = "/etc/latido/witness.toml";
 const WITNESS_UNIT: &str = include_str!("../../../packaging/systemd/latido-witness.service");
@@ -22,8 +26,10 @@ pub(super) struct MachinePlan<'a> {
     config: Option<FileContents>,
     /// The files to write, in this order.
     pub(super) files: Vec<(String, FileContents)>,
-    /// Interfaces that were down before this run.
+    /// Interfaces that were down before this run, or that no manager will bring up after it.
     down: Vec<String>,
+    /// The commands that make the network managers read their new files.
+    pub(super) manager_reloads: Vec<&'static [&'static str]>,
 }
 
 impl<'a> MachinePlan<'a> {
@@ -46,7 +52,17 @@ impl<'a> MachinePlan<'a> {
         }
         let running = if is_witness { systemctl("is-active")? } else { status.is_some() };
         let (enabled, files, down) = (systemctl("is-enabled")?, Vec::new(), Vec::new());
-        let mut plan = MachinePlan { machine, is_witness, running, enabled, config, files, down };
+        let manager_reloads = Vec::new();
+        let mut plan = MachinePlan {
+            machine,
+            is_witness,
+            running,
+            enabled,
+            config,
+            files,
+            down,
+            manager_reloads,
+        };
         if !systemctl("cat")? {
             if !is_witness {
                 plan.needs("/etc/sysusers.d/latido.conf", &FileContents::new(SYSUSERS, 0o644))?;
@@ -66,6 +82,31 @@ impl<'a> MachinePlan<'a> {
         if self.machine.read(path)?.is_none_or(|old| old.bytes != file.bytes) {
             self.files.push((path.to_owned(), file.clone()));
         }
+        Ok(())
+    }
+
+    /// Plans to keep the network managers off the direct cables that have no address.
+    fn release_cables(&mut self, links: &[LinkEnd], survey: &Survey) -> Result<(), String> {
+        let is_unused = |card: &&NetworkPort| {
+            let is_fallback = |address: &String| address.starts_with("169.254.");
+            card.spare && card.address.as_ref().is_none_or(is_fallback)
+        };
+        let is_raw =
+            |name: &&str| links.iter().any(|it| it.device == *name && it.udp_table.is_none());
+        let cards = survey.interfaces.iter().filter(is_unused).map(|card| card.name.as_str());
+        let settings =
+            CableSettings::for_cards(self.machine, &Vec::from_iter(cards.filter(is_raw)))?;
+        settings.files.iter().try_for_each(|(path, file)| self.needs(path, file))?;
+        for advice in settings.advice {
+            let name = &self.machine.name;
+            progress(format_args!(
+                "{name}: warning: a network manager waits for DHCP on the direct cable\n    \
+                 fix: {advice}"
+            ));
+        }
+        self.down.retain(|name| !settings.unmanaged.contains(name));
+        self.down.extend(settings.unmanaged);
+        self.manager_reloads = settings.reloads;
         Ok(())
     }
 
@@ -92,6 +133,8 @@ pub(super) struct PairPlan<'a> {
     pub(super) summaries: Vec<ConfigSummary>,
     /// Whether a node gets more files from /etc/latido than the key and the configuration.
     pub(super) copies_other_files: bool,
+    /// Whether an existing pair gets its first witness.
+    pub(super) adds_witness: bool,
 }
 
 impl<'a> PairPlan<'a> {
@@ -104,7 +147,14 @@ impl<'a> PairPlan<'a> {
         let source = source.or(machines[..2].iter().position(|node| node.config.is_some()));
         let config = source.and_then(|node| machines[node].config.clone()).unwrap_or_default();
         let summaries = Vec::new();
-        let mut plan = PairPlan { machines, source, config, summaries, copies_other_files: false };
+        let mut plan = PairPlan {
+            machines,
+            source,
+            config,
+            summaries,
+            copies_other_files: false,
+            adds_witness: false,
+        };
         let address = plan.floating_address(args)?;
         let mut surveys = Vec::new();
         for MachinePlan { machine, running, is_witness, down, .. } in &mut plan.machines {
@@ -120,6 +170,11 @@ impl<'a> PairPlan<'a> {
         match source {
             Some(source) => plan.join(source, sessions, &surveys[..2])?,
             None => plan.config = new_config(sessions, &surveys, args)?,
+        }
+        if let Some(survey) = surveys.get(2)
+            && plan.summaries.first().is_some_and(|existing| existing.witnesses.is_empty())
+        {
+            first_witness::edit(&mut plan, survey)?;
         }
         plan.summarise()?;
         plan.add_files(&surveys)?;
@@ -204,13 +259,16 @@ impl<'a> PairPlan<'a> {
         if self.source.is_some() && !self.machines[1 - source].running {
             self.add_other_files(source)?;
         }
-        for (node, summary) in self.machines.iter_mut().zip(&self.summaries) {
+        self.mark_replacement()?;
+        for ((node, summary), survey) in self.machines.iter_mut().zip(&self.summaries).zip(surveys)
+        {
             if !node.running {
                 let is_link = |name: &String| summary.links.iter().any(|it| it.device == *name);
                 for name in node.down.iter().filter(|name| !is_link(name)) {
                     node.machine.run(&["ip", "link", "set", "dev", name, "down"])?;
                 }
                 node.down.retain(is_link);
+                node.release_cables(&summary.links, survey)?;
                 if !node.down.is_empty() {
                     node.needs(install::LINKS_DROP_IN, &install::links_drop_in(&node.down))?;
                 }
@@ -221,6 +279,20 @@ impl<'a> PairPlan<'a> {
             node.needs(LATIDO_TOML, &self.config)?;
         }
         surveys.get(2).map_or(Ok(()), |survey| self.add_witness(survey, &key))
+    }
+
+    /// A new machine in a pair that is in service gets its groups back only on request: nobody has
+    /// seen it serve.
+    fn mark_replacement(&mut self) -> Result<(), String> {
+        let Some(source) = self.source else { return Ok(()) };
+        let member = &self.machines[source];
+        if self.machines[1 - source].config.is_some() || !member.enabled && !member.running {
+            return Ok(());
+        }
+        let groups: String =
+            self.summaries[source].checks.iter().map(|it| format!("{}\n", it.0)).collect();
+        let path = format!("{STATE_DIR}/{}", latido_engine::REPLACEMENT_FILE);
+        self.machines[1 - source].needs(&path, &FileContents::new(&groups, 0o644))
     }
 
     /// The key that a node already has, or a new one.
@@ -282,7 +354,7 @@ impl<'a> PairPlan<'a> {
         let Some(link) = link.filter(|_| summary.witnesses.contains(&machine.name)) else {
             return Err(machine.error(
                 "the existing configuration has no witness of this name, gives it a vote-only key, \
-                 or has no UDP link. To add a witness to a pair, see docs/witness.md",
+                 or has no UDP link: see docs/witness.md",
             ));
         };
         let status = self.machines[self.source.unwrap_or(0)].machine.status()?.unwrap_or_default();
@@ -292,7 +364,7 @@ impl<'a> PairPlan<'a> {
         {
             return Err(machine.error("another witness of this name is running: switch it off"));
         }
-        if witness.config.is_some() && self.source.is_some() {
+        if witness.config.is_some() && self.source.is_some() && !self.adds_witness {
             return Ok(());
         }
         let text = format!(
@@ -367,6 +439,19 @@ impl<'a> PairPlan<'a> {
     }
 }
 
+/// The error for a floating address that a machine already has.
+fn address_in_use(machine: &AgentSession) -> Result<String, String> {
+    for name in [OldProgram::Keepalived, OldProgram::Heartbeat].map(OldProgram::name) {
+        if machine.test(&["systemctl", "is-active", "--quiet", name])?.success {
+            return Ok(machine.error(&format!(
+                "--address is in use on this machine, where {name} is running. To replace {name} \
+                 and keep its addresses, run `latido adopt` instead"
+            )));
+        }
+    }
+    Ok(machine.error("--address is in use on this machine: choose an unused one"))
+}
+
 fn new_config(
     machines: &[AgentSession],
     surveys: &[Survey],
@@ -375,7 +460,7 @@ fn new_config(
     let mut lan = Vec::new();
     for (index, (machine, survey)) in machines.iter().zip(surveys).enumerate() {
         if survey.has_address {
-            return Err(machine.error("--address is in use on this machine: choose an unused one"));
+            return Err(address_in_use(machine)?);
         }
         lan.push(discovery::lan_port(machine, survey, index == 2)?);
     }
@@ -384,7 +469,9 @@ fn new_config(
         address += &format!("/{prefix}");
     }
     let mut links = discovery::lan_link(machines, &lan)?;
-    links += &discovery::cable_links(machines, &surveys[..2], &lan)?;
+    let cables = discovery::cable_links(machines, &surveys[..2], &lan)?;
+    links += &cables;
+    links += &super::second_card::tables(machines, (&surveys[..2], &lan), cables.is_empty())?;
     let nodes = [machines[0].name.as_str(), &machines[1].name];
     let template = ConfigTemplate {
         cluster: &args.cluster.clone().unwrap_or_else(|| nodes.join("-")),

@@ -1,6 +1,6 @@
 //! The tests of `latido pair`: of the machines before the start, and of the running pair after it.
 use super::plan::PairPlan;
-use crate::cli::remote::{ConfigSummary, Scrutiny, progress, wait_until};
+use crate::cli::remote::{ConfigSummary, Scrutiny, progress, test_ports, wait_until};
 use crate::cli::status::health_line;
 use latido_api::health::HealthState;
 use latido_api::report::NodeReport;
@@ -28,6 +28,7 @@ pub(super) fn examine(plan: &PairPlan<'_>, force: bool) -> Result<(), String> {
             found => problems += found,
         }
     }
+    test_ports(&[plan.machines[0].machine, plan.machines[1].machine], &plan.draft(0))?;
     match problems > 0 && !force {
         true => Err("fix the problems above, or add --force to ignore them".to_owned()),
         false => Ok(()),
@@ -104,8 +105,11 @@ pub(super) fn summary(plan: &PairPlan<'_>) -> Result<String, String> {
     let mut lines = vec![format!("{} and {} are running", here.node, there.node)];
     lines.extend(status.groups.iter().map(health_line));
     lines.extend(status.problems.iter().map(|problem| format!("Problem: {problem}")));
+    lines.extend(status.groups.iter().flat_map(|group| group.health.warnings.clone()));
     lines.extend(here.page_url.iter().map(|url| format!("Status page: {url}")));
-    if here.nodes.len() > 2 {
+    if plan.adds_witness {
+        lines.push(format!("The witness {} prevents split brain now", here.witnesses.concat()));
+    } else if here.nodes.len() > 2 {
         let sync = if here.syncs_files() { ", and `latido sync setup` on every node" } else { "" };
         lines.push(format!("Next: run `latido apply` here{sync}"));
     } else if plan.source.is_none() {

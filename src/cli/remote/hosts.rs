@@ -1,5 +1,6 @@
 //! The ssh destinations of the nodes.
 use super::{AgentSession, FileContents};
+use latido_api::report::Report;
 use std::fmt;
 
 /// `[USER@]HOST` or `ssh://[USER@]HOST:PORT`, as ssh accepts it.
@@ -38,6 +39,22 @@ impl KnownHosts {
     pub(in crate::cli) fn get(&self, node: &str) -> Option<Destination> {
         let mut lines = self.0.lines().filter_map(|line| line.split_once(' '));
         Destination::parse(lines.rfind(|(name, _)| *name == node)?.1).ok()
+    }
+
+    /// Without one that has worked: the node's name if it resolves, or else the address that its
+    /// heartbeats come from.
+    pub(in crate::cli) fn get_or_guess(
+        &self,
+        node: &str,
+        status: Option<&Report>,
+    ) -> Result<Destination, String> {
+        if let Some(known) = self.get(node) {
+            return Ok(known);
+        }
+        let peer = status.and_then(|status| status.nodes.iter().find(|peer| peer.name == node));
+        let address = peer.and_then(|peer| peer.address.as_deref());
+        let address = address.filter(|_| latido_platform::host_names::resolve(node, 22).is_err());
+        Destination::parse(address.unwrap_or(node))
     }
 
     /// Stores how this machine has reached `node`. That is only a convenience, so it may fail.

@@ -1,6 +1,6 @@
 //! The agent's checks of a configuration that is not installed yet.
 use super::FileContents;
-use crate::cli::check::{AddressProbe, machine_findings};
+use crate::cli::check::{AddressProbe, machine_advice, machine_findings};
 use crate::setup::doctor::{self, FindingLevel};
 use latido_config::{ConfigSource, Diagnostic, Medium, NodeConfig, ResourceSpec};
 use serde::{Deserialize, Serialize};
@@ -183,6 +183,9 @@ pub(super) fn examine(draft: &ConfigDraft, how: Scrutiny) -> Result<Vec<Concern>
         if how.adopting { AddressProbe::Adopting } else { AddressProbe::Except(&how.owned) };
     for found in machine_findings(&config, node, probe).0 {
         add(found.message, found.cure, true);
+    }
+    for found in machine_advice(&config) {
+        add(found.message, found.cure, false);
     }
     if how.doctor {
         let root = Path::new("/");

@@ -5,6 +5,7 @@
 //! An agent undoes its changes unless the command commits them, so a lost connection or Ctrl-C
 //! leaves nothing half done.
 pub(super) mod agent;
+mod firewalls;
 mod hosts;
 mod inspection;
 mod link_probe;
@@ -14,6 +15,7 @@ mod shell;
 mod survey;
 mod transaction;
 
+pub(super) use firewalls::{opening_command, test_ports};
 pub(super) use hosts::{Destination, KnownHosts};
 pub(super) use inspection::{ConfigDraft, ConfigSummary, LinkEnd, Scrutiny};
 pub(super) use link_probe::{ProbeOutcome, ProbePlan};

@@ -197,6 +197,15 @@ impl AgentSession {
         self.reply()
     }
 
+    /// The same with this standard input.
+    pub(super) fn test_with(
+        &self,
+        command: &[&str],
+        input: &[u8],
+    ) -> Result<CommandOutput, String> {
+        self.call(&AgentRequest::Run(owned(command), input.to_vec(), COMMAND_SECONDS))
+    }
+
     /// The unified diff from the file at `path` to `new`.
     pub(in crate::cli) fn diff(&self, path: &str, new: &FileContents) -> Result<String, String> {
         let command = owned(&[

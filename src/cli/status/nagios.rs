@@ -44,6 +44,7 @@ fn judge(report: &Report) -> (PluginState, String) {
     } else {
         PluginState::Ok
     };
+    texts.extend(health().flat_map(|it| it.warnings.clone()));
     let groups = report.groups.iter().map(health_line);
     (state, groups.chain(texts).collect::<Vec<_>>().join("; "))
 }

@@ -3,7 +3,7 @@ use super::{fence, wrapped};
 use crate::cli::{balance, mon, sync, uplink};
 use latido_api::health::{HealthReport, HealthState};
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
-use latido_api::{guards, problem_messages, span, span_message};
+use latido_api::{guards, placement, problem_messages, span, span_message};
 use latido_core::io::{LinkState, NodeState, Phase};
 use latido_core::time::Duration;
 use latido_messages::{Language, Message, msg};
@@ -212,6 +212,10 @@ fn group_lines(group: &GroupReport, report: &Report, language: Language) -> Stri
     text.push_str(&wrapped("  ", "  ", &names.join(", ")));
     if !health.is_unsaid() {
         text.push_str(&wrapped("  ", "    ", &say(health_line(health, report))));
+    }
+    text.extend(placement::explanations(group).map(|why| wrapped("  ", "    ", &say(why))));
+    for warning in &health.warnings {
+        text.push_str(&wrapped("  ", "    ", &say(report.messages.get(warning))));
     }
     let tracked =
         report.conditions.iter().filter(|it| it.required.is_some() && it.needed_by.contains(name));

@@ -334,7 +334,7 @@ fn an_owner_without_a_node_to_follow_says_so() {
     let mut report = well();
     report.groups[0].candidates = vec!["pi".into()];
     let text = told(&report);
-    assert!(text.contains("No other node could take over ftp: debian reports that it"), "{text}");
+    assert!(text.contains("No other node could take over ftp: it cannot run on debian"), "{text}");
     report.nodes[0].standby = true;
     assert!(!told(&report).contains("No other node could"), "its standby is said");
 }

@@ -82,6 +82,7 @@ fn read_one(table: &TomlTable, subject: CheckSubject, report: &mut Diagnostics) 
     if subject == CheckSubject::Track {
         known.extend(super::tracking::TRACK_KEYS);
     }
+    known.extend((subject == CheckSubject::Resource).then_some("outside"));
     table.only(&known, report);
     let found: Vec<&str> = kinds.into_iter().filter(|key| table.has(key)).collect();
     let [kind] = found[..] else {
@@ -134,7 +135,8 @@ fn options(table: &TomlTable, strict: bool, report: &mut Diagnostics) -> CheckOp
     let [head, follow_redirects] =
         ["head", "follow_redirects"].map(|key| table.boolean(key, report) == Some(true));
     let strict = table.boolean("strict", report).unwrap_or(strict);
-    CheckOptions { matches, send, host, head, follow_redirects, strict }
+    let owner_only = table.boolean("outside", report) == Some(false);
+    CheckOptions { matches, send, host, head, follow_redirects, strict, owner_only }
 }
 
 fn validate_options(check: &Check, table: &TomlTable, report: &mut Diagnostics) {

@@ -1,4 +1,5 @@
 //! The reader that turns `latido.toml` into `Raw`. Unknown keys are errors.
+pub(super) mod add_witness;
 mod announcing;
 mod balance;
 mod checks;

@@ -31,8 +31,18 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
 impl Table {
     fn identify(&self, hasher: &mut impl Hasher) {
         // The keys are settings; nobody decides by the count of frames.
-        let Table { tag, ciphers: _, voters, candidates, groups, longest, spaced, sent: _ } = self;
-        (tag, longest, spaced).hash(hasher);
+        let Table {
+            tag,
+            ciphers: _,
+            voters,
+            candidates,
+            groups,
+            longest,
+            spaced,
+            sent: _,
+            has_inherited,
+        } = self;
+        (tag, longest, spaced, has_inherited).hash(hasher);
         (voters.len(), candidates.len(), groups.len()).hash(hasher);
         for voter in voters {
             let Voter {

@@ -21,7 +21,8 @@
 //! **It forgets everything when it starts**: then it grants nothing for ten seconds or the longest
 //! lease that it has heard of, whichever is longer: every node tells in every frame of the longest
 //! that may be about, claimed or not. What it granted before has ended by then.
-//! Meanwhile an owner keeps its lease by the votes of the nodes.
+//! Meanwhile an owner keeps its lease by the votes of the nodes. Only a successor that is given the
+//! [`HandedVotes`] need not wait.
 //!
 //! **One vote, whatever the list of voters.** While a list of voters changes, nodes with the old
 //! and with the new one are about. Nodes are told apart by list *and* number; each is answered in
@@ -42,6 +43,7 @@
 //! speaks on its own only when a vote that somebody waits for becomes free.
 mod answer;
 mod body;
+mod hand_over;
 pub mod health;
 mod identity;
 pub mod power;
@@ -49,6 +51,7 @@ pub mod seat;
 mod table;
 mod view;
 
+pub use hand_over::HandedVotes;
 pub use view::WitnessedNode;
 
 use super::id::{Incarnation, LinkId, LinkSet, NodeId};

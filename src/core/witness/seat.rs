@@ -16,7 +16,10 @@ pub const REQUEST_TIMEOUT: Duration = Duration::from_millis(3_000);
 const VALID: Duration = SEAT_TIME.ratio(98, 100);
 const SILENT: Duration = SEAT_TIME.ratio(102, 100);
 const RENEW: Duration = SEAT_TIME.ratio(1, 3);
-const POLL: Duration = Duration::from_millis(1_000);
+const POLL: Duration = Duration::from_millis(500);
+/// A released seat is taken without any wait if its holder had it so recently. No restore of the
+/// store fits into this time, so the holder is the last one that has voted.
+pub const HAND_OVER: Duration = Duration::from_millis(5_000);
 const RETRY: Duration = Duration::from_millis(250);
 
 /// The value of a seat's key. No value is written twice.
@@ -26,6 +29,8 @@ pub struct SeatValue {
     pub holder: Incarnation,
     /// The number of its write.
     pub counter: u64,
+    /// The writer has stopped voting, and has given up the seat.
+    pub released: bool,
 }
 
 /// A request to the store.
@@ -60,6 +65,8 @@ pub struct SeatPermit {
     pub tenure: SeatValue,
     /// The expiry, in µs of this machine's clock.
     pub until_micros: u64,
+    /// The value with which the predecessor released the seat. Its votes may be inherited.
+    pub released: Option<SeatValue>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -82,6 +89,7 @@ struct Tenure {
     renewed: Instant,
     /// Every predecessor is silent by then.
     silent_until: Instant,
+    released: Option<SeatValue>,
 }
 
 impl Tenure {
@@ -99,13 +107,38 @@ pub struct Seat {
     sent: Instant,
     due: Instant,
     phase: SeatPhase,
+    /// The last holder that was seen, and a time at which it had not released the seat.
+    witnessed: Option<(Incarnation, Instant)>,
 }
 
 impl Seat {
     /// A candidate. `incarnation` must be drawn at random for each.
     pub fn new(incarnation: Incarnation, now: Instant) -> Seat {
-        let written = SeatValue { holder: incarnation, counter: 0 };
-        Seat { written, sent: now, due: now, phase: SeatPhase::Unread }
+        let written = SeatValue { holder: incarnation, counter: 0, released: false };
+        Seat { written, sent: now, due: now, phase: SeatPhase::Unread, witnessed: None }
+    }
+
+    /// For a candidate that has been restarted: `holder` had the seat at `at`.
+    pub fn recall(&mut self, holder: Incarnation, at: Instant) {
+        self.witnessed = Some((holder, at));
+    }
+
+    /// The request that gives up the seat, once the witness is silent for good. `tenure`: that of
+    /// the permit under which it has voted last.
+    pub fn release(&mut self, now: Instant, tenure: SeatValue) -> Option<SeatRequest> {
+        self.expire(now);
+        let is_valid = self.permit().is_some_and(|permit| permit.tenure == tenure);
+        let SeatPhase::Holding(Tenure { last, .. }) = self.phase else { return None };
+        self.written.counter += 1;
+        let new = SeatValue { released: true, ..self.written };
+        is_valid.then_some(SeatRequest::Swap { old: Some(last), new })
+    }
+
+    /// The released value that this candidate would replace without any wait.
+    pub fn inheritance(&self, now: Instant) -> Option<SeatValue> {
+        let SeatPhase::Watching { value, .. } = self.phase else { return None };
+        let (holder, at) = self.witnessed?;
+        value.filter(|value| value.released && value.holder == holder && now <= at + HAND_OVER)
     }
 
     /// When the next request is due.
@@ -129,6 +162,9 @@ impl Seat {
     /// Takes the result of the last request. `now` must be read after it has arrived.
     pub fn reply(&mut self, now: Instant, reply: SeatReply) {
         self.expire(now);
+        if let SeatReply::Found(Some(SeatValue { holder, released: false, .. })) = reply {
+            self.witnessed = Some((holder, self.sent));
+        }
         let ours = |value: SeatValue| value.holder == self.written.holder;
         match (reply, &mut self.phase) {
             (SeatReply::Swapped, _) => self.hold(now),
@@ -146,7 +182,12 @@ impl Seat {
             }
             (SeatReply::Found(value), _) => {
                 // This wait only protects a living holder. Safety does not depend on it.
-                let free_at = if value.is_none_or(ours) { now } else { now + SEAT_TIME };
+                self.phase = SeatPhase::Watching { value, free_at: now };
+                let free_at = match value {
+                    _ if value.is_none_or(ours) || self.inheritance(now).is_some() => now,
+                    Some(SeatValue { released: true, .. }) => now + HAND_OVER,
+                    _ => now + SEAT_TIME,
+                };
                 self.phase = SeatPhase::Watching { value, free_at };
                 self.due = free_at.min(now + POLL);
             }
@@ -170,7 +211,8 @@ impl Seat {
     pub fn permit(&self) -> Option<SeatPermit> {
         let SeatPhase::Holding(tenure) = self.phase else { return None };
         let waited = tenure.renewed >= tenure.silent_until || on(Mutation::SkipsSeatWait);
-        waited.then_some(SeatPermit { tenure: tenure.first, until_micros: tenure.until().micros() })
+        let (until_micros, released) = (tenure.until().micros(), tenure.released);
+        waited.then_some(SeatPermit { tenure: tenure.first, until_micros, released })
     }
 
     fn hold(&mut self, now: Instant) {
@@ -178,7 +220,9 @@ impl Seat {
         let tenure = match self.phase {
             SeatPhase::Holding(tenure) => Tenure { last, renewed, ..tenure },
             SeatPhase::Watching { .. } | SeatPhase::Unread => {
-                Tenure { first: last, last, renewed, silent_until: now + SILENT }
+                let released = self.inheritance(now);
+                let silent_until = if released.is_some() { renewed } else { now + SILENT };
+                Tenure { first: last, last, renewed, silent_until, released }
             }
         };
         self.phase = SeatPhase::Holding(tenure);
@@ -207,6 +251,11 @@ impl SeatGate {
         let same = self.open.map(|(old, _)| old.tenure) == permit.map(|new| new.tenure);
         let since = self.open_since(now).filter(|_| same).unwrap_or(now);
         self.open = permit.map(|permit| (permit, since));
+    }
+
+    /// The permit, if it is valid.
+    pub fn permit(&self, now: Instant) -> Option<SeatPermit> {
+        self.open_since(now).and(self.open).map(|(permit, _)| permit)
     }
 
     /// Since when the witness may answer without interruption; `None`: it must be silent. Another

@@ -33,6 +33,8 @@ pub(super) struct Table {
     pub(super) spaced: Option<Instant>,
     /// Frames sent.
     pub(super) sent: u16,
+    /// It knows its predecessor's votes.
+    pub(super) has_inherited: bool,
 }
 
 /// Whom an answer goes to. Nodes with different lists of voters call this witness and each other by
@@ -181,6 +183,7 @@ impl Table {
         longest: Duration::ZERO,
         spaced: None,
         sent: 0,
+        has_inherited: false,
     };
 
     /// Judges an authentic frame and takes from it what may be taken.
@@ -444,7 +447,8 @@ impl Table {
 
     /// Rule 4: a witness has no memory. Until then it does not know to whom it granted.
     pub(super) fn blind_until(&self, started: Instant) -> Instant {
-        if on(Mutation::GrantsBlindly) { started } else { started + PATIENCE.max(self.longest) }
+        let knows = self.has_inherited || on(Mutation::GrantsBlindly);
+        if knows { started } else { started + PATIENCE.max(self.longest) }
     }
 
     /// What falls due by `now`: votes that have become free go to the claims that wait for them.

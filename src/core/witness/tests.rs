@@ -864,3 +864,25 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_witness_that_hands_over_its_votes_keeps_a_lone_owner_running() {
+    let mut scene = Scene::settled();
+    scene.cut[0][1] = true;
+    scene.cut[1][0] = true;
+    scene.run(5 * SECOND);
+    let votes = scene.witness.take().unwrap().hand_over(at(scene.now)).expect("not blind");
+    scene.run(100 * MS);
+    // The other node reaches the successor first, and must not get the vote.
+    scene.cut[0][W] = true;
+    scene.restart_witness();
+    scene.witness.as_mut().unwrap().inherit(&votes);
+    scene.run(300 * MS);
+    scene.cut[0][W] = false;
+    scene.run(20 * SECOND);
+    assert_eq!((scene.runs, scene.starts.len()), ([true, false], 1));
+
+    scene.restart_witness();
+    scene.run(SECOND);
+    assert_eq!(scene.witness.take().unwrap().hand_over(at(scene.now)), None, "it is blind");
+}

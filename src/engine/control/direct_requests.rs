@@ -1,9 +1,9 @@
 //! Requests that are answered without the core: conditions, maintenance, single resources, checks.
 use super::checks;
 use super::facts::Facts;
-use latido_api::checks::CheckFinding;
+use latido_api::checks::{CheckFinding, CompanionChecks};
 use latido_api::protocol::{ControlReply, ControlRequest, Order};
-use latido_api::states::StateWord;
+use latido_api::states::{ResourceKind, StateWord};
 use latido_api::{ChecksReport, ConditionReport, Quality, span_message};
 use latido_core::cluster_orders::ClusterOrder;
 use latido_core::id::{GroupId, GroupSet};
@@ -44,7 +44,10 @@ pub(super) fn answer(request: &ControlRequest, facts: &Facts) -> Option<DirectAn
 /// Applies a cluster-wide order to this node's resources.
 pub(super) fn obey(order: ClusterOrder, facts: &Facts) {
     match order {
-        ClusterOrder::ClearFailures(groups) => clear_restarts(groups, facts),
+        ClusterOrder::ClearFailures(groups) => {
+            clear_restarts(groups, facts);
+            facts.obstacles.clear_notify_failures();
+        }
         ClusterOrder::Maintenance(lasts) => {
             let is_limited = |lasts: &Duration| lasts.millis() < LONGEST;
             facts.conditions.maintain(lasts.map(|lasts| Some(lasts).filter(is_limited)));
@@ -64,15 +67,17 @@ fn clear_restarts(groups: GroupSet, facts: &Facts) {
 }
 
 /// The checks, for the companion.
-pub(super) fn list(order: Order, facts: &Facts) -> ChecksReport {
+pub(super) fn list(order: Order, facts: &Facts) -> CompanionChecks {
     let balancer = facts.balancer.as_ref().filter(|_| order == Order::AllChecks);
     let balance = balancer.map(|balancer| balancer.config().tables()).unwrap_or_default();
-    ChecksReport {
+    let local = ChecksReport {
         ok: true,
         balance,
         tracked: if order == Order::AllChecks { crate::tracking::tasks(facts) } else { Vec::new() },
         checks: checks::current(&facts.checks, &facts.resource_board),
-    }
+    };
+    let outside = facts.obstacles.outside().filter(|_| order == Order::AllChecks);
+    CompanionChecks { local, outside: outside.map(|it| it.tasks()).unwrap_or_default() }
 }
 
 fn lasts(request: &ControlRequest) -> Result<Option<Duration>, ControlReply> {
@@ -88,7 +93,8 @@ fn condition(request: &ControlRequest, facts: &Facts) -> Result<ControlReply, Co
     const SAMPLE: &str = r#"send {"command":"condition","name":"uplink","state":"bad"}"#;
     let name =
         request.name.as_deref().ok_or_else(|| ControlReply::no("a name is required", SAMPLE))?;
-    let own = ["health", "failfast"].contains(&name) || name.starts_with("drbd:");
+    let own = ["health", "failfast", crate::own_network::CONDITION].contains(&name)
+        || name.starts_with("drbd:");
     if own || facts.told.has(name) || facts.tracked_as(name).is_some() {
         let why = format!("{name} is set by Latido itself");
         return Err(ControlReply::no(why, "choose another name and add it to the groups' `needs`"));
@@ -158,6 +164,10 @@ fn find(name: &str, facts: &Facts) -> Result<(GroupId, usize, String), ControlRe
 
 fn clear(request: &ControlRequest, facts: &Facts) -> DirectAnswer {
     let name = request.name.as_deref().unwrap_or_default();
+    if name == crate::own_network::CONDITION {
+        facts.obstacles.accept_losses();
+        return Ok((ControlReply::noted(&msg!(network_accepted)), None));
+    }
     let named = facts.names.groups.iter().position(|group| group == name).and_then(GroupId::new);
     let id = find(name, facts).map(|(id, ..)| id).or_else(|refusal| named.ok_or(refusal))?;
     let groups = GroupSet::EMPTY.with(id);
@@ -218,7 +228,14 @@ pub(super) fn conditions(
     let mut all = facts.conditions.report_with(&facts.needs, clock::now(), messages);
     // Already reported as `unfit`.
     all.retain(|condition| condition.name != "health");
+    all.retain(|it| it.name != crate::own_network::CONDITION || it.state == Quality::Bad);
     for condition in &mut all {
+        if condition.name == crate::own_network::CONDITION {
+            let groups = facts.names.groups.iter().zip(&facts.resources);
+            let with_address =
+                groups.filter(|it| it.1.iter().any(|it| it.kind == ResourceKind::Address));
+            condition.needed_by = with_address.map(|(name, _)| name.clone()).collect();
+        }
         condition.required = facts.tracked_as(&condition.name).map(|it| it.is_required());
     }
     all

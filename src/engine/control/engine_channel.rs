@@ -134,7 +134,16 @@ impl EnginePort {
 
     /// The next command with its id. `None`: none waits.
     pub fn take(&mut self) -> Option<(u32, Command)> {
-        self.commands.dequeue()
+        self.commands.dequeue().inspect(|(_, command)| {
+            if *command == Command::Shutdown {
+                self.begin_shutdown();
+            }
+        })
+    }
+
+    /// Has the server log what a shutdown that begins now means for the clients.
+    pub(crate) fn begin_shutdown(&self) {
+        self.bells.wanted.store(true, Ordering::Release);
     }
 
     /// Hands the core's reply to whoever gave the command.

@@ -84,8 +84,8 @@ pub struct Facts {
     pub tracked: Vec<latido_config::TrackedCheck>,
     /// What is known of each resource here.
     pub resource_board: resource::ResourceTable,
-    /// What would make a takeover fail here.
-    pub obstacles: crate::standby::StandbyObstacles,
+    /// What would make a takeover fail here, and the other observations about the groups.
+    pub obstacles: crate::observations::Observations,
     /// Where what people want of a resource goes.
     pub orders: Option<resource::Orders>,
     /// What is asked of resources while they run here.

@@ -6,6 +6,7 @@
 //! one.
 mod address_conflicts;
 mod checks;
+mod client_conn;
 mod companions;
 mod conditions;
 mod config_differences;
@@ -19,6 +20,7 @@ mod fence;
 mod guards;
 mod history;
 mod link_stats;
+mod orders;
 pub mod own_links;
 mod quorum;
 pub mod report;

@@ -4,6 +4,7 @@ use super::{
     Snapshot, address_conflicts, config_differences, direct_requests, duplicate_cluster, fence,
     guards, own_links, quorum, resources,
 };
+use crate::observations::Observer;
 use latido_api::LinesReport;
 use latido_api::report::{
     ConfigReport, CounterReport, EventReport, GroupReport, LinkReport, MaintenanceReport,
@@ -12,8 +13,10 @@ use latido_api::report::{
 use latido_api::states::StateWord;
 use latido_api::watchdog::WatchdogReport;
 use latido_api::witness_board::BoardReport;
+use latido_core::handicap::Handicap;
 use latido_core::id::{GroupId, LinkId, NodeId};
-use latido_core::io::{Counters, GroupStatus, LinkState, NodeState, PeerLink};
+use latido_core::io::{Counters, LinkState, NodeState, PeerLink, Status};
+use latido_core::observations::Observation;
 use latido_core::quality::LinkQuality;
 use latido_core::time::Duration;
 use latido_messages::{Message, MessageTable};
@@ -86,9 +89,7 @@ pub(super) fn build(
         witnesses,
         links: links.map(|link| own_link(link, snapshot, facts, &mut messages)).collect(),
         references: guards::references(&facts.references, snapshot.at),
-        groups: groups
-            .map(|group| group_report(group, &status.groups[group.index()], facts, &mut messages))
-            .collect(),
+        groups: groups.map(|group| group_report(group, status, facts, &mut messages)).collect(),
         counters: counters(status.counters),
         gate: facts.gate.report(&mut messages),
         watchdog: WatchdogReport::of(&facts.watchdog),
@@ -100,8 +101,7 @@ pub(super) fn build(
         watches: facts.told.watches(),
         balance: facts.balancer.as_ref().map(|balancer| balancer.summary(&mut messages)),
         blocking: messages.add_all(&facts.defects.messages(true)),
-        defects: messages
-            .add_all(facts.defects.messages(false).iter().chain(&facts.references.problems())),
+        defects: messages.add_all(&defects(snapshot, facts)),
         rivals,
         realtime: facts.realtime.clone(),
         events: events.into_iter().skip(older).map(|it| event_report(it, &mut messages)).collect(),
@@ -113,6 +113,16 @@ pub(super) fn build(
     let problems = latido_api::problem_messages(&report);
     report.problems = report.messages.add_all(&problems);
     report
+}
+
+/// This node's problems that do not block it.
+fn defects(snapshot: &Snapshot, facts: &Facts) -> Vec<Message> {
+    let mut defects = facts.defects.messages(false);
+    defects.extend(facts.references.problems());
+    for group in (0..facts.names.groups.len()).filter_map(GroupId::new) {
+        defects.extend(resources::problems(group, &snapshot.status.groups[group.index()], facts));
+    }
+    defects
 }
 
 fn trial(snapshot: &Snapshot, facts: &Facts) -> Option<TrialReport> {
@@ -245,17 +255,17 @@ fn link_report(name: &str, peer: &PeerLink, quality: &LinkQuality) -> PeerLinkRe
 
 fn group_report(
     group: GroupId,
-    known: &GroupStatus,
+    status: &Status,
     facts: &Facts,
     messages: &mut MessageTable,
 ) -> GroupReport {
-    let names = &facts.names;
+    let (names, known) = (&facts.names, &status.groups[group.index()]);
     let configured = |node: &NodeId| node.index() < names.nodes.len();
     GroupReport {
         name: names.group(group).to_owned(),
         owner: known.owner.map(|node| names.node(node).to_owned()),
         state: known.phase.into(),
-        health: resources::health(group, known, facts, messages),
+        health: resources::health(group, status, facts, messages),
         term: TermReport { count: known.term.count, node: names.node(known.term.node).to_owned() },
         local: known.local.into(),
         lease_left_ms: known.lease_left.map(|left| left.millis()),
@@ -271,7 +281,8 @@ fn group_report(
         may_still_run_on: known.left.iter().map(|node| names.node(node).to_owned()).collect(),
         able: known.able,
         failing: known.failing,
-        unsuited: known.unsuited,
+        unsuited: known.unsuited
+            || known.health.nodes[status.me.index()].handicaps.has(Handicap::Warning),
         candidates: known
             .candidates
             .iter()
@@ -285,7 +296,7 @@ fn group_report(
         obstacles: messages.add_all(
             facts
                 .obstacles
-                .of(group.index())
+                .by(group.index(), Observation::NotReady, Observer::Resources)
                 .iter()
                 .chain(&facts.balancer.as_ref().and_then(|it| it.obstacle_of(group))),
         ),

@@ -1,12 +1,16 @@
 //! Builder of the reports on single resources, and on whether they serve.
 use super::facts::Facts;
+use crate::observations::Observer;
 use latido_api::health::{HealthReport, reason_message, reason_word};
+use latido_api::placement::{NodeRank, handicap_word, why_not_word};
 use latido_api::report::{CheckReport, ResourceReport};
 use latido_api::states::ResourceState;
-use latido_core::health::GroupHealth;
-use latido_core::id::GroupId;
-use latido_core::io::GroupStatus;
-use latido_messages::MessageTable;
+use latido_core::handicap::{Handicap, Handicaps};
+use latido_core::health::{GroupHealth, HealthReason};
+use latido_core::id::{GroupId, NodeId, NodeSet};
+use latido_core::io::{GroupStatus, NodeState, Phase, Status};
+use latido_core::observations::Observation;
+use latido_messages::{Message, MessageTable, msg};
 use latido_node::logging::stamp_at;
 use latido_node::resource::{CheckStatus, ResourceHealth, ResourceStatus};
 use latido_platform::clock;
@@ -54,17 +58,135 @@ fn complete(report: &mut ResourceReport, mut known: ResourceStatus, messages: &m
 /// The health of a group.
 pub(super) fn health(
     group: GroupId,
-    known: &GroupStatus,
+    status: &Status,
     facts: &Facts,
     messages: &mut MessageTable,
 ) -> HealthReport {
-    let GroupHealth { state, reason, lasts, planned } = known.health;
-    let why = reason.map(|reason| reason_message(reason, (group, known.owner), &facts.names));
+    let known = &status.groups[group.index()];
+    let GroupHealth { state, reason, lasts, planned, unconfirmed_by, .. } = known.health;
+    let why = reason.map(|reason| describe(reason, (group, known), status, facts));
     HealthReport {
         state: state.into(),
         reason: reason.map_or("", reason_word).to_owned(),
         why: messages.add(&why.unwrap_or_default()),
         since_s: lasts.millis() / 1000,
         planned,
+        not_ready: names(not_ready(known), facts),
+        unconfirmed_by: names(unconfirmed_by, facts),
+        checked_by: names(checkers(known), facts),
+        confirmed_by: names(known.health.confirmed_by, facts),
+        ranking: ranking(group, known, facts),
+        ordered: known.health.ordered.map(|node| facts.names.node(node).to_owned()),
+        warnings: messages.add_all(&warnings(group, known, facts)),
     }
+}
+
+/// Why a group is not served, with the checks, nodes or voters that are concerned.
+fn describe(
+    reason: HealthReason,
+    (id, known): (GroupId, &GroupStatus),
+    status: &Status,
+    facts: &Facts,
+) -> Message {
+    let last_owner = known.owner.or((reason == HealthReason::NoQuorum).then_some(known.term.node));
+    let why = reason_message(reason, (id, last_owner), &facts.names);
+    let tracking = Handicaps::of(&[Handicap::TrackedCheck, Handicap::RequiredCheck]);
+    let failing = having(known, tracking);
+    let is_silent = |voter: &NodeId| {
+        let state = status.nodes[voter.index()].state;
+        *voter != status.me && !matches!(state, NodeState::Alive | NodeState::Late)
+    };
+    let witnesses = (0..facts.names.witnesses.len()).filter_map(latido_core::Config::witness);
+    let voters = NodeId::all().take(facts.names.nodes.len()).chain(witnesses);
+    let voters: Vec<&str> = voters.filter(is_silent).map(|it| facts.names.node(it)).collect();
+    match reason {
+        HealthReason::Tracking if !failing.is_empty() => {
+            let all =
+                facts.tracked.iter().filter(|it| it.groups.iter().any(|it| it.0 == id.index()));
+            let all: Vec<&str> = all.map(|it| it.condition.as_str()).collect();
+            // Of another node it is only known that one of them fails.
+            let fails = |name: &&str| all.len() == 1 || facts.conditions.is_bad(name) == Some(true);
+            let checks: Vec<&str> = all.iter().copied().filter(fails).collect();
+            let checks = (!checks.is_empty()).then_some(checks);
+            msg!(placement_checks_fail, checks, nodes = names(failing, facts))
+        }
+        HealthReason::NoQuorum if !voters.is_empty() => msg!(placement_voters_missing, why, voters),
+        _ => why,
+    }
+}
+
+/// The nodes with any of these handicaps.
+fn having(known: &GroupStatus, handicaps: Handicaps) -> NodeSet {
+    let has = |node: &NodeId| known.health.nodes[node.index()].handicaps.has_any(handicaps);
+    NodeId::all().filter(has).fold(NodeSet::EMPTY, NodeSet::with)
+}
+
+/// The standbys that repeat the group's checks, and have a network for it.
+fn checkers(known: &GroupStatus) -> NodeSet {
+    let unable = [Handicap::ShuttingDown, Handicap::NoNetwork, Handicap::Isolated];
+    let unable = having(known, Handicaps::of(&unable)).iter().chain(known.owner);
+    unable.fold(known.health.checked_by, NodeSet::without)
+}
+
+fn ranking(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<NodeRank> {
+    let rank = |node: &String| {
+        let place = known.health.nodes.get(facts.names.nodes.iter().position(|it| it == node)?)?;
+        Some(NodeRank {
+            node: node.clone(),
+            handicaps: place.handicaps.iter().map(|it| handicap_word(it).to_owned()).collect(),
+            why_not: place.why_not.map(|why| why_not_word(why).to_owned()),
+            objection: place.objection.map(|it| handicap_word(it).to_owned()),
+        })
+    };
+    facts.prefer.get(id.index()).into_iter().flatten().filter_map(rank).collect()
+}
+
+fn not_ready(known: &GroupStatus) -> NodeSet {
+    let all = known.health.not_ready;
+    known.owner.map_or(all, |owner| all.without(owner))
+}
+
+fn names(nodes: NodeSet, facts: &Facts) -> Vec<String> {
+    nodes.iter().map(|node| facts.names.node(node).to_owned()).collect()
+}
+
+/// What is worth knowing about a group, although it may serve its clients.
+fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
+    let GroupHealth { replacements, unconfirmed_by, reason, .. } = known.health;
+    let group = facts.names.group(id);
+    let others = |nodes| names(nodes, facts).into_iter().filter(|node| *node != facts.node);
+    let mut warnings = Vec::new();
+    if reason != Some(HealthReason::Outside) {
+        warnings.extend(facts.obstacles.by(
+            id.index(),
+            Observation::Unconfirmed,
+            Observer::Outside,
+        ));
+        warnings
+            .extend(others(unconfirmed_by).map(|node| msg!(outside_unconfirmed_by, group, node)));
+    }
+    warnings.extend(others(not_ready(known)).map(|node| msg!(warning_not_ready, group, node)));
+    let replacements = names(replacements, facts);
+    warnings.extend(replacements.iter().map(|node| msg!(warning_replacement, group, node)));
+    warnings
+}
+
+/// The problems that this node's observations of a group amount to.
+pub(super) fn problems(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
+    let (index, group) = (id.index(), facts.names.group(id));
+    let is_owner = known.local == Phase::Running;
+    let mut problems = Vec::new();
+    if known.health.reason == Some(HealthReason::Outside) {
+        problems.extend(facts.obstacles.of(index, Observation::FailsFromOutside));
+    } else if is_owner && facts.obstacles.outside().is_some_and(|it| it.has_confirmed(index)) {
+        let peers = names(known.health.unconfirmed_by, facts);
+        let node = &facts.node;
+        problems.extend(peers.iter().map(|peer| msg!(outside_differs, group, node, peer)));
+    } else if known.health.reason.is_none() && !is_owner {
+        problems.extend(facts.obstacles.by(index, Observation::Unconfirmed, Observer::Probe));
+    }
+    problems.extend(
+        facts.obstacles.of(index, Observation::NotifyFailed).into_iter().filter(|_| is_owner),
+    );
+    problems
 }

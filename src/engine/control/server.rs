@@ -1,14 +1,15 @@
 //! The control socket's server, on a thread of its own.
+use super::client_conn::{ClientConn, ClientWait};
 use super::engine_channel::{EnginePort, ServerPort, Snapshot, Wakeups, connect, hush, ring};
 use super::facts::Facts;
+use super::orders::{OpenOrders, OrderAction};
 use super::report;
 use super::{companions, direct_requests, fence, history, link_stats, watchdog};
 use latido_api::Level;
 use latido_api::companions::{SyncSettings, UplinkSettings};
-use latido_api::history::Journal;
-use latido_api::protocol::{
-    ControlReply, ControlRequest, Order, REQUEST_MAX, command, parse, refusal,
-};
+use latido_api::history::{Journal, Record};
+use latido_api::orders::forecast;
+use latido_api::protocol::{ControlReply, ControlRequest, Order, command, parse};
 use latido_api::watched::MonitorSettings;
 use latido_api::web::DeskReport;
 use latido_core::io::Command;
@@ -18,10 +19,9 @@ use latido_platform::process::Wake;
 use latido_platform::{clock, thread};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fd::AsFd;
-use serde::Serialize;
-use std::io::{self, Read, Write};
+use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
-use std::os::unix::net::{UnixListener, UnixStream};
+use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -117,6 +117,8 @@ impl Server {
             looked: Instant::now(),
             lost: false,
             changing: None,
+            orders: OpenOrders::default(),
+            is_ending: false,
         };
         let thread = thread::start("control", STACK, move || service.serve(listener))?;
         Ok((Server { thread: Some(thread), bells, path: path.to_owned() }, port))
@@ -155,112 +157,6 @@ fn place(path: &Path) -> io::Result<SocketInode> {
     Ok((known.dev(), known.ino()))
 }
 
-/// What a client waits for.
-#[derive(Debug, PartialEq)]
-enum ClientWait {
-    Nothing,
-    Snapshot(Instant),
-    Reply(u32, Instant),
-    /// The end of a reload that stops or starts something: scripts may take long.
-    Change,
-}
-
-/// One client, and what it waits for.
-struct ClientConn {
-    stream: UnixStream,
-    input: Vec<u8>,
-    output: Vec<u8>,
-    waiting: ClientWait,
-    active: Instant,
-    gone: bool,
-    /// The commands that it may send; `None`: all.
-    may: Option<&'static [Order]>,
-    /// For a client that follows events: the number of the last event sent, and when.
-    follows: Option<(u64, Instant)>,
-}
-
-impl ClientConn {
-    fn reply(&mut self, reply: &impl Serialize) {
-        self.waiting = ClientWait::Nothing;
-        self.say(reply);
-    }
-
-    fn reply_with(&mut self, reply: Result<impl Serialize, ControlReply>) {
-        match reply {
-            Ok(report) => self.reply(&report),
-            Err(refusal) => self.reply(&refusal),
-        }
-    }
-
-    fn reply_events(&mut self, request: &ControlRequest, journal: Option<&Journal>, now: Instant) {
-        let since = request.since.unwrap_or(0);
-        let report = history::events(journal, since);
-        let last = report.events.last().map_or(since, |event| event.number);
-        self.reply(&report);
-        self.follows = request.follow.then_some((last, now));
-    }
-
-    /// Sends a line without changing what the client waits for.
-    fn say(&mut self, reply: &impl Serialize) {
-        self.output = serde_json::to_vec(reply).unwrap_or_default();
-        self.output.push(b'\n');
-        self.push();
-    }
-
-    /// Writes as much as the socket accepts.
-    fn push(&mut self) {
-        while !self.output.is_empty() {
-            match self.stream.write(&self.output) {
-                Ok(0) => return self.gone = true,
-                Ok(len) => {
-                    self.output.drain(..len);
-                    self.active = Instant::now();
-                }
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(_) => return self.gone = true,
-            }
-        }
-    }
-
-    /// Reads available input; an overlong line closes the connection.
-    fn pull(&mut self) {
-        let mut buffer = [0u8; 1024];
-        match self.stream.read(&mut buffer) {
-            Ok(0) => self.gone = true,
-            Ok(len) => {
-                self.input.extend_from_slice(&buffer[..len]);
-                if self.input.len() > REQUEST_MAX {
-                    self.gone = true;
-                }
-            }
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-            Err(_) => self.gone = true,
-        }
-    }
-
-    /// The next whole line, unless a request is still under way.
-    fn line(&mut self) -> Option<Vec<u8>> {
-        if self.waiting != ClientWait::Nothing || !self.output.is_empty() || self.gone {
-            return None;
-        }
-        let end = self.input.iter().position(|byte| *byte == b'\n')?;
-        let rest = self.input.split_off(end + 1);
-        self.active = Instant::now();
-        Some(std::mem::replace(&mut self.input, rest))
-    }
-
-    fn events(&self) -> PollFlags {
-        if !self.output.is_empty() {
-            PollFlags::OUT
-        } else if self.waiting == ClientWait::Nothing {
-            PollFlags::IN
-        } else {
-            PollFlags::empty()
-        }
-    }
-}
-
 /// The state of the server thread.
 struct ServerLoop {
     peer: ServerPort,
@@ -279,6 +175,9 @@ struct ServerLoop {
     lost: bool,
     /// Receives the outcome of the resource change in progress.
     changing: Option<Receiver<ControlReply>>,
+    orders: OpenOrders,
+    /// The daemon is shutting down, and the forecast for that was logged.
+    is_ending: bool,
 }
 
 impl ServerLoop {
@@ -291,7 +190,7 @@ impl ServerLoop {
             }
             self.admit(&listener);
             if self.peer.bells.reload.swap(false, Ordering::AcqRel) {
-                self.reload(false);
+                self.reload(false, None);
             }
             self.changed();
             self.answers();
@@ -299,6 +198,9 @@ impl ServerLoop {
                 self.attend(index);
             }
             self.clients.retain(|client| !client.gone);
+            if self.orders.take_poll() {
+                self.request_snapshot();
+            }
         }
         // The engine's last answers, such as the one to `stop`, still go to the clients.
         self.changed();
@@ -325,6 +227,7 @@ impl ServerLoop {
             false if self.clients.iter().any(|client| self.is_behind(client)) => Duration::ZERO,
             false => Duration::from_millis(500),
         };
+        let patience = self.orders.next_poll().map_or(patience, |next| next.min(patience));
         let patience = Timespec::try_from(patience).ok();
         let _ = poll(&mut fds, patience.as_ref());
         let ended = PollFlags::HUP | PollFlags::ERR;
@@ -385,16 +288,7 @@ impl ServerLoop {
             if stream.set_nonblocking(true).is_err() {
                 continue;
             }
-            let mut client = ClientConn {
-                stream,
-                input: Vec::new(),
-                output: Vec::new(),
-                waiting: ClientWait::Nothing,
-                active: Instant::now(),
-                gone: false,
-                may: None,
-                follows: None,
-            };
+            let mut client = ClientConn::new(stream);
             if self.clients.len() < CLIENTS {
                 self.clients.push(client);
             } else {
@@ -418,6 +312,9 @@ impl ServerLoop {
             ClientWait::Snapshot(since) | ClientWait::Reply(_, since) => now - since > ENGINE,
         };
         if overdue {
+            if let ClientWait::Reply(id, _) = client.waiting {
+                self.orders.withdraw(id);
+            }
             client.reply(&ControlReply::refused(
                 msg!(refusal_engine_silent, seconds = ENGINE.as_secs()),
                 msg!(refusal_engine_silent_fix),
@@ -486,20 +383,14 @@ impl ServerLoop {
         };
         match (request.command, command) {
             (_, Some(command)) => {
-                direct_requests::prepare(command, &self.facts);
                 let id = self.next;
-                self.next = self.next.wrapping_add(1);
-                if self.peer.commands.enqueue((id, command)).is_err() {
-                    let answer = ControlReply::refused(
-                        msg!(refusal_engine_busy),
-                        msg!(refusal_engine_busy_fix),
-                    );
-                    return self.clients[index].reply(&answer);
-                }
+                self.next = self.next.wrapping_add(1) % super::NOBODY;
                 self.clients[index].waiting = ClientWait::Reply(id, now);
-                ring(&self.peer.bells.engine);
+                if !self.orders.begin(id, request, command) {
+                    self.act(OrderAction::Send(id, command));
+                }
             }
-            (Order::Reload, None) => match self.reload(request.sure) {
+            (Order::Reload, None) => match self.reload(request.sure, request.state.as_deref()) {
                 Some(answer) => self.clients[index].reply(&answer),
                 None => self.clients[index].waiting = ClientWait::Change,
             },
@@ -509,8 +400,39 @@ impl ServerLoop {
             }
             (_, None) => {
                 self.clients[index].waiting = ClientWait::Snapshot(now);
-                self.peer.bells.wanted.store(true, Ordering::Release);
+                self.request_snapshot();
+            }
+        }
+    }
+
+    fn request_snapshot(&self) {
+        self.peer.bells.wanted.store(true, Ordering::Release);
+        ring(&self.peer.bells.engine);
+    }
+
+    fn act(&mut self, action: OrderAction) {
+        match action {
+            OrderAction::Send(id, command) => {
+                direct_requests::prepare(command, &self.facts);
+                if self.peer.commands.enqueue((id, command)).is_err() {
+                    self.orders.forget(id);
+                    let (why, fix) = (msg!(refusal_engine_busy), msg!(refusal_engine_busy_fix));
+                    self.act(OrderAction::Answer(id, ControlReply::refused(why, fix)));
+                }
                 ring(&self.peer.bells.engine);
+            }
+            OrderAction::Answer(id, reply) => {
+                let waits = |client: &&mut ClientConn| match client.waiting {
+                    ClientWait::Reply(asked, _) => asked == id,
+                    _ => false,
+                };
+                self.clients.iter_mut().filter(waits).for_each(|client| client.reply(&reply));
+            }
+            OrderAction::Log(text) => {
+                if let Some(journal) = self.teller.journal() {
+                    journal.note(Record::new("command", "warning", text.clone()));
+                }
+                self.teller.say(Level::Warning, text);
             }
         }
     }
@@ -556,13 +478,14 @@ impl ServerLoop {
     }
 
     /// Reads the configuration again; `None`: the answer comes later, from [`ServerLoop::changed`].
-    fn reload(&mut self, sure: bool) -> Option<ControlReply> {
+    fn reload(&mut self, sure: bool, mode: Option<&str>) -> Option<ControlReply> {
         if self.changing.is_some() {
             return Some(self.tell_reload(ControlReply::no(
                 "an earlier reload is still stopping removed resources or waiting for a start",
                 "see `latido status`; reload again when that is done",
             )));
         }
+        self.facts.obstacles.force_reload(mode == Some("force"));
         let answer = match (self.hooks.reload)(sure) {
             Ok(Reloaded::Done(facts, answer)) => {
                 self.teller.rename(facts.names.clone());
@@ -642,16 +565,7 @@ impl ServerLoop {
             direct_requests::obey(order, &self.facts);
         }
         while let Some((id, reply)) = self.peer.replies.dequeue() {
-            let answer = match reply {
-                Ok(()) => ControlReply::done(None),
-                Err(why) => refusal(why, &self.facts.names),
-            };
-            let asker = self.clients.iter_mut().find(
-                |client| matches!(client.waiting, ClientWait::Reply(asked, _) if asked == id),
-            );
-            if let Some(client) = asker {
-                client.reply(&answer);
-            }
+            self.orders.replied(id, reply, &self.facts).into_iter().for_each(|it| self.act(it));
         }
         let mut newest: Option<Snapshot> = None;
         while let Some(snapshot) = self.peer.snapshots.dequeue() {
@@ -659,13 +573,29 @@ impl ServerLoop {
         }
         let Some(snapshot) = newest else { return };
         let waits = |client: &ClientConn| matches!(client.waiting, ClientWait::Snapshot(_));
-        if !self.clients.iter().any(waits) {
+        let begins_to_end =
+            snapshot.status.shutting_down && !std::mem::replace(&mut self.is_ending, true);
+        if !self.clients.iter().any(waits) && self.orders.is_empty() && !begins_to_end {
             return;
         }
         let events = self.teller.history().last(HISTORY);
         let reply = report::build(&snapshot, &self.facts, events, self.teller.file_problem());
-        for client in self.clients.iter_mut().filter(|client| waits(client)) {
-            client.reply(&reply);
+        for client in &mut self.clients {
+            match client.waiting {
+                ClientWait::Snapshot(_) => client.reply(&reply),
+                // The engine responds, so the client's order may take its time.
+                ClientWait::Reply(id, _) if self.orders.has(id) => {
+                    client.active = Instant::now();
+                    client.waiting = ClientWait::Reply(id, client.active);
+                }
+                _ => {}
+            }
+        }
+        self.orders.look(&reply, snapshot.at, &self.facts).into_iter().for_each(|it| self.act(it));
+        if begins_to_end {
+            for loss in forecast::of_stop(&reply) {
+                self.teller.say(Level::Warning, format!("stopping Latido here: {loss}"));
+            }
         }
     }
 }

@@ -40,11 +40,16 @@ impl Engine {
         };
         let Some(bytes) = len.and_then(|len| self.received.get(..len)) else { return };
         let port = self.parts.ports.get(link);
-        let address = port.and_then(|port| port.source());
+        let is_own = |source: &std::net::SocketAddr| {
+            let address = source.ip().to_canonical();
+            !address.is_unspecified() && !self.parts.floating.contains(&address)
+        };
+        let address = port.and_then(|port| port.source()).filter(is_own);
         let origin = Origin { address, mac: port.and_then(|port| port.source_mac()) };
         self.parts.cluster.handle(self.now, Input::Frame { link, bytes });
         if let Some(heard) = self.parts.cluster.received() {
-            self.sources[heard.node.index()][link.index()] = address;
+            let known = &mut self.sources[heard.node.index()][link.index()];
+            *known = address.or(*known);
             self.parts.recorder.heard(self.now, &heard);
             self.parts.guards.heard(self.now, link, origin, true);
         } else if self.parts.cluster.is_worthless(link) {

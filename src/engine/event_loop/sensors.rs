@@ -13,6 +13,14 @@ impl Engine {
                     self.no_interface.set(group, !able);
                     self.ability(group)
                 }
+                SensorEvent::OwnAddress(group, able) => {
+                    self.no_own_address.set(group, !able);
+                    self.ability(group)
+                }
+                SensorEvent::Observed(group, what, holds) => {
+                    self.parts.cluster.observe(self.now, group, what, holds);
+                    continue;
+                }
                 SensorEvent::Ipvs(group, able) => {
                     self.no_ipvs.set(group, !able);
                     self.ability(group)
@@ -47,7 +55,8 @@ impl Engine {
     }
 
     fn ability(&self, group: GroupId) -> Input<'static> {
-        let able = !self.no_interface.contains(group) && !self.no_ipvs.contains(group);
+        let lacking = [self.no_interface, self.no_own_address, self.no_ipvs];
+        let able = !lacking.iter().any(|groups| groups.contains(group));
         Input::Able { group, able }
     }
 }

@@ -2,7 +2,7 @@
 //! neither root's privileges nor any cluster's keys.
 use super::control::WitnessControl;
 use super::socket::answer;
-use latido_api::witness::{PING, STATUS, SeatReport, SeatUpdate};
+use latido_api::witness::{PING, STATUS, STOPPING, SeatOrders, SeatReport, SeatUpdate};
 use latido_platform::backoff::Backoff;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Launch, spawn_connected, wait_readable};
@@ -48,11 +48,16 @@ fn repeat(name: &str, run: fn(&WitnessControl), control: Arc<WitnessControl>) ->
 fn etcd(control: &WitnessControl) {
     let mut last = SeatUpdate::default();
     let error = supervise("etcd", &mut |request| {
+        if request == STOPPING {
+            return Ok(serde_json::to_string(&lock(&control.stopping).as_ref().map(|it| &it.0))?);
+        }
         let update: SeatUpdate = serde_json::from_str(request)?;
         log_seat(&last, &update);
-        last = update.clone();
-        let heard = control.update_seat(update);
-        Ok(serde_json::to_string(&(&lock(&control.settings).etcd, heard))?)
+        last = SeatUpdate { votes: Vec::new(), report: update.report.clone(), ..update };
+        let (heard, predecessor) =
+            (control.update_seat(update), control.predecessor.get().copied());
+        let settings = &lock(&control.settings).etcd;
+        Ok(serde_json::to_string(&SeatOrders { settings, heard, predecessor })?)
     });
     // The last permit stays valid until it expires.
     *lock(&control.seat) = SeatReport { error: Some(error), ..SeatReport::default() };
@@ -72,8 +77,11 @@ fn log_seat(old: &SeatUpdate, new: &SeatUpdate) {
     }
     if before.held && !held {
         warn!("seat {name} is lost: this witness no longer votes");
+    } else if !before.held && new.permit.is_some_and(|permit| permit.released.is_some()) {
+        info!("seat {name} is taken over from a witness that has stopped: this one is active");
     } else if *held && !before.held {
-        let why = if old.displaces { ", because its holder hears far fewer clusters" } else { "" };
+        let why =
+            if old.displaces { ", because its holder reaches far fewer clusters" } else { "" };
         info!("seat {name} is taken{why}: waiting 15 s until any previous holder is silent");
     } else if new.permit.is_some() && old.permit.is_none() {
         info!("seat {name}: this witness is active, and votes once earlier votes have expired");

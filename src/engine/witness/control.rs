@@ -4,19 +4,24 @@ use super::event_loop::FleetJob;
 use super::fleet::Fleet;
 use super::network::WitnessNetwork;
 use latido_api::witness::{
-    SeatReport, SeatUpdate, SiteReport, SiteState, WitnessReloaded, WitnessReport,
+    HandOver, SeatReport, SeatUpdate, SiteReport, SiteState, WitnessReloaded, WitnessReport,
 };
 use latido_config::{Diagnostic, RefusedCluster, ServedCluster, Severity, WitnessConfig, log_all};
+use latido_core::id::Incarnation;
+use latido_core::time::Instant;
 use latido_platform::mailbox::Sender;
 use latido_platform::thread::lock;
-use log::{error, info};
-use std::sync::mpsc::channel;
-use std::sync::{Arc, Mutex};
+use log::{error, info, warn};
+use std::sync::mpsc::{self, channel};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 /// Clusters in one job for the event loop.
 const CHUNK: usize = 32;
 /// Refused files that a reload reports one by one.
 const ERRORS_MAX: usize = 20;
+/// How long a stop waits for etcd.
+const RELEASE: Duration = Duration::from_secs(4);
 
 pub(super) struct WitnessControl {
     load: WitnessLoader,
@@ -27,6 +32,10 @@ pub(super) struct WitnessControl {
     loaded: Mutex<LoadedClusters>,
     pub(super) seat: Mutex<SeatReport>,
     pub(super) metrics_error: Mutex<Option<String>>,
+    /// The incarnation under which the last witness on this machine had the seat, and when.
+    pub(super) predecessor: OnceLock<(Incarnation, Instant)>,
+    /// What the companion is to hand over, and who waits for that.
+    pub(super) stopping: Mutex<Option<(HandOver, mpsc::Sender<bool>)>>,
 }
 
 /// Both lists are ordered by name.
@@ -81,9 +90,9 @@ impl WitnessControl {
         let loaded = LoadedClusters::take_from(&mut config);
         loaded.errors();
         loaded.served.iter().for_each(|cluster| fleet.put(cluster.clone()));
-        let (seat, metrics_error) = Default::default();
+        let (seat, metrics_error, predecessor, stopping) = Default::default();
         let (settings, loaded) = (Mutex::new(config), Mutex::new(loaded));
-        WitnessControl { load, jobs, settings, loaded, seat, metrics_error }
+        WitnessControl { load, jobs, settings, loaded, seat, metrics_error, predecessor, stopping }
     }
 
     /// Runs `job` in the event loop and waits for it. The result is empty if the loop has ended.
@@ -96,13 +105,27 @@ impl WitnessControl {
         result.recv().unwrap_or_default()
     }
 
-    /// Returns the number of clusters that are heard.
-    pub(super) fn update_seat(&self, SeatUpdate { permit, report, .. }: SeatUpdate) -> usize {
+    /// Returns the number of clusters that are reached.
+    pub(super) fn update_seat(&self, update: SeatUpdate) -> usize {
+        let SeatUpdate { permit, report, votes, released, .. } = update;
         *lock(&self.seat) = report;
+        if let Some(released) = released {
+            lock(&self.stopping).take().iter().for_each(|(_, done)| _ = done.send(released));
+        }
         self.in_loop(move |fleet, _| {
-            fleet.permit(permit);
-            fleet.heard()
+            fleet.permit(permit, votes);
+            fleet.reached()
         })
+    }
+
+    /// Has the companion release the seat, and waits for that.
+    pub(super) fn release_seat(&self, hand_over: HandOver) {
+        let (done, outcome) = channel();
+        *lock(&self.stopping) = Some((hand_over, done));
+        match outcome.recv_timeout(RELEASE) {
+            Ok(true) => info!("the seat is released: the next holder continues with these votes"),
+            _ => warn!("cannot release the seat: another candidate votes in about 40 s"),
+        }
     }
 
     pub(super) fn status(&self) -> WitnessReport {

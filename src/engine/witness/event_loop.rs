@@ -48,8 +48,8 @@ pub(super) struct WitnessLoop {
     pub(super) reload: Arc<Wake>,
 }
 
-/// Runs until SIGTERM or SIGINT.
-pub(super) fn run(mut engine: WitnessLoop) -> io::Result<()> {
+/// Runs until SIGTERM or SIGINT. The sockets are closed then, so the fleet can no longer answer.
+pub(super) fn run(mut engine: WitnessLoop) -> io::Result<Fleet> {
     let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
     let timer = timerfd_create(TimerfdClockId::Boottime, flags)?;
     let ports = &engine.network.ports;
@@ -81,7 +81,7 @@ pub(super) fn run(mut engine: WitnessLoop) -> io::Result<()> {
                 OPENER => engine.network.take_opened(),
                 SIGNALS if engine.must_stop() => {
                     notify.stopping();
-                    return Ok(());
+                    return Ok(engine.fleet);
                 }
                 SIGNALS | TIMER => {}
                 JOBS => engine.run_jobs(),

@@ -3,11 +3,11 @@ use super::floods::FrameWorth;
 use super::messages::WitnessLog;
 use super::network::{FrameOrigin, WitnessNetwork};
 use super::site::{Site, SiteContext};
-use latido_api::witness::{SiteReport, WitnessReport};
+use latido_api::witness::{FleetVotes, SiteReport, WitnessReport};
 use latido_config::{ServedCluster, WitnessConfig, name_hash, tag_of};
 use latido_core::time::{Duration, Instant};
 use latido_core::wire::{Header, NameHash};
-use latido_core::witness::seat::{SeatGate, SeatPermit};
+use latido_core::witness::seat::{SeatGate, SeatPermit, SeatValue};
 use latido_node::logging::Logger;
 use latido_platform::clock;
 use std::cmp::Reverse;
@@ -70,14 +70,42 @@ impl Fleet {
         }
     }
 
-    pub(super) fn permit(&mut self, permit: Option<SeatPermit>) {
+    /// `votes`: the predecessor's, which come only with the first permit of a tenure.
+    pub(super) fn permit(&mut self, permit: Option<SeatPermit>, votes: FleetVotes) {
+        let now = clock::now();
         if let Some(gate) = &mut self.gate {
-            gate.update(clock::now(), permit);
+            gate.update(now, permit);
+            if gate.open_since(now) == Some(now) {
+                self.inherit(votes, now);
+            }
         }
     }
 
+    /// Takes the predecessor's votes, before any frame is answered.
+    pub(super) fn inherit(&mut self, votes: FleetVotes, now: Instant) {
+        for (cluster, votes) in votes {
+            if let Some(place) = self.place_of(&cluster) {
+                self.sites[place].1.inherit(votes, now);
+            }
+        }
+    }
+
+    /// Its tenure if it has a seat, and its votes. `None`: it is not active.
+    pub(super) fn hand_over(self, now: Instant) -> Option<(Option<SeatValue>, FleetVotes)> {
+        let since = self.active_since(now)?;
+        let tenure = self.gate.and_then(|gate| gate.permit(now)).map(|permit| permit.tenure);
+        Some((tenure, self.sites.into_iter().filter_map(|it| it.1.hand_over(now, since)).collect()))
+    }
+
+    /// The number of clusters that it hears, without those that do not hear its answers.
+    pub(super) fn reached(&mut self) -> usize {
+        let now = clock::now();
+        let active_since = self.active_since(now);
+        self.sites.iter_mut().map(|(_, site)| usize::from(site.is_reached(now, active_since))).sum()
+    }
+
     /// The number of clusters whose authentic frames arrive.
-    pub(super) fn heard(&self) -> usize {
+    fn heard(&self) -> usize {
         let now = clock::now();
         self.sites.iter().filter(|(_, site)| site.is_heard(now)).count()
     }

@@ -11,7 +11,7 @@ use latido_core::limits::FRAME_MAX;
 use latido_core::seal::Keys;
 use latido_core::time::{Duration, Instant};
 use latido_core::wire::{Header, NameHash};
-use latido_core::witness::{Key, Witness, WitnessEvent, WitnessInput, WitnessOutput};
+use latido_core::witness::{HandedVotes, Key, Witness, WitnessEvent, WitnessInput, WitnessOutput};
 use latido_node::run_dir::draw_incarnation;
 use report::SiteHistory;
 use std::io;
@@ -42,6 +42,10 @@ pub(super) struct Site {
     since: Instant,
     /// Created at the first frame.
     voter: Option<Witness<1>>,
+    /// The predecessor's votes, until then.
+    inherited: Option<Box<HandedVotes>>,
+    /// When it was last active, and heard the cluster without being heard.
+    unanswered_at: Option<Instant>,
     routes: ReturnRoutes,
     history: SiteHistory,
     timer: Instant,
@@ -57,6 +61,8 @@ impl Site {
             cluster,
             since,
             voter: None,
+            inherited: None,
+            unanswered_at: None,
             routes: ReturnRoutes::default(),
             history: SiteHistory::default(),
             timer: Instant::NEVER,
@@ -100,7 +106,25 @@ impl Site {
 
     fn forget(&mut self, since: Instant) {
         (self.since, self.voter) = (since, None);
-        (self.routes, self.history) = Default::default();
+        (self.routes, self.history, self.inherited) = Default::default();
+    }
+
+    pub(super) fn inherit(&mut self, votes: HandedVotes, now: Instant) {
+        self.forget(now);
+        self.inherited = Some(Box::new(votes));
+    }
+
+    /// Its name and its votes, if it knows them all.
+    pub(super) fn hand_over(
+        self,
+        now: Instant,
+        active_since: Instant,
+    ) -> Option<(String, HandedVotes)> {
+        let votes = match self.voter {
+            Some(voter) => voter.hand_over(now),
+            None => self.inherited.map(|votes| *votes),
+        };
+        Some((self.cluster.cluster.clone(), votes.filter(|_| self.since >= active_since)?))
     }
 
     /// The voter, if the witness is active. It never survives a time without the seat.
@@ -119,7 +143,9 @@ impl Site {
             // The configuration check has the same limits.
             let voter = voter.map_err(|error| io::Error::other(format!("bad keys: {error:?}")))?;
             let up = WitnessInput::Link { link: LINK, up: true };
-            self.voter.insert(voter).handle(context.now, up);
+            let voter = self.voter.insert(voter);
+            self.inherited.take().iter().for_each(|votes| voter.inherit(votes));
+            voter.handle(context.now, up);
         }
         Ok(self.voter.as_mut())
     }

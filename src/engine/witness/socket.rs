@@ -12,8 +12,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Longest request, in bytes.
-const REQUEST_MAX: u64 = 16 << 10;
+/// Longest request, in bytes. The etcd companion's may have the votes of all clusters.
+const REQUEST_MAX: u64 = 4 << 20;
 /// Commands are served one at a time, so none may stall for longer.
 const TIMEOUT: Duration = Duration::from_secs(3);
 

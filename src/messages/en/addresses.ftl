@@ -4,7 +4,6 @@ address-left-out = skipped: { $why }; it will be added as soon as possible
 address-gate-late = the lease gate was not attached to the new interface { $name } in time: check the log for
     lease gate errors
 address-not-announced = not announced: { $error }
-address-no-carrier = { $name } has no carrier: the address is unreachable there
 address-second-copy = removed a duplicate: { $other }
 resource-probe-failed = has failed
 resource-probe-unknown = cannot determine whether it is running: { $why }

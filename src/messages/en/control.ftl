@@ -8,15 +8,8 @@ refusal-starting-fix = wait until it is ready (at the latest after `initial dead
 refusal-stopping = this node is shutting down
 refusal-stopping-fix = start it again, or use the other node
 refusal-no-taker = no other node can take over { $group }
-refusal-no-taker-fix = see `latido status`: another node must be alive (not late), not in standby, and able
-    to run it; its tracked checks must pass; with DRBD, its conditions must be good, too
 refusal-not-able = this node cannot run { $name }
-refusal-not-able-fix = see `latido status`: if a tracked check fails, repair its service; if a start
-    failed, fix it and run
-    `latido failback --group { $name }`; if there is no carrier, check the cable; if the node is not in
-    `prefer`, add it
 refusal-preferred-away = no preferred node of { $group } is available
-refusal-preferred-away-fix = see `latido status`; to leave standby, run `latido failback` on that node
 refusal-stopped-by-hand = { $name } was stopped manually
 refusal-stopped-by-hand-fix = start it again, on any node: `latido start --group { $name }`
 refusal-older-version = { $name } runs an older version, which would start the group again
@@ -31,10 +24,11 @@ refusal-fencing = node { $node } is already being fenced
 refusal-see-status = see `latido status`
 refusal-node-alive = node { $node } is not dead: it just sent a heartbeat
 refusal-node-alive-fix = power it off first, or run `latido standby` there
-refusal-majority-fix = wait for its lease to expire; the majority then takes over
+refusal-majority-fix = its groups start elsewhere when its lease expires, if more than half of the
+    voters are running: `latido status` shows which one is missing
 refusal-blocked = { $name } is blocked: a resource could not be stopped on its owner
 refusal-blocked-fix = stop it there manually, then run `latido failback --group { $name }` there
-refusal-majority = under the majority rule a node cannot be confirmed dead manually
+refusal-majority = under the majority rule, confirming a node dead frees none of its votes
 refusal-too-many-fix = close some clients and try again
 refusal-engine-silent = the engine has not responded for { $seconds } s
 refusal-engine-silent-fix = it is hung or the machine is overloaded: check its log and retry `latido status`

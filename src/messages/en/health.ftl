@@ -41,7 +41,10 @@ health-stop-failed = it failed to stop{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }
-health-no-quorum = its owner's lease expired: it lost quorum or stalled
+health-no-quorum = { $node ->
+        [none] its owner's lease
+       *[other] the lease of { $node }
+    } expired: it lost quorum or stalled
 health-condition = a required condition is bad
 health-two-owners = split brain
 health-better-files = another node has newer files
@@ -58,3 +61,4 @@ health-event-serving = group { $group }: served by { $node }{ $lasted ->
         [none] {""}
        *[other] , after an outage of { $lasted }
     }
+health-resource-number = its resource number { $number }

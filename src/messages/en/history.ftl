@@ -4,7 +4,10 @@ history-no-events = no events in this period
 history-no-clock = (clock not set)
 history-started-after = { $event }, after { $lost }
 history-unserved-for = { $event } (unavailable for { $lost })
-report-last-days = The last { $days } days
+report-last-days = { $days ->
+        [one] The last day
+       *[other] The last { $days } days
+    }
 report-empty = no data for this period: the history starts later or is empty
 report-served = available
 report-objective = objective

@@ -68,3 +68,18 @@ notify-failing = cannot deliver notifications: { $why }
 notify-acknowledged = { $by } acknowledged { $subject }
 notify-no-quorum = { $node } is isolated and has no quorum: { $groups } may be down
 notify-began-estimated = The start time is estimated from the nodes' last records; it may have been later.
+notify-removed = { $name } is no longer configured
+notify-watch-over = { $name } no longer fails, or is no longer watched
+notify-advice = { $reason ->
+        [check] On { $node }, see `latido resource list` and the log of that service.
+        [resource] On { $node }, see `latido resource list` and the log of that service.
+        [start-failed] On { $node }, see `latido resource list` and the log of that service.
+        [tracking] Repair that service on { $node }, and test it there with `latido check --now`.
+        [unreachable] Check the cable of { $node }, and its switch.
+        [outside] Check the firewall of { $node } with `latido doctor`.
+        [lease-over] Start the missing nodes or the witness, or repair the links: `latido status` on { $node } lists them.
+       *[other] `latido status` on { $node } says what to do.
+    }
+notify-in-maintenance = { $node } is in maintenance, so { $group } is neither restarted nor moved. To end that:
+    sudo latido maintenance off --all
+notify-affects = This affects { $groups }.

@@ -7,7 +7,7 @@ problem-standby = { $node } is in standby and takes groups only as a last resort
 problem-condition-bad = { $name } is bad on { $node }{ $why ->
         [none] {""}
        *[other] {" "}({ $why })
-    }: { $groups } will move to an unaffected node if possible
+    }: { $groups } runs there only if no other node is better
 problem-condition-unknown = condition { $name }, required by { $groups }, is unknown on { $node }: is the
     program that sets it still running? (`latido condition { $name } good`)
 problem-supervisor-gone = the supervisor has exited: the engine will not be restarted if it dies. When
@@ -20,8 +20,9 @@ problem-group-failed = { $group } has failed on this node{ $why ->
         [none] ; its log names the resource
        *[other] {" "}({ $why })
     }. Fix it, then run `latido resource clear { $group }`
-problem-group-unable = { $group } cannot run on this node: an interface for its addresses is missing, down or
-    without carrier. Check its name in the configuration and the LAN cable.
+problem-group-unable = { $group } cannot run on this node: an interface for its addresses is missing, down,
+    without carrier, or waiting for its own address. Check its name in the configuration, the LAN cable and
+    DHCP.
 problem-group-no-candidate = { $group } is not running on any node: none is available. Check the problems
     below, failed starts and standby.
 problem-group-minority = { $group } is not running on any node: no quorum ({ $votes } of { $voters } votes,
@@ -40,11 +41,10 @@ problem-group-silent-owner = { $group } is not running on any connected node; { 
         [none] {""}
        *[other] {" "}It starts here within { $left } if there is quorum.
     }
-problem-group-no-standby = No other node could take over { $group }: { $nodes } { $nodes ->
-        [one] reports that it
-       *[other] report that they
-    } cannot run it. Usually a start or a tracked check has failed there, or an interface for its addresses is
-    missing or without carrier: see `latido status` on { $nodes }.
+problem-group-no-standby = No other node could take over { $group }: { $why ->
+        [none] it cannot run on { $nodes }
+       *[other] { $why }
+    }. See `latido status` on { $nodes }.
 problem-group-left-over = { $group } { $owner ->
         [none] may still be partly running on { $node }
        *[other] may be running on both { $node } and { $owner }

@@ -73,7 +73,10 @@ maintenance-begun = no action is taken on failures { $everywhere ->
         [true] on any node
        *[other] here
     }, { $lasts ->
-        [none] until `latido maintenance off`
+        [none] until `latido maintenance off{ $everywhere ->
+            [true] {" "}--all
+           *[other] {""}
+        }`
        *[other] for { $lasts }
     }
 maintenance-ended = resources that fail { $everywhere ->

@@ -28,7 +28,8 @@ safety-other-voters = { $name } has a different list of voters (`nodes`, witness
 safety-other-voters-fix = use the same list in every file, and restart Latido where you changed it
     (`latido reload` rejects this change)
 safety-new-voters = the list of voters is new, and not every voter has confirmed it yet
-safety-new-voters-fix = no group is claimed until all have: start Latido on every voter
+safety-new-voters-fix = no group is claimed until every node has: start Latido on each. If a node is off
+    for good, run `latido confirm-dead NODE`
 safety-fence-lied = the fence device wrongly reported { $name } as off
 safety-fence-lied-fix = find out what the device controls (docs/fencing.md); it is trusted again after
     `latido fence { $name }`, or a restart here

@@ -4,7 +4,8 @@ status-maintenance = MAINTENANCE on { $node }, { $left ->
         [none] until `latido maintenance off`
        *[other] for another { $left }
     }: no action is taken on failures
-status-maintenance-others = MAINTENANCE on { $nodes }: no action is taken on failures there
+status-maintenance-others = MAINTENANCE on { $nodes }: no action is taken on failures there, until
+    `latido maintenance off --all`
 status-problems = PROBLEMS
 status-daemon = { $node } (this node), { $state ->
         [ending] shutting down

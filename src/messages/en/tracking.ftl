@@ -36,5 +36,5 @@ status-tracked = { $name } { $state ->
     }
 status-tracking = on this node: { $checks }
 event-group-role = group { $group }: the state for notify programs is { $role }
-problem-tracking-elsewhere = { $group } has no healthy standby: see `latido status` on { $nodes }. If only a
-    tracked check fails there, that node still takes over as a last resort.
+problem-tracking-elsewhere = { $group } has no healthy standby: { $why }. That node takes over only as a
+    last resort: see `latido status` on { $nodes }.

@@ -4,7 +4,6 @@ address-left-out = se omite: { $why }; se añade en cuanto sea posible
 address-gate-late = la compuerta no ha cubierto a tiempo la nueva interfaz { $name }: busque sus errores en el
     registro
 address-not-announced = no se ha anunciado: { $error }
-address-no-carrier = { $name } no tiene portadora: la dirección es inaccesible por esa interfaz
 address-second-copy = se ha quitado un duplicado: { $other }
 resource-probe-failed = no funciona
 resource-probe-unknown = no se sabe si está en marcha: { $why }

@@ -8,15 +8,8 @@ refusal-starting-fix = espere a que esté listo (como tarde después de `initial
 refusal-stopping = este nodo se está deteniendo
 refusal-stopping-fix = arránquelo de nuevo, o use el otro nodo
 refusal-no-taker = ningún otro nodo puede asumir { $group }
-refusal-no-taker-fix = consulte `latido status`: otro nodo tiene que estar vivo (sin retraso), no en reserva,
-    y poder ejecutarlo; sus comprobaciones de seguimiento tienen que pasar;
-    con DRBD, además, sus condiciones tienen que estar bien
 refusal-not-able = este nodo no puede ejecutar { $name }
-refusal-not-able-fix = consulte `latido status`: si falla una comprobación de seguimiento, repare su
-    servicio; tras un arranque fallido, corríjalo y
-    `latido failback --group { $name }`; sin portadora, revise el cable; si no está en `prefer`, añádalo
 refusal-preferred-away = ningún nodo preferido de { $group } está disponible
-refusal-preferred-away-fix = consulte `latido status`; termine allí su reserva con `latido failback`
 refusal-stopped-by-hand = { $name } se detuvo manualmente
 refusal-stopped-by-hand-fix = arránquelo de nuevo, en cualquier nodo: `latido start --group { $name }`
 refusal-older-version = { $name } tiene una versión anterior, que volvería a arrancar el grupo
@@ -31,10 +24,11 @@ refusal-fencing = ya se está aplicando fencing al nodo { $node }
 refusal-see-status = consulte `latido status`
 refusal-node-alive = el nodo { $node } no está caído: acaba de enviar un latido
 refusal-node-alive-fix = apáguelo primero, o use allí `latido standby`
-refusal-majority-fix = espere a que venza su concesión; entonces la mayoría toma el relevo
+refusal-majority-fix = sus grupos arrancan en otro nodo cuando vence su concesión, si funciona más de la
+    mitad de los votantes: `latido status` indica cuál falta
 refusal-blocked = { $name } está bloqueado: no se pudo detener un recurso en su propietario
 refusal-blocked-fix = deténgalo allí manualmente y después ejecute allí `latido failback --group { $name }`
-refusal-majority = con la regla majority no se puede confirmar manualmente que un nodo está caído
+refusal-majority = con la regla majority, confirmar que un nodo está caído no libera ninguno de sus votos
 refusal-too-many-fix = cierre algunos y vuelva a intentarlo
 refusal-engine-silent = el motor no responde desde hace { $seconds } s
 refusal-engine-silent-fix = está colgado o la máquina está sobrecargada: consulte su registro y repita

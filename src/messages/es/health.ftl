@@ -41,7 +41,10 @@ health-stop-failed = no pudo detenerse{ $node ->
         [none] {""}
        *[other] {" "}en { $node }
     }
-health-no-quorum = venció la concesión de su propietario: perdió el quórum o se bloqueó
+health-no-quorum = venció la concesión de { $node ->
+        [none] su propietario
+       *[other] { $node }
+    }: perdió el quórum o se bloqueó
 health-condition = no se cumple una condición requerida
 health-two-owners = split brain
 health-better-files = otro nodo tiene archivos más recientes
@@ -58,3 +61,4 @@ health-event-serving = grupo { $group }: lo sirve { $node }{ $lasted ->
         [none] {""}
        *[other] , tras una interrupción de { $lasted }
     }
+health-resource-number = su recurso número { $number }

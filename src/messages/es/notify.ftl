@@ -67,3 +67,18 @@ notify-no-quorum = { $node } no tiene contacto con otros nodos y no tiene quóru
     servicio
 notify-began-estimated = El inicio se estima por lo último que escribieron los nodos; puede haber sido más
     tarde.
+notify-removed = { $name } ya no está configurado
+notify-watch-over = { $name } ya no falla, o ya no se vigila
+notify-advice = { $reason ->
+        [check] En { $node }, consulte `latido resource list` y el registro de ese servicio.
+        [resource] En { $node }, consulte `latido resource list` y el registro de ese servicio.
+        [start-failed] En { $node }, consulte `latido resource list` y el registro de ese servicio.
+        [tracking] Repare ese servicio en { $node }, y pruébelo allí con `latido check --now`.
+        [unreachable] Revise el cable de { $node } y su switch.
+        [outside] Revise el cortafuegos de { $node } con `latido doctor`.
+        [lease-over] Arranque los nodos que faltan o el testigo, o repare los enlaces: `latido status` en { $node } los indica.
+       *[other] `latido status` en { $node } indica qué hacer.
+    }
+notify-in-maintenance = { $node } está en mantenimiento, así que { $group } no se reinicia ni se mueve. Para
+    terminarlo: sudo latido maintenance off --all
+notify-affects = Afecta a { $groups }.

@@ -7,7 +7,7 @@ problem-standby = { $node } está en reserva y solo acepta grupos como último r
 problem-condition-bad = { $name } está mal en { $node }{ $why ->
         [none] {""}
        *[other] {" "}({ $why })
-    }: { $groups } pasa a un nodo donde esté bien, si alguno puede ejecutarlo
+    }: { $groups } solo se ejecuta allí si ningún otro nodo es mejor
 problem-condition-unknown = nada informa de si { $name } está bien en { $node }, y { $groups } lo necesita:
     ¿sigue funcionando el programa que lo comunica? (`latido condition { $name } good`)
 problem-supervisor-gone = el supervisor ha terminado: el motor no se reinicia si muere. En un momento
@@ -22,7 +22,8 @@ problem-group-failed = { $group } ha fallado en este nodo{ $why ->
        *[other] {" "}({ $why })
     }. Corríjalo y después ejecute `latido resource clear { $group }`
 problem-group-unable = { $group } no puede funcionar en este nodo: una interfaz de sus direcciones falta, está
-    apagada o no tiene portadora. Revise su nombre en la configuración y el cable de la red local.
+    apagada, no tiene portadora o espera su dirección propia. Revise su nombre en la configuración, el cable
+    de la red local y el DHCP.
 problem-group-no-candidate = { $group } no se ejecuta en ningún nodo: no hay ninguno disponible. Revise los
     problemas de abajo, los arranques fallidos y las reservas.
 problem-group-minority = { $group } no se ejecuta en ningún nodo: hay { $votes } de { $voters } votos y hacen
@@ -41,11 +42,10 @@ problem-group-silent-owner = { $group } no se ejecuta en ningún nodo conectado;
         [none] {""}
        *[other] {" "}Arranca aquí en { $left } como mucho, si hay quórum.
     }
-problem-group-no-standby = Ningún otro nodo podría hacerse cargo de { $group }: { $nodes } { $nodes ->
-        [one] indica que no puede
-       *[other] indican que no pueden
-    } ejecutarlo. Casi siempre ha fallado allí un arranque o una comprobación de seguimiento, o una interfaz de
-    sus direcciones falta o no tiene portadora: `latido status` en { $nodes } lo muestra.
+problem-group-no-standby = Ningún otro nodo podría hacerse cargo de { $group }: { $why ->
+        [none] no puede ejecutarse en { $nodes }
+       *[other] { $why }
+    }. Consulte `latido status` en { $nodes }.
 problem-group-left-over = { $group } { $owner ->
         [none] puede seguir funcionando en parte en { $node }
        *[other] puede estar ejecutándose a la vez en { $node } y en { $owner }

@@ -75,7 +75,10 @@ maintenance-begun = no se actúa ante los fallos { $everywhere ->
         [true] en ningún nodo
        *[other] aquí
     }, { $lasts ->
-        [none] hasta `latido maintenance off`
+        [none] hasta `latido maintenance off{ $everywhere ->
+            [true] {" "}--all
+           *[other] {""}
+        }`
        *[other] durante { $lasts }
     }
 maintenance-ended = lo que falle { $everywhere ->

@@ -30,7 +30,8 @@ safety-other-voters = { $name } tiene otra lista de votantes (`nodes`, testigos)
 safety-other-voters-fix = escriba la misma lista en todos los archivos y reinicie Latido donde la haya
     cambiado (`latido reload` no lo acepta)
 safety-new-voters = la lista de votantes es nueva y aún no la han confirmado todos
-safety-new-voters-fix = no se reclama ningún grupo hasta entonces: arranque Latido en todos
+safety-new-voters-fix = no se reclama ningún grupo hasta entonces: arranque Latido en todos los nodos. Si
+    uno está apagado para siempre, ejecute `latido confirm-dead NODO`
 safety-fence-lied = el dispositivo de fencing indicó por error que { $name } estaba apagado
 safety-fence-lied-fix = averigüe qué controla el dispositivo (docs/fencing.md); se vuelve a confiar en él
     después de `latido fence { $name }`, o de arrancar aquí de nuevo

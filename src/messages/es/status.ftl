@@ -4,7 +4,8 @@ status-maintenance = MANTENIMIENTO en { $node }, { $left ->
         [none] hasta `latido maintenance off`
        *[other] durante { $left } más
     }: no se actúa ante los fallos
-status-maintenance-others = MANTENIMIENTO en { $nodes }: allí no se actúa ante los fallos
+status-maintenance-others = MANTENIMIENTO en { $nodes }: allí no se actúa ante los fallos, hasta
+    `latido maintenance off --all`
 status-problems = PROBLEMAS
 status-daemon = { $node } (este nodo), { $state ->
         [ending] terminando

@@ -37,5 +37,5 @@ status-tracked = { $name } { $state ->
     }
 status-tracking = en este nodo: { $checks }
 event-group-role = grupo { $group }: el estado para los programas notify es { $role }
-problem-tracking-elsewhere = { $group } no tiene un nodo de reserva sano: consulte `latido status` en
-    { $nodes }. Si allí solo falla una comprobación de seguimiento, ese nodo aún se hace cargo como último recurso.
+problem-tracking-elsewhere = { $group } no tiene un nodo de reserva sano: { $why }. Ese nodo solo se
+    hace cargo como último recurso: consulte `latido status` en { $nodes }.

@@ -96,8 +96,8 @@ pub(super) struct ServiceSlot {
     starting: bool,
     /// When it is asked next; `None`: not on this node.
     next: Option<u64>,
-    /// When the question began that is under way.
-    pub(super) asked: Option<u64>,
+    /// When the running check began.
+    pub(super) asked: Option<MonTime>,
     /// When it has failed unless a trap comes.
     trap_due: Option<u64>,
     /// When the failure that a trap has told is over.

@@ -87,8 +87,9 @@ impl Scheduler {
         let Some(asked) = self.units[unit].asked.take() else { return };
         let (plan, mut course) = (self.plan.clone(), self.course(unit));
         let (name, known) = (self.units[unit].name.clone(), self.units[unit].of(&plan).1);
-        course.took = now.steady.saturating_sub(asked);
-        course.last_check = now.wall.saturating_sub(course.took);
+        course.took = now.steady.saturating_sub(asked.steady);
+        // Not computed from `took`: the seconds of the two clocks begin at different moments.
+        course.last_check = asked.wall.min(now.wall);
         let label = format!("{watch}/{service}");
         let Some(exit) = outcome.exit else {
             let text = msg!(watch_not_asked, name = label, why = outcome.why());

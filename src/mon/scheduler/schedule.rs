@@ -196,7 +196,7 @@ impl Scheduler {
             }
             return None;
         }
-        (self.units[unit].asked, self.asking) = (Some(now.steady), self.asking + 1);
+        (self.units[unit].asked, self.asking) = (Some(*now), self.asking + 1);
         let variables = self.variables(unit, &course, now);
         Some(MonitorRun {
             watch: watch.name.clone(),

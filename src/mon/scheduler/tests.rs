@@ -1,6 +1,8 @@
 //! Tests of several schedulers in virtual time, with takeovers and restarts in every order.
+use super::super::now::MonTime;
 use super::super::virtual_time::SimSite;
 use super::super::{Trap, downtime};
+use super::RunResult;
 use latido_api::history::Span;
 use latido_config::monitor::MonPlan;
 use latido_config::plan_of;
@@ -58,6 +60,19 @@ proptest! {
             prop_assert_eq!(lines(&site), &"au".repeat(4)[..=phase]);
         }
     }
+}
+
+/// `latido monitor test` waits for a result that is not older than the command.
+#[test]
+fn a_result_is_not_dated_before_its_check_began() {
+    let mut site = SimSite::new(&plan(""), 1, START);
+    pass(&mut site, 20, false);
+    let began = MonTime::at(site.now.wall + 10, site.now.steady + 10);
+    let scheduler = site.boards[0].as_mut().expect("it is on");
+    let check = scheduler.tick(&began).pop().expect("a check is due");
+    let ended = MonTime::at(began.wall, began.steady + 1);
+    scheduler.answered(&check, &RunResult::of(0, String::new()), &ended);
+    assert_eq!(scheduler.course(0).last_check, began.wall);
 }
 
 #[test]

@@ -463,6 +463,7 @@ impl Director {
             let mut all = all.filter(|(plan, _)| plan.group == id.index());
             note.draining += all.clone().map(|(plan, service)| plan.draining(service)).sum::<u32>();
             let unserved = all.clone().find_map(|(plan, service)| report::unserved(plan, service));
+            let silent = all.clone().find_map(|(plan, service)| report::silent(plan, service));
             let broken = group.error.clone().or(group.no_forwarding.clone());
             let served = all.clone().filter(|(plan, service)| plan.has_server_up(service)).count();
             let counts = ServedCounts {
@@ -480,7 +481,7 @@ impl Director {
                 _ => DirectedBy::Nobody,
             };
             note.directed |= if director == DirectedBy::ThisNode { bit } else { 0 };
-            let (failure, now) = (broken.or(unserved), Instant::now());
+            let (failure, now) = (broken.or(unserved).or(silent), Instant::now());
             let is_standby = group.role != DirectorRole::Director && group.keep_until.is_none();
             let change = group.isolation.update(now, counts, is_standby, self.check_spread);
             if let Some(isolated) = change {

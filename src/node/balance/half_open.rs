@@ -2,7 +2,8 @@
 //!
 //! A check goes to the server's own address. It misses a server that lacks the virtual address, or
 //! has no route back. The director sees only half-open connections there. Forged SYN packets look
-//! the same, so this is reported, and changes nothing.
+//! the same, so this changes no weight and moves no group. If it is true of all servers of a
+//! service, the group counts as failing.
 use super::plan::position;
 use super::{Balancer, DirectorRole};
 use latido_platform::ipvs::{Handshake, IpvsConnection, ServiceKey};

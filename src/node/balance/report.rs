@@ -65,6 +65,13 @@ pub(super) fn unserved(plan: &ServicePlan, service: &VirtualService) -> Option<M
     })
 }
 
+/// The problem, if no server in use completes a connection with the clients.
+pub(super) fn silent(plan: &ServicePlan, service: &VirtualService) -> Option<Message> {
+    let mut used = plan.servers.iter().zip(plan.weights(service)).filter(|it| it.1 > 0);
+    let those = list((plan, service), ServerPlan::fails_clients)?;
+    used.all(|(server, _)| server.fails_clients()).then(|| unanswered(those, service))
+}
+
 /// The servers that have failed or recovered since the last call, with their groups. Only the
 /// director logs them.
 pub(super) fn changes(
@@ -117,7 +124,9 @@ impl Balancer {
         }
         problems.extend(all().filter_map(|it| list(it, is_down)).take(NAMED_MAX).map(down));
         let silent = all().filter_map(|it| Some((list(it, ServerPlan::fails_clients)?, it.1)));
-        problems.extend(silent.take(NAMED_MAX).map(|(those, service)| unanswered(those, service)));
+        for problem in silent.take(NAMED_MAX).map(|(those, service)| unanswered(those, service)) {
+            problems.extend((!problems.contains(&problem)).then_some(problem));
+        }
         let broken = all().filter_map(|it| list(it, ServerPlan::has_broken_check)).take(NAMED_MAX);
         problems.extend(broken.map(|it| {
             msg!(balance_check_broken, service = it.service, names = it.names, why = it.why)

@@ -3,6 +3,7 @@
 //! An [`Opener`] opens links in its own threads and returns [`Port`]s. The engine owns them, polls
 //! them with epoll, and returns lost ones. An open [`Port`] never blocks or allocates, and this
 //! module does not interpret frames.
+mod arp_refresh;
 mod bus;
 mod ethernet;
 mod modem_lines;

@@ -1,5 +1,5 @@
 //! UDP links: broadcast, multicast, unicast; IPv4 and IPv6; always bound to one interface.
-use super::{LossCause, OpenFailure, PortCounters, Received, Sent};
+use super::{LossCause, OpenFailure, PortCounters, Received, Sent, arp_refresh};
 use latido_config::Medium;
 use latido_core::limits::FRAME_MAX;
 use latido_messages::msg;
@@ -210,6 +210,7 @@ impl Udp {
             udp.socket.bind(&SocketAddr::from((any, port)).into())
         };
         set().map_err(|error| udp.obstacle(&error, port))?;
+        arp_refresh::start(udp.index, peers.clone());
         Ok(udp)
     }
 

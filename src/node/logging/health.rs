@@ -1,7 +1,8 @@
 //! Log lines and records about the health of groups.
 use latido_api::health::{reason_message, reason_word};
 use latido_api::history::{HEALTH_EVENT, Record};
-use latido_api::{Level, Names, span_message};
+use latido_api::{Level, Names, placement, span_message};
+use latido_core::handicap::Handicap;
 use latido_core::health::HealthChange;
 use latido_core::id::GroupId;
 use latido_core::time::Duration;
@@ -16,6 +17,13 @@ pub(super) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Leve
             let level = if cause.is_planned() { Level::Info } else { Level::Warning };
             (level, msg!(health_event_outage, group, why))
         }
+        HealthChange::Moving(from, to, cause) => {
+            let (from, to) = (names.node(from), names.node(to));
+            let why = placement::describe(cause.map_or("prefer", placement::handicap_word), from);
+            let level =
+                if cause.is_some_and(Handicap::is_fault) { Level::Warning } else { Level::Info };
+            (level, msg!(placement_moving, group, from, to, why))
+        }
         HealthChange::Unknown => (Level::Warning, msg!(health_event_unknown, group)),
         HealthChange::Serving(node, _, lasted) => {
             let (node, lasted) = (names.node(node), lasted.map(span_message));
@@ -25,21 +33,22 @@ pub(super) fn changed(id: GroupId, change: HealthChange, names: &Names) -> (Leve
     }
 }
 
-/// The event `health`: docs/health.md.
-pub(super) fn record(id: GroupId, change: HealthChange, names: &Names) -> Record {
+/// The event `health`: docs/health.md. A move has none: its cause goes into the event `switchover`.
+pub(super) fn record(id: GroupId, change: HealthChange, names: &Names) -> Option<Record> {
     let (cause, owner, ago, lasted) = match change {
         HealthChange::Outage(cause, ago, owner) => (reason_word(cause), owner, Some(ago), None),
+        HealthChange::Moving(..) => return None,
         HealthChange::Unknown => ("unknown", None, None, None),
         HealthChange::Serving(node, ago, lasted) => ("serving", Some(node), Some(ago), lasted),
     };
     let millis = |span: Duration| span.micros() as f64 / 1e3;
     let (level, message) = changed(id, change, names);
-    Record {
+    Some(Record {
         group: Some(names.group(id).to_owned()),
         peer: owner.map(|node| names.node(node).to_owned()),
         cause: Some(cause.to_owned()),
         took_ms: ago.map(millis),
         lost_ms: lasted.map(millis),
         ..Record::saying(HEALTH_EVENT, super::record::word(level), &message)
-    }
+    })
 }

@@ -3,7 +3,7 @@
 //! Each group has a thread, so its programs run in order and delay no other group's. The last role
 //! is kept in the runtime directory: a new engine repeats it, and that must call nothing.
 use super::hooks::{HookSettings, await_exit};
-use crate::resource::OutputReader;
+use crate::resource::{OutputReader, QUEUED_START, end_waits};
 use latido_config::{NodeConfig, name_hash};
 use latido_core::tracking::GroupRole;
 use latido_platform::process::{Child, Launch, spawn_as};
@@ -13,7 +13,7 @@ use latido_platform::{permissions, user_program};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, PoisonError, mpsc};
 use std::time::Duration;
 
 /// If more changes are waiting, the oldest is dropped: the present role matters most.
@@ -63,7 +63,18 @@ impl NotifyCall {
     /// The runtime directory is not writable.
     pub fn reset(runtime: &Path, group: &str, is_master: Option<bool>) -> io::Result<()> {
         let role = is_master.map(|is| if is { GroupRole::Master.word() } else { NOT_MASTER });
+        NotifyCall::clear_failure(runtime, group);
         std::fs::write(role_file(runtime, group), role.unwrap_or_default())
+    }
+
+    /// Why a program has failed to make this node MASTER of a group, until its next role.
+    pub fn master_failure(runtime: &Path, group: &str) -> Option<String> {
+        std::fs::read_to_string(failure_file(runtime, group)).ok()
+    }
+
+    /// Forgets that failure.
+    pub fn clear_failure(runtime: &Path, group: &str) {
+        let _ = std::fs::remove_file(failure_file(runtime, group));
     }
 
     /// `readers` gets the process that reads the output of services which the program starts.
@@ -91,6 +102,10 @@ impl NotifyCall {
 
 fn role_file(runtime: &Path, group: &str) -> PathBuf {
     runtime.join(format!("notified-{:08x}", name_hash(group)))
+}
+
+fn failure_file(runtime: &Path, group: &str) -> PathBuf {
+    role_file(runtime, group).with_extension("failed")
 }
 
 /// The roles of a group that wait for their calls. `None` ends the queue.
@@ -140,7 +155,8 @@ pub(super) fn serve(settings: HookSettings, lines: &mut dyn Iterator<Item = Stri
 }
 
 fn follow(group: &str, queue: &RoleQueue, settings: &HookSettings) {
-    let file = role_file(latido_config::directory(&settings.lock), group);
+    let runtime = latido_config::directory(&settings.lock);
+    let file = role_file(runtime, group);
     let (mut last, mut readers) = (std::fs::read_to_string(&file).unwrap_or_default(), Vec::new());
     while let Some(role) = queue.pop() {
         let word = role.word();
@@ -148,9 +164,16 @@ fn follow(group: &str, queue: &RoleQueue, settings: &HookSettings) {
         if last != word && !(last == NOT_MASTER && is_standby) {
             // If this process is killed now, its successor makes the calls for any role.
             let _ = std::fs::remove_file(&file);
+            NotifyCall::clear_failure(runtime, group);
+            // It ends with this block.
+            let _waits = (role == GroupRole::Master).then(|| end_waits_meanwhile(group));
             for call in settings.notify.iter().filter(|it| it.group == group && it.role == word) {
                 if let Err(why) = call.run(settings, &mut readers) {
-                    warn(group, format_args!("{} for {word}: {why}", call.command.join(" ")));
+                    let why = format!("{} for {word}: {why}", call.command.join(" "));
+                    warn(group, format_args!("{why}"));
+                    if role == GroupRole::Master {
+                        let _ = std::fs::write(failure_file(runtime, group), why);
+                    }
                 }
             }
         }
@@ -158,6 +181,20 @@ fn follow(group: &str, queue: &RoleQueue, settings: &HookSettings) {
         let _ = std::fs::write(&file, word);
         last = word.to_owned();
     }
+}
+
+/// Keeps the units that a program starts from waiting for an unused port, until the result is
+/// dropped.
+fn end_waits_meanwhile(group: &str) -> mpsc::Sender<()> {
+    let ((running, ended), group) = (mpsc::channel(), group.to_owned());
+    let watch = move || {
+        while ended.recv_timeout(2 * QUEUED_START) == Err(mpsc::RecvTimeoutError::Timeout) {
+            end_waits(None).iter().for_each(|text| warn(&group, format_args!("{text}")));
+        }
+    };
+    // Without the thread, they wait as long as systemd makes them.
+    let _ = thread::start("waits", STACK, watch);
+    running
 }
 
 fn warn(group: &str, text: std::fmt::Arguments<'_>) {

@@ -2,7 +2,10 @@
 use super::Notice;
 use super::text::LogMessage;
 use latido_api::history::{self, Record};
+use latido_api::placement::handicap_word;
 use latido_api::{Level, Names};
+use latido_core::handicap::Handicap;
+use latido_core::health::HealthChange;
 use latido_core::id::{GroupId, NodeId, Term};
 use latido_core::io::{Doubt, Event, LinkState, Proof, Reason, StopReason, Subject};
 use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
@@ -48,6 +51,8 @@ struct Progress {
     taken: Option<(Instant, &'static str)>,
     /// Since when it is being stopped here, and why.
     stopping: Option<(Instant, &'static str)>,
+    /// The last move that a fault has caused: when, from where, to where, and why.
+    fault: Option<(Instant, NodeId, NodeId, Handicap)>,
 }
 
 /// Makes records of events, one after the other.
@@ -87,18 +92,29 @@ impl RecordBuilder {
         let level = word(sentence.level);
         let event = match notice {
             Notice::Core(Event::Health(id, change)) => {
-                return Some(Record {
-                    up_us: at.micros(),
-                    ..super::health::record(id, change, names)
-                });
+                if let HealthChange::Moving(from, to, Some(cause)) = change {
+                    self.groups[id.index()].fault =
+                        cause.is_fault().then_some((at, from, to, cause));
+                }
+                let record = super::health::record(id, change, names)?;
+                return Some(Record { up_us: at.micros(), ..record });
             }
             Notice::Core(event) => event,
             Notice::Role(..) => return None,
             Notice::AskedToEnd => return Some(Record::saying("ending", level, &sentence.says())),
             _ => return None,
         };
-        let (kind, details) = self.judge(event, at)?;
-        let EventNames { group, peer, link } = EventNames::of(event, names);
+        let (kind, mut details) = self.judge(event, at)?;
+        let EventNames { group, mut peer, link } = EventNames::of(event, names);
+        let mut message = sentence.says();
+        if let Event::Claim(id, _, Reason::HandedOver) = event
+            && let Some((_, from, to, cause)) =
+                self.groups[id.index()].fault.filter(|it| it.0 == at)
+        {
+            (details.cause, peer) = (Some(handicap_word(cause)), Some(names.node(from).to_owned()));
+            message =
+                super::health::changed(id, HealthChange::Moving(from, to, Some(cause)), names).1;
+        }
         let since = |from: Option<Instant>| from.map(|from| at.since(from).micros() as f64 / 1e3);
         Some(Record {
             up_us: at.micros(),
@@ -112,7 +128,7 @@ impl RecordBuilder {
             cause: details.cause.map(str::to_owned),
             took_ms: since(details.since),
             lost_ms: since(details.unserved),
-            ..Record::saying(kind, level, &sentence.says())
+            ..Record::saying(kind, level, &message)
         })
     }
 

@@ -303,8 +303,8 @@ mod tests {
             format!("{level:?}: {text}\n")
         };
         let told: String = samples().into_iter().map(line).collect();
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/logging/sentences.txt");
-        let released = std::fs::read_to_string(path).expect(path);
+        let path = latido_testing::repository("src/node/logging/sentences.txt");
+        let released = std::fs::read_to_string(path).unwrap();
         assert_eq!(told, released, "alerts of others look for these words");
     }
 
@@ -361,7 +361,7 @@ mod tests {
     #[test]
     fn spans_read_naturally() {
         for (us, text) in [
-            (0, "0 µs"),
+            (0, "0 s"),
             (380, "380 µs"),
             (1_250, "1.2 ms"),
             (31_000, "31 ms"),

@@ -354,11 +354,18 @@ impl<'a> PeerProbes<'a> {
         let mark = EchoId { identifier: u16::from_be_bytes([a, b]), cookie };
         let mut netlink = netlink::NetlinkSocket::open()?;
         let links = netlink.links().map_err(io::Error::other)?;
+        let is_floating = |address| moving.iter().any(|(it, _)| *it == address);
+        let mut own = netlink.addresses().map_err(io::Error::other)?;
+        own.retain(|one| !is_floating(one.address));
         let resolver = |(address, index): (IpAddr, u32)| {
             let IpAddr::V4(v4) = address else { return None };
             let link = links.iter().find(|link| link.index == index)?;
             let usable = link.up && !link.no_arp && !link.loopback;
-            let frame = neighbour::probe(link.mac.filter(|_| usable)?, v4.into());
+            let mac = link.mac.filter(|_| usable)?;
+            let frame = match is_floating(address) {
+                true => neighbour::probe(mac, address),
+                false => neighbour::request(mac, (&own, index), address)?,
+            };
             let socket = packet::PacketSocket::sender().ok()?;
             socket.only(&[], ARP_SENDER_AT, &[u32::from(v4)]).ok()?;
             socket.listen(link.index, ETHERTYPE_ARP).ok()?;

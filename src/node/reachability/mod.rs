@@ -10,6 +10,7 @@
 //! a mailbox.
 mod address_conflicts;
 mod diagnosis;
+mod lan_sender;
 mod peer_identity;
 mod pinger;
 mod probe_sockets;
@@ -182,6 +183,7 @@ impl Guards {
             let references = &config.references;
             let known = (board.clone(), notes);
             let mut pinger = Pinger::new(references, shared.clone(), known, tell.clone())?;
+            pinger.lan = lan_sender::LanSender::of(config);
             guards.spawn("references", config.realtime, move || pinger.run())?;
         }
         if config.probe && config.addresses().next().is_some() {

@@ -4,6 +4,7 @@
 //! this node must know whether it is isolated before it declares the peer dead. All hosts are then
 //! pinged immediately and every few milliseconds, and the number of references that replied is
 //! reported.
+use super::lan_sender::LanSender;
 use super::resolver::NameResolver;
 use super::saved_addresses::ReferenceNotes;
 use super::status::ReferenceStatus;
@@ -34,6 +35,7 @@ pub(super) struct Pinger<T> {
     shared: Arc<GuardsShared>,
     /// For IPv4 and IPv6, or why there is none.
     sockets: [io::Result<IcmpSocket>; 2],
+    pub(super) lan: Option<LanSender>,
     hosts: Vec<Host>,
     references: Vec<Reference>,
     names: Option<NameResolver>,
@@ -117,6 +119,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         Ok(Pinger {
             shared,
             sockets: [Ok(v4), v6],
+            lan: None,
             hosts,
             references: (0..references.hosts.len()).map(reference).collect(),
             names,
@@ -249,7 +252,11 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             let Some(address) = host.address else { continue };
             let message = echo::request(&mut buffer, address, self.mark, request);
             let sent = match &self.sockets[usize::from(address.is_ipv6())] {
-                Ok(socket) => socket.send(address, message).map_err(|error| error.to_string()),
+                Ok(socket) => {
+                    let sent = self.lan.as_mut().and_then(|lan| lan.send(address, message));
+                    sent.unwrap_or_else(|| socket.send(address, message))
+                        .map_err(|it| it.to_string())
+                }
                 Err(error) => Err(error.to_string()),
             };
             host.why = sent.err();

@@ -1,4 +1,4 @@
-//! The prober's sockets and frames: which addresses are probed on which interface.
+//! The prober's sockets: which addresses are probed on which interface.
 use super::ReferenceStatus;
 use super::peer_identity::{AddressRole, MacBytes, SeenClaim};
 use latido_config::{AddressConfig, Link as Way, NodeConfig, Resource, Rule, micros};
@@ -6,7 +6,7 @@ use latido_core::id::{GroupId, LinkId};
 use latido_platform::neighbour::{
     self, ADVERTISEMENT, ARP_SENDER_AT, AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, TARGET_END_AT,
 };
-use latido_platform::netlink::{self, Interface, NetlinkSocket};
+use latido_platform::netlink::{IfAddress, Interface, NetlinkSocket};
 use latido_platform::packet;
 use log::{debug, warn};
 use std::io;
@@ -24,6 +24,7 @@ const FREE: usize = 3;
 pub(super) struct ProbeSocket {
     pub(super) index: u32,
     pub(super) name: String,
+    mac: MacBytes,
     pub(super) socket: packet::PacketSocket,
     pub(super) questions: Vec<AddressProbe>,
     /// Which machine has answered for which address since this round began.
@@ -37,16 +38,24 @@ pub(super) struct AddressProbe {
     /// The group that it moves with.
     pub(super) group: Option<GroupId>,
     pub(super) address: IpAddr,
-    frame: Vec<u8>,
 }
 
 impl ProbeSocket {
     /// Sends the `wanted` probes. Returns false on failure, as when the interface has changed.
-    pub(super) fn send(&self, wanted: impl Fn(&AddressProbe) -> bool) -> bool {
+    /// `own`: from [`Planner::own_addresses`].
+    pub(super) fn send(&self, own: &[IfAddress], wanted: impl Fn(&AddressProbe) -> bool) -> bool {
         let mut good = true;
         for question in self.questions.iter().filter(|question| wanted(question)) {
-            if let Err(error) = self.socket.send(self.index, &question.frame) {
-                debug!(target: "reference", "cannot probe {}: {error}", question.address);
+            let address = question.address;
+            let frame = match question.role {
+                AddressRole::Group | AddressRole::Own => Some(neighbour::probe(self.mac, address)),
+                AddressRole::Peer | AddressRole::Reference | AddressRole::Free => {
+                    neighbour::request(self.mac, (own, self.index), address)
+                }
+            };
+            let Some(frame) = frame else { continue };
+            if let Err(error) = self.socket.send(self.index, &frame) {
+                debug!(target: "reference", "cannot probe {address}: {error}");
                 good = false;
             }
         }
@@ -105,7 +114,7 @@ impl ProbeSettings {
     }
 }
 
-/// Opens the sockets and makes the frames for all interfaces.
+/// Chooses the probes and opens the sockets for all interfaces.
 pub(super) struct Planner {
     addresses: Vec<ProbedAddress>,
     links: Vec<Way>,
@@ -158,6 +167,13 @@ impl Planner {
         self.addresses.iter().any(|wanted| !wanted.placed)
     }
 
+    /// This machine's addresses now, without the floating ones.
+    pub(super) fn own_addresses(&mut self) -> Vec<IfAddress> {
+        let mut own = self.netlink.addresses().unwrap_or_default();
+        own.retain(|one| self.addresses.iter().all(|it| it.address.address != one.address));
+        own
+    }
+
     /// Ethernet addresses that the other node's frames came from on an interface.
     pub(super) fn heard_on(&self, name: &str) -> Vec<MacBytes> {
         let links = self.links.iter().zip(LinkId::all());
@@ -165,7 +181,7 @@ impl Planner {
         there.flat_map(|(_, link)| self.references.whereabouts.macs(link)).collect()
     }
 
-    /// Opens the sockets and makes the frames.
+    /// Chooses the probes and opens the sockets.
     pub(super) fn places(&mut self) -> Vec<ProbeSocket> {
         let links = match self.netlink.links() {
             Ok(links) => links,
@@ -186,6 +202,7 @@ impl Planner {
                 Ok(socket) => places.push(ProbeSocket {
                     index: plan.link.index,
                     name: plan.link.name,
+                    mac: plan.mac,
                     socket,
                     questions: plan.questions,
                     claims: Vec::new(),
@@ -224,8 +241,8 @@ impl Planner {
                 }
             };
             let question =
-                |mac| AddressProbe::new(AddressRole::Group, Some(wanted.group), address, mac);
-            wanted.placed = found.is_some_and(|link| put(plans, link, address, question));
+                AddressProbe { role: AddressRole::Group, group: Some(wanted.group), address };
+            wanted.placed = found.is_some_and(|link| put(plans, link, question));
             // Addresses on this node are not probed; the lookup is repeated before probing.
             if !wanted.placed && !ours {
                 missing.push(address.to_string());
@@ -240,20 +257,21 @@ impl Planner {
             let Ok(Some(route)) = self.netlink.route_to(host, None) else { continue };
             let link = links.iter().find(|link| link.index == route.index);
             if let Some(link) = link.filter(|_| !route.local && route.gateway.is_none()) {
-                put(plans, link, host, |mac| {
-                    AddressProbe::new(AddressRole::Reference, None, host, mac)
-                });
+                put(
+                    plans,
+                    link,
+                    AddressProbe { role: AddressRole::Reference, group: None, address: host },
+                );
             }
         }
         let own = self.netlink.addresses().unwrap_or_default();
         let peers = self.references.whereabouts.suspected();
         let moving: Vec<IpAddr> = self.addresses.iter().map(|one| one.address.address).collect();
         for plan in plans {
-            let mac = plan.mac;
             let mut first = Vec::new();
             let mut ask = |role, address: IpAddr| {
                 if address.is_ipv6() == plan.v6 {
-                    first.push(AddressProbe::new(role, None, address, mac));
+                    first.push(AddressProbe { role, group: None, address });
                 }
             };
             let here = own.iter().filter(|one| one.index == plan.link.index);
@@ -275,28 +293,11 @@ impl Planner {
     }
 }
 
-impl AddressProbe {
-    fn new(
-        role: AddressRole,
-        group: Option<GroupId>,
-        address: IpAddr,
-        mac: MacBytes,
-    ) -> AddressProbe {
-        AddressProbe { role, group, address, frame: neighbour::probe(mac, address) }
-    }
-}
-
 /// Adds a probe to its interface's plan. Returns false if the interface is unusable.
-fn put(
-    plans: &mut Vec<ProbePlan>,
-    link: &Interface,
-    address: IpAddr,
-    question: impl FnOnce(MacBytes) -> AddressProbe,
-) -> bool {
+fn put(plans: &mut Vec<ProbePlan>, link: &Interface, question: AddressProbe) -> bool {
     let usable = link.up && !link.no_arp && !link.loopback;
     let Some(mac) = link.mac.filter(|_| usable) else { return false };
-    let v6 = address.is_ipv6();
-    let question = question(mac);
+    let v6 = question.address.is_ipv6();
     match plans.iter_mut().find(|plan| plan.link.index == link.index && plan.v6 == v6) {
         Some(plan) => plan.questions.push(question),
         None => plans.push(ProbePlan { link: link.clone(), mac, v6, questions: vec![question] }),
@@ -306,7 +307,7 @@ fn put(
 
 /// Probably unused addresses in the interface's networks.
 fn free(
-    own: &[&netlink::IfAddress],
+    own: &[&IfAddress],
     questions: &[AddressProbe],
     taken: impl Fn(&IpAddr) -> bool,
 ) -> Vec<IpAddr> {

@@ -1,7 +1,7 @@
 //! LAN probes for a group's addresses while its owner's heartbeats are overdue.
 //!
-//! Sockets, frames and kernel filters are prepared at startup and whenever an interface changes, so
-//! the first probe after the core's request costs only a wake-up and a `sendto`.
+//! Sockets and kernel filters are prepared at startup and whenever an interface changes, because
+//! opening and closing a packet socket would delay the first probe after the core's request.
 //!
 //! During normal operation, a periodic survey learns the peer's MAC addresses and detects proxies:
 //! machines that reply for addresses that are not their own. A proxy's reply does not hold back a
@@ -158,10 +158,10 @@ impl<T: Fn(GuardFinding)> Prober<T> {
 
     /// Sends a probe for each requested address. Returns false if an interface has changed.
     fn send(&mut self) -> bool {
-        let mut good = true;
+        let (mut good, own) = (true, self.planner.own_addresses());
         for place in &self.places {
             // An error on one interface does not hold up the others.
-            good &= place.send(|question| self.asks_for(question));
+            good &= place.send(&own, |question| self.asks_for(question));
         }
         self.round = self.round.saturating_add(1);
         good
@@ -248,8 +248,9 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             }
             SurveyState::Since(began, next) if now < began + SURVEY_LASTS => {
                 if now >= next {
+                    let own = self.planner.own_addresses();
                     for place in &self.places {
-                        place.send(|_| true);
+                        place.send(&own, |_| true);
                     }
                     self.survey = SurveyState::Since(began, now + SURVEY_AGAIN);
                 }

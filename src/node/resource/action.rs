@@ -2,11 +2,13 @@
 //! output in the log.
 use super::events::log_warning;
 use super::output_reader::OutputReader;
+use super::prerequisites::{QUEUED_START, end_waits};
 use super::script::{ScriptKind, ScriptStatus};
 use super::worker::{ScriptAbort, Worker};
 use latido_config::Resource;
 use latido_messages::{Message, msg};
 use latido_platform::process::{Child, ChildExit, Launch, spawn_as};
+use latido_platform::process_tree::WatchedProcess;
 use log::{Level, debug, info};
 use rustix::fd::{AsFd, OwnedFd};
 use std::io;
@@ -22,6 +24,8 @@ const STOP_RESERVE: Duration = Duration::from_secs(3);
 const STATUS_LIMIT: Duration = Duration::from_secs(20);
 /// Between SIGTERM and SIGKILL.
 const GRACE: Duration = Duration::from_millis(500);
+/// How often a notification looks whether its resource still runs.
+const NOTIFY_POLL: Duration = Duration::from_millis(250);
 
 /// Why a script's action did not end by itself.
 pub(super) enum ActionError {
@@ -29,7 +33,7 @@ pub(super) enum ActionError {
     NotStarted(Message),
     /// It timed out and was killed; holds its last output.
     TimedOut(String),
-    /// It was killed because a stop was requested or the daemon is exiting.
+    /// It was killed because a stop was requested, the daemon is exiting, or its resource died.
     Aborted,
     /// It was killed with its whole group, because the lease expired.
     LeaseOver,
@@ -293,6 +297,10 @@ impl Worker {
         abort: ScriptAbort,
     ) -> Result<ActionOutput, ActionError> {
         let limit = deadline.saturating_duration_since(Instant::now());
+        // An agent's `notify` may wait for a server that has died, and nothing else is monitored
+        // meanwhile. Other actions may stop the server themselves.
+        let notified = index.filter(|_| action == "notify").and_then(|it| self.watched.get(it));
+        let servers = notified.map(|watched| watched.family.heads()).unwrap_or_default();
         let (mut child, pipe) = self
             .launch(index, program, action, limit)
             .map_err(|error| ActionError::NotStarted(Message::from(&error)))?;
@@ -302,13 +310,25 @@ impl Worker {
         let level = if matches!(action, "status" | "notify") { Level::Debug } else { Level::Info };
         let mut output = program.output(pipe, label, level);
         let (slots, starts) = (self.slots.clone(), matches!(action, "start" | "promote"));
+        // Scripts and agents may start units, too.
+        let may_queue = action == "start" && !matches!(program, ScriptKind::Native(_));
+        let mut look_at = may_queue.then(|| Instant::now() + QUEUED_START);
         let end = child.supervise(&mut output, Some(slots.wake.as_fd()), |_, now| {
             slots.wake.clear();
             self.pump();
+            if look_at.is_some_and(|at| now >= at) {
+                let unit = if let ScriptKind::Unit(unit) = program { Some(&**unit) } else { None };
+                end_waits(unit).iter().for_each(|warning| log_warning(label, warning));
+                look_at = Some(Instant::now() + 4 * QUEUED_START);
+            }
+            let poll = (!servers.is_empty()).then(|| now + NOTIFY_POLL);
+            let has_died = poll.is_some() && servers.iter().all(WatchedProcess::has_ended);
             match self.kill_due().filter(|_| !starts && !self.killed) {
-                _ if abort.is_due(&slots) => Err(ActionError::Aborted),
+                _ if has_died || abort.is_due(&slots) => Err(ActionError::Aborted),
                 Some(at) if now >= at => Err(ActionError::LeaseOver),
-                kill => Ok(kill.map_or(deadline, |at| at.min(deadline))),
+                kill => {
+                    Ok([kill, look_at, poll].into_iter().flatten().fold(deadline, Instant::min))
+                }
             }
         });
         match end {

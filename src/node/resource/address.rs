@@ -204,10 +204,18 @@ pub(super) fn resolve(
         (IpAddr::V4(v4), None) if prefix < 31 => Some(usual_broadcast(v4, prefix).into()),
         _ => None,
     };
+    let flags = match ip {
+        IpAddr::V6(_) => Flags::NODAD,
+        // Its narrower route would make it the source of the machine's connections in that range.
+        IpAddr::V4(_) if prefix < bits && is_in_wider_subnet(socket, ip, prefix, link.index) => {
+            Flags::NOPREFIXROUTE
+        }
+        IpAddr::V4(_) => Flags::NONE,
+    };
     let address = IfAddress {
         broadcast,
         label: wanted.label.clone(),
-        flags: if ip.is_ipv6() { Flags::NODAD } else { Flags::NONE },
+        flags,
         lifetime: lifetime(ip),
         ..IfAddress::new(link.index, ip, prefix)
     };
@@ -253,6 +261,12 @@ fn find_link(
 /// Whether the address belongs to a network of the interface.
 fn leads_to(socket: &mut NetlinkSocket, ip: IpAddr, index: u32) -> bool {
     socket.route_to(ip, Some(index)).is_ok_and(|found| found.is_some_and(|r| on_link(&r, index)))
+}
+
+/// Whether the interface has a route from the machine's own address that covers more than `prefix`.
+fn is_in_wider_subnet(socket: &mut NetlinkSocket, ip: IpAddr, prefix: u8, index: u32) -> bool {
+    let route = socket.route_to(ip, Some(index)).ok().flatten();
+    route.is_some_and(|it| on_link(&it, index) && it.prefix < prefix && it.source.is_some())
 }
 
 pub(super) fn on_link(route: &latido_platform::netlink::KernelRoute, index: u32) -> bool {

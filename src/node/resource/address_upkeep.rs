@@ -9,270 +9,56 @@
 //! that look and the kernel's answer (a thread that was not scheduled for so long) is silenced by
 //! the lease gate, and removed in the next turn.
 use super::address::{AddressPlan, lifetime};
+use super::announce;
 use super::claim::{self, RivalClaim};
 use super::events::{kernel_error, log_error, log_warning};
 use super::held_address::{HeldAddress, Missing, NEVER, REFRESH, culprit};
-use super::leftover::Leftovers;
 use super::listeners::{HeardFrame, Listeners};
 use super::neighbour_check::NeighbourCheck;
-use super::recover::RepeatedFailure;
-use super::status::ResourceTable;
-use super::sync_hooks::DataHook;
-use super::{Resources, announce};
+use super::shared::{AddressConflict, ResourcesShared};
 use latido_config::Rule;
 use latido_core::id::GroupId;
-use latido_core::limits::GROUPS_MAX;
+use latido_core::time::Instant;
 use latido_messages::{Message, msg};
-use latido_platform::gate::{Cover, Ungated};
 use latido_platform::neighbour::AddressHolder;
-use latido_platform::netlink::{Interface, NetChange, NetlinkMonitor, NetlinkSocket};
-use latido_platform::process::{ProcessGroup, Wake, wait_readable};
+use latido_platform::netlink::{Interface, NetlinkMonitor, NetlinkSocket};
+use latido_platform::process::wait_readable;
 use latido_platform::thread::lock;
 use latido_platform::{clock, packet};
 use log::info;
 use std::io;
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// How often the vouching is looked at again after it has ended, in microseconds.
 const RECHECK: u64 = 20_000;
+/// How long a network manager may take to remove all addresses of an interface, in microseconds.
+const RESET: u64 = 1_000_000;
 /// The lease gate comes to a new interface within some milliseconds. All other addresses wait
 /// for it as well.
 const GATE_WAIT: Duration = Duration::from_millis(100);
 
-const _: () = assert!(GROUPS_MAX <= u32::BITS as usize, "one bit for each group");
-
-/// Another machine says that it has an address which is in service here.
-#[derive(Clone, Copy, Debug)]
-pub struct AddressConflict {
-    /// Whose address.
-    pub group: GroupId,
-    /// The interface on which that was heard.
-    pub interface: u32,
-    /// The Ethernet address at which it is in service here.
-    pub ours: [u8; 6],
-    /// What was said.
-    pub holder: AddressHolder,
-    /// The other node is heard, so it was not that one.
-    pub heard: bool,
-}
-
-/// Hears of such a thing, at most every ten seconds for an address.
-pub(super) type ConflictFn = Box<dyn Fn(AddressConflict) + Send + Sync>;
-
-/// Hears of resources that fail again and again.
-pub(super) type FailureFn = Box<dyn Fn(RepeatedFailure) + Send + Sync>;
-type HealthFn = Box<dyn Fn(GroupId, latido_core::health::LocalHealth) + Send + Sync>;
-
-/// What the workers and the keeper share. A group's lock is held while its addresses are changed,
-/// so that no renewal brings back what a stop has just removed.
-pub(super) struct ResourcesShared {
-    pub(super) groups: Vec<Mutex<Vec<HeldAddress>>>,
-    names: Vec<String>,
-    pub(super) rule: Rule,
-    vouch: Arc<[AtomicU64]>,
-    /// When the lease of each group ends, in µs of CLOCK_BOOTTIME; [`NEVER`]: there is none.
-    leases: Vec<AtomicU64>,
-    /// What people are told of each resource.
-    pub(super) board: ResourceTable,
-    /// `latido maintenance on`: everything is watched, and nothing is done.
-    maintained: AtomicBool,
-    /// What scripts are told besides.
-    pub(super) environment: OnceLock<Vec<(String, String)>>,
-    /// Who is told of resources that fail again and again.
-    pub(super) listener: OnceLock<FailureFn>,
-    /// Hears whether each group is served.
-    pub(super) health_listener: OnceLock<HealthFn>,
-    /// By what this daemon's processes are told from another one's.
-    tag: OnceLock<String>,
-    announce: AtomicU32,
-    /// Groups that are to be stopped, or are stopped: one bit each.
-    stopping: AtomicU32,
-    /// The other node of a pair is heard, and hears us.
-    heard: AtomicBool,
-    /// The lease gate, if there is one.
-    pub(super) cover: OnceLock<Cover>,
-    /// The interfaces that the lease gate could not cover. While this list is there and empty, the
-    /// gate silences every address here as soon as nobody vouches for its group.
-    silenced: OnceLock<Ungated>,
-    /// Who is told of other machines that have an address of ours.
-    pub(super) referee: OnceLock<ConflictFn>,
-    /// The script of each group that runs now.
-    pub(super) scripts: Vec<ProcessGroup>,
-    /// Where the output of services goes that outlives their scripts.
-    pub(super) outputs: OnceLock<PathBuf>,
-    /// What a former configuration has left here.
-    pub(super) leftovers: OnceLock<Arc<Leftovers>>,
-    /// Who copies the groups' files.
-    pub(super) carrier: OnceLock<DataHook>,
-    pub(super) balancer: OnceLock<Arc<crate::balance::Balancer>>,
-    /// Sends announcements and questions; `None`: not permitted.
-    pub(super) packets: Option<packet::PacketSocket>,
-    quit: AtomicBool,
-    wake: Wake,
-}
-
-impl ResourcesShared {
-    pub(super) fn new(
-        groups: &[latido_config::GroupConfig],
-        rule: Rule,
-        vouch: Arc<[AtomicU64]>,
-    ) -> io::Result<Self> {
-        let packets = packet::PacketSocket::sender()
-            .inspect_err(|error| {
-                crate::logging::log_node_event(
-                    latido_api::Level::Error,
-                    msg!(address_no_packet_socket, error),
-                );
-            })
-            .ok();
-        Ok(ResourcesShared {
-            packets,
-            groups: groups.iter().map(|g| Vec::with_capacity(g.resources.len()).into()).collect(),
-            names: groups.iter().map(|group| group.name.clone()).collect(),
-            rule,
-            vouch,
-            leases: groups.iter().map(|_| AtomicU64::new(NEVER)).collect(),
-            board: ResourceTable::new(groups.iter().map(|group| group.resources.len())),
-            maintained: AtomicBool::new(false),
-            environment: OnceLock::new(),
-            listener: OnceLock::new(),
-            health_listener: OnceLock::new(),
-            tag: OnceLock::new(),
-            announce: AtomicU32::new(0),
-            stopping: AtomicU32::new(0),
-            heard: AtomicBool::new(false),
-            cover: OnceLock::new(),
-            silenced: OnceLock::new(),
-            referee: OnceLock::new(),
-            outputs: OnceLock::new(),
-            leftovers: OnceLock::new(),
-            carrier: OnceLock::new(),
-            balancer: OnceLock::new(),
-            scripts: groups.iter().map(|_| ProcessGroup::default()).collect(),
-            quit: AtomicBool::new(false),
-            wake: Wake::new()?,
-        })
-    }
-
-    /// The engine vouches for the group now.
-    pub(super) fn vouched(&self, group: usize) -> bool {
-        clock::now().micros() < self.vouched_until(group)
-    }
-
-    fn vouched_until(&self, group: usize) -> u64 {
-        self.vouch.get(group).map_or(0, |until| until.load(Ordering::Relaxed))
-    }
-
-    /// When the lease of a group ends, if there is one.
-    pub(super) fn lease_until(&self, group: usize) -> Option<u64> {
-        let until = self.leases.get(group)?.load(Ordering::Relaxed);
-        (until != NEVER).then_some(until)
-    }
-
-    pub(super) fn set_lease(&self, group: usize, until: u64) {
-        if let Some(lease) = self.leases.get(group) {
-            lease.store(until, Ordering::Relaxed);
-        }
-    }
-
-    /// Whether nothing is to be done about what fails.
-    pub(super) fn is_maintained(&self) -> bool {
-        self.maintained.load(Ordering::Relaxed)
-    }
-
-    pub(super) fn set_maintained(&self, maintained: bool) {
-        self.maintained.store(maintained, Ordering::Relaxed);
-    }
-
-    /// Tells of a resource that fails again and again, or does not any more.
-    pub(super) fn tell(&self, trouble: RepeatedFailure) {
-        if let Some(listener) = self.listener.get() {
-            listener(trouble);
-        }
-    }
-
-    /// By what this daemon's processes are told from another one's.
-    pub(super) fn tag(&self) -> &str {
-        self.tag.get().map_or("latido", String::as_str)
-    }
-
-    pub(super) fn set_tag(&self, tag: String) {
-        // The first one stays: an engine has one runtime directory.
-        let _ = self.tag.set(tag);
-    }
-
-    /// Lets the keeper look at a change.
-    pub(super) fn kick(&self) {
-        self.wake.set();
-    }
-
-    pub(super) fn announce_again(&self, group: usize) {
-        self.announce.fetch_or(1 << group, Ordering::AcqRel);
-        self.wake.set();
-    }
-
-    /// `stopping`: the group is to be stopped. It stays marked until a start or a probe follows.
-    pub(super) fn set_stopping(&self, group: usize, stopping: bool) {
-        let bit = 1 << group;
-        if stopping {
-            self.stopping.fetch_or(bit, Ordering::AcqRel);
-        } else {
-            self.stopping.fetch_and(!bit, Ordering::AcqRel);
-        }
-    }
-
-    /// The other node of a pair is heard both ways, or is not any more.
-    pub(super) fn set_heard(&self, heard: bool) {
-        self.heard.store(heard, Ordering::Relaxed);
-    }
-
-    /// When to look whether the engine still vouches, if it said so `until` then. Behind the lease
-    /// gate an address whose time is over is silent already: the next renewal is soon enough to
-    /// remove it.
-    fn look_at(&self, until: u64) -> u64 {
-        let silenced = self.silenced.get().is_some_and(|ungated| ungated.list().is_empty());
-        if silenced { NEVER } else { until }
-    }
-
-    fn is_stopping(&self, group: usize) -> bool {
-        self.stopping.load(Ordering::Acquire) >> group & 1 != 0
-    }
-
-    pub(super) fn quit(&self) {
-        self.quit.store(true, Ordering::Release);
-        self.wake.set();
-    }
-}
-
-impl Resources {
-    /// The lease gate stands on every interface where the groups' addresses are served, but for
-    /// those that this list will ever name.
-    pub fn trust_gate(&self, ungated: &Ungated) {
-        // A second word says the same.
-        let _ = self.shared.silenced.set(ungated.clone());
-    }
-}
-
 /// The keeper's thread.
 pub(super) struct AddressKeeper {
-    shared: Arc<ResourcesShared>,
-    socket: NetlinkSocket,
-    monitor: NetlinkMonitor,
+    pub(super) shared: Arc<ResourcesShared>,
+    pub(super) socket: NetlinkSocket,
+    pub(super) monitor: NetlinkMonitor,
     listeners: Listeners,
     /// Ethernet addresses of this machine, once they were asked for in this turn.
     macs: Option<Vec<[u8; 6]>>,
     /// The gate did not come in time: nobody waits for it again in this turn.
     gate_late: bool,
+    /// The interfaces to which no address may be added, as far as was asked in this turn.
+    refused: Vec<u32>,
 }
 
 impl AddressKeeper {
     pub(super) fn new(shared: Arc<ResourcesShared>) -> io::Result<Self> {
         let (socket, monitor) = (NetlinkSocket::open()?, NetlinkMonitor::open()?);
         let listeners = Listeners::default();
-        Ok(AddressKeeper { shared, socket, monitor, listeners, macs: None, gate_late: false })
+        let (macs, gate_late, refused) = (None, false, Vec::new());
+        Ok(AddressKeeper { shared, socket, monitor, listeners, macs, gate_late, refused })
     }
 
     pub(super) fn run(&mut self) {
@@ -302,8 +88,10 @@ impl AddressKeeper {
         let heard = self.listeners.read(clock::now().micros());
         let (mut next, mut wanted) = (NEVER, Vec::new());
         (self.gate_late, self.macs) = (false, None);
+        self.refused.clear();
+        let out_of_order = self.out_of_order();
         for (index, group) in shared.groups.iter().enumerate() {
-            let mut all = lock(group);
+            let (mut all, mut added) = (lock(group), false);
             for held in all.iter_mut() {
                 give_way();
                 let now = clock::now().micros();
@@ -320,6 +108,9 @@ impl AddressKeeper {
                     next = next.min(self.last_renewals(name, held, now)).min(shared.look_at(until));
                     continue;
                 }
+                if let Some(interfaces) = &out_of_order {
+                    added |= self.put_behind(name, held, interfaces);
+                }
                 self.keep(name, held, now);
                 if let Some(claim) = self.defend(name, held, &heard, now)
                     && let Some(referee) = shared.referee.get()
@@ -335,6 +126,9 @@ impl AddressKeeper {
                 next = next.min(held.next()).min(shared.look_at(until));
                 wanted.extend(held.wanted());
             }
+            let is_suspended =
+                |it: &HeldAddress| it.missing == Some(Missing::Suspended) && !it.plan.wanted.spare;
+            shared.note_suspension(index, all.iter().any(is_suspended), added);
         }
         let now = clock::now().micros();
         self.listeners.listen(wanted, now);
@@ -357,14 +151,74 @@ impl AddressKeeper {
         held.refresh_at
     }
 
-    /// Renews, puts back and announces what is due.
+    /// After a change of the machine's own addresses: ends a wait for them, or moves the address
+    /// behind them if it is on one of these `interfaces`. Returns whether it was moved.
+    fn put_behind(&mut self, group: &str, held: &mut HeldAddress, interfaces: &[u32]) -> bool {
+        let now = clock::now().micros();
+        if held.missing == Some(Missing::Suspended) {
+            held.refresh_at = 0;
+        } else if held.removed_at > 0
+            && now < held.removed_at + RESET
+            && !held.moved
+            && !self.may_add(held)
+        {
+            // It was restored in the middle of a reset of the interface.
+            self.suspend(group, held, now);
+        }
+        let address = &held.plan.address;
+        if held.missing.is_some()
+            || address.address.is_ipv6()
+            || !interfaces.contains(&address.index)
+        {
+            return false;
+        }
+        // With `promote_secondaries` the next address takes its place. `keep` adds it again.
+        held.refresh_at = 0;
+        let removed = self.socket.delete_address(address).map_err(kernel_error);
+        removed.inspect_err(|why| log_error(group, why)).is_ok()
+    }
+
+    /// Whether a missing address may be added to its interface now.
+    fn may_add(&mut self, held: &HeldAddress) -> bool {
+        let lan = &held.plan.lan;
+        // Asking lists all addresses, so a refusal is remembered for the others on the interface.
+        if self.refused.contains(&lan.index) {
+            return false;
+        }
+        let since = Instant::from_micros(held.removed_at);
+        let allowed = self.shared.expected.allow(&mut self.socket, lan, since);
+        self.refused.extend((!allowed).then_some(lan.index));
+        allowed
+    }
+
+    /// Takes the address off its interface, or keeps it off.
+    fn suspend(&mut self, group: &str, held: &mut HeldAddress, now: u64) {
+        held.refresh_at = now + REFRESH;
+        if held.missing.replace(Missing::Suspended) == Some(Missing::Suspended) {
+            return;
+        }
+        held.removed_at = now;
+        held.be_silent();
+        // If this fails, it expires within a second.
+        let _ = self.socket.delete_address(&held.plan.address);
+        let (name, carrier) = (&held.plan.lan.name, held.plan.lan.carrier);
+        let why = msg!(address_suspended, name, carrier);
+        info!(target: "resource", "{}: {why}", held.label(group));
+    }
+
+    /// Renews, suspends, puts back and announces what is due.
     fn keep(&mut self, group: &str, held: &mut HeldAddress, now: u64) {
-        // The kernel drops IPv6 addresses of an interface that is off.
-        let waits = !held.up && held.plan.address.address.is_ipv6();
-        if (held.missing.is_some() || now >= held.refresh_at) && !waits {
+        let waits = matches!(held.missing, None | Some(Missing::Suspended | Missing::Taken(_)));
+        let is_due = now >= held.refresh_at || !waits;
+        let has_carrier = held.plan.lan.carrier;
+        if is_due && !held.moved && (!has_carrier || held.missing.is_some() && !self.may_add(held))
+        {
+            self.suspend(group, held, now);
+        } else if is_due {
             held.refresh_at = now + REFRESH;
             match self.refresh(held) {
-                Ok(()) => put_back(group, held, now),
+                Ok(true) => put_back(group, held, now),
+                Ok(false) => self.suspend(group, held, now),
                 Err(why) => {
                     if self.gate_late {
                         held.refresh_at = now + RECHECK;
@@ -376,8 +230,6 @@ impl AddressKeeper {
                     }
                 }
             }
-        } else if waits {
-            held.refresh_at = now + REFRESH;
         }
         if now >= held.announce_at {
             if held.missing.is_none() {
@@ -388,8 +240,9 @@ impl AddressKeeper {
         }
     }
 
-    /// Renews the lifetime; follows an interface that was made anew under the same name.
-    fn refresh(&mut self, held: &mut HeldAddress) -> Result<(), Message> {
+    /// Renews the lifetime; follows an interface that was made anew under the same name. False:
+    /// the address may not be added to the new interface yet.
+    fn refresh(&mut self, held: &mut HeldAddress) -> Result<bool, Message> {
         if !held.moved {
             if held.off {
                 let index = held.plan.address.index;
@@ -397,7 +250,7 @@ impl AddressKeeper {
                 held.off = false;
             }
             let error = match held.plan.put(&mut self.socket) {
-                Ok(()) => return Ok(()),
+                Ok(()) => return Ok(true),
                 Err(error) => error,
             };
             let there = self.socket.link_by_index(held.plan.address.index);
@@ -406,7 +259,10 @@ impl AddressKeeper {
             }
         }
         self.follow(held)?;
-        held.plan.put(&mut self.socket).map_err(kernel_error)
+        if !self.may_add(held) {
+            return Ok(false);
+        }
+        held.plan.put(&mut self.socket).map(|()| true).map_err(kernel_error)
     }
 
     /// Finds the interface of an address anew; it returns gated or not at all.
@@ -517,7 +373,7 @@ impl AddressKeeper {
 
     /// Asks the neighbours whether they have learnt where the address is.
     fn check(&mut self, group: &str, held: &mut HeldAddress, heard: &[HeardFrame], now: u64) {
-        let ready = held.carrier && held.missing.is_none();
+        let ready = held.plan.lan.carrier && held.missing.is_none();
         if held.check_wanted && ready {
             held.check_wanted = false;
             if let Some(mac) = self.ethernet(held.plan.address.index).and_then(|link| link.mac)
@@ -540,83 +396,6 @@ impl AddressKeeper {
             held.check = None;
         }
     }
-
-    /// Notes what changed; returns whether something is to be done about it.
-    fn read_monitor(&mut self) -> bool {
-        let shared = Arc::clone(&self.shared);
-        let mut any = false;
-        while let Some(change) = self.monitor.next() {
-            for group in &shared.groups {
-                for held in lock(group).iter_mut() {
-                    any |= self.note(held, change);
-                }
-            }
-        }
-        any
-    }
-
-    fn note(&mut self, held: &mut HeldAddress, change: NetChange) -> bool {
-        let (ours, lan) = (held.plan.address.index, held.plan.lan.index);
-        match change {
-            NetChange::Address { index, address, added: false, by, .. }
-                if index == ours
-                    && address == held.plan.address.address
-                    && held.missing.is_none() =>
-            {
-                // It may be the echo of an earlier stop: look.
-                let there = self
-                    .socket
-                    .addresses()
-                    .is_ok_and(|all| all.iter().any(|a| a.index == index && a.address == address));
-                if !there {
-                    held.missing = Some(Missing::Taken(by));
-                }
-                !there
-            }
-            NetChange::Link { index, gone: true, .. } if index == ours || index == lan => {
-                held.moved = true;
-                if held.missing != Some(Missing::Withdrawn) {
-                    held.missing = Some(Missing::InterfaceGone);
-                }
-                // If only the one with the virtual MAC has gone, it is made anew at once.
-                index != lan
-            }
-            NetChange::Link { index, .. } if index == ours && ours != lan => {
-                // What is noted with it may have changed, too.
-                let Ok(Some(link)) = self.socket.link_by_index(ours) else { return false };
-                held.off = !link.up;
-                held.plan.link = link;
-                if held.off {
-                    held.missing.get_or_insert(Missing::SwitchedOff);
-                }
-                held.off && held.up
-            }
-            NetChange::Link { index, carrier, name, up, .. } if index == lan => {
-                let back = carrier && !held.carrier;
-                let on = up && !held.up;
-                (held.carrier, held.up) = (carrier, up);
-                if back {
-                    info!(target: "resource", "{name} has a carrier again: {} is announced",
-                        held.plan.address.address);
-                    held.teach(clock::now().micros());
-                }
-                if on {
-                    held.refresh_at = 0;
-                }
-                back || on || (up && held.moved)
-            }
-            NetChange::Link { name, up: true, .. } => {
-                let again = held.moved && name.as_str() == held.plan.lan.name;
-                held.up |= again;
-                again
-            }
-            NetChange::Overrun => {
-                held.refresh_at = 0;
-                true
-            }
-            _ => false,
-        }
-    }
 }
 
 /// After each address: the engine has the same real-time priority, and its heartbeat must not wait
@@ -629,8 +408,12 @@ pub(super) fn give_way() {
 fn put_back(group: &str, held: &mut HeldAddress, now: u64) {
     let Some(missing) = held.missing.take() else { return };
     let (label, name) = (&held.label(group), held.plan.lan.name.clone());
-    held.unsaid += 1;
+    held.unsaid += u32::from(missing != Missing::Suspended);
     match missing {
+        Missing::Suspended => {
+            info!(target: "resource", "{label}: added on {name} again, and announced");
+            held.teach(now);
+        }
         Missing::Withdrawn => log_warning(label, &msg!(address_vouched_again)),
         Missing::InterfaceGone => {
             let virtual_mac = held.plan.wanted.virtual_mac.is_some();

@@ -14,6 +14,8 @@ pub(super) const REFRESH: u64 = 400_000;
 const ALONE: Duration = Duration::from_secs(10);
 /// Minimum interval between warnings about the same address, in microseconds.
 const COMPLAIN: u64 = 5_000_000;
+/// The longest time between two rounds of a flush, in microseconds.
+const FLUSH: u64 = 50_000;
 pub(super) const NEVER: u64 = u64::MAX;
 
 /// Why an address is missing.
@@ -27,6 +29,8 @@ pub(super) enum Missing {
     InterfaceGone,
     /// Still assigned, but the interface with its virtual MAC was set down.
     SwitchedOff,
+    /// Kept off its interface, which has no carrier or waits for the machine's own address.
+    Suspended,
 }
 
 /// An address that this node should hold.
@@ -47,8 +51,9 @@ pub(super) struct HeldAddress {
     pub(super) announce_at: u64,
     announce_from: u64,
     step: usize,
-    /// The last known carrier and up states of the interface.
-    pub(super) carrier: bool,
+    /// When it was last removed by another process, or suspended.
+    pub(super) removed_at: u64,
+    /// Whether the interface is up, as last reported. `plan.lan.carrier` is kept up to date, too.
     pub(super) up: bool,
     /// Claims to this address by other machines.
     pub(super) claims: AddressClaims,
@@ -65,7 +70,7 @@ impl HeldAddress {
     /// A newly added address; `announced` is whether it has already been announced.
     pub(super) fn new(plan: AddressPlan, announced: bool) -> Self {
         let now = clock::now().micros();
-        let (carrier, up) = (plan.lan.carrier, plan.lan.up);
+        let up = plan.lan.up;
         let mut held = HeldAddress {
             plan,
             refresh_at: now + REFRESH,
@@ -77,7 +82,7 @@ impl HeldAddress {
             announce_at: NEVER,
             announce_from: now,
             step: 0,
-            carrier,
+            removed_at: 0,
             up,
             claims: AddressClaims::default(),
             listens: false,
@@ -90,6 +95,14 @@ impl HeldAddress {
             held.step = 1;
         }
         held
+    }
+
+    /// Notes that another process has removed it, through this netlink port. It is restored at
+    /// once, unless that has just been done: `ip address flush` repeats until nothing is left.
+    pub(super) fn note_removal(&mut self, by: u32, now: u64) {
+        let is_repeated = now < self.removed_at.saturating_add(FLUSH);
+        self.refresh_at = if is_repeated { now + FLUSH } else { now };
+        (self.missing, self.removed_at) = (Some(Missing::Taken(by)), now);
     }
 
     /// Its name in the log.
@@ -154,7 +167,7 @@ impl HeldAddress {
 
     /// Switches to new interfaces and discards everything opened on the old ones.
     pub(super) fn move_to(&mut self, plan: AddressPlan) {
-        (self.carrier, self.up) = (plan.lan.carrier, plan.lan.up);
+        self.up = plan.lan.up;
         (self.claims, self.listens, self.check) = (AddressClaims::default(), false, None);
         (self.moved, self.off, self.said_gone) = (false, false, false);
         self.plan = plan;

@@ -6,6 +6,7 @@
 //! engine no longer vouches for their group.
 mod action;
 mod address;
+mod address_events;
 mod address_upkeep;
 mod announce;
 mod claim;
@@ -24,9 +25,11 @@ mod neighbour_check;
 mod ocf;
 mod orders;
 mod output_reader;
+mod own_address;
 mod pacemaker;
 mod partial_change;
 mod preflight;
+mod prerequisites;
 mod promotable;
 mod readiness;
 mod recover;
@@ -35,10 +38,12 @@ mod run;
 mod run_markers;
 mod script;
 mod serving;
+mod shared;
 mod source;
 mod source_upkeep;
 mod status;
 mod sync_hooks;
+mod systemd;
 mod watch;
 mod worker;
 
@@ -47,7 +52,6 @@ mod tests;
 
 pub use address::OwnAddress;
 pub use address::adopt_addresses;
-pub use address_upkeep::AddressConflict;
 pub use announce::send as announce;
 pub use environment::environment;
 pub use leftover::{Leftovers, is_same};
@@ -56,17 +60,21 @@ pub use ocf::described;
 pub use orders::Orders;
 pub(crate) use output_reader::OutputReader;
 pub use output_reader::read_on;
+pub use own_address::{ExpectedAddress, ExpectedAddresses, is_own_address};
 pub use pacemaker::{CrmView, answer};
 pub use partial_change::{GroupChange, GroupChanger};
 pub use preflight::{
     find_own_address, has_addresses_of, missing, own_address, processes_of, refuse_own,
     started_at_boot,
 };
+pub use prerequisites::prepare_units;
+pub(crate) use prerequisites::{QUEUED_START, end_waits};
 pub use promotable::Roles;
 pub use readiness::{Inspection, Obstacle, notify_obstacle, obstacles, server_check_obstacle};
 pub use recover::RepeatedFailure;
 pub use route::remove_stale as remove_stale_routes;
 pub use serving::CheckAnswer;
+pub use shared::AddressConflict;
 pub use status::{CheckStatus, ResourceHealth, ResourceStatus, ResourceTable};
 pub use sync_hooks::DataPhase;
 
@@ -116,7 +124,7 @@ pub struct NodeContext<'a> {
 /// Owns the threads that start, stop and probe the groups.
 pub struct Resources {
     slots: Vec<Arc<WorkerSlots>>,
-    shared: Arc<address_upkeep::ResourcesShared>,
+    shared: Arc<shared::ResourcesShared>,
     threads: Vec<JoinHandle<()>>,
 }
 
@@ -219,7 +227,7 @@ impl Resources {
                 format!("{} groups, but only {} vouchers", groups.len(), vouch.len()),
             ));
         }
-        let shared = Arc::new(address_upkeep::ResourcesShared::new(groups, who.rule, vouch)?);
+        let shared = Arc::new(shared::ResourcesShared::new(groups, who.rule, vouch)?);
         let mut all =
             Resources { slots: Vec::new(), shared: Arc::clone(&shared), threads: Vec::new() };
         let mut keeper = address_upkeep::AddressKeeper::new(shared)?;
@@ -237,6 +245,7 @@ impl Resources {
             all.slots.push(slots);
             all.spawn(format!("group-{}", group.name), priority, move || worker.run())?;
         }
+        let _ = all.shared.workers.set(all.slots.clone());
         Ok(all)
     }
 
@@ -341,6 +350,11 @@ impl Resources {
     /// Never blocks.
     pub fn set_lease(&self, group: GroupId, until: Option<Instant>) {
         self.shared.set_lease(group.index(), until.map_or(u64::MAX, Instant::micros));
+    }
+
+    /// The interfaces on which floating addresses wait for the machine's own.
+    pub fn expected_addresses(&self) -> ExpectedAddresses {
+        self.shared.expected.clone()
     }
 
     /// What people are told of each resource.

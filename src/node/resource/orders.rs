@@ -1,6 +1,6 @@
 //! Requests from users and checks about single resources, queued for the group's worker.
-use super::address_upkeep::ResourcesShared;
 use super::serving::{CheckAnswer, ResourceFailure};
+use super::shared::ResourcesShared;
 use super::worker::Worker;
 use super::{Resources, WorkerSlots};
 use latido_core::id::GroupId;
@@ -51,6 +51,13 @@ impl Resources {
 }
 
 impl Orders {
+    /// The index of the interface on which a group that runs here keeps this address, even while it
+    /// is suspended.
+    pub fn interface_of(&self, group: GroupId, address: std::net::IpAddr) -> Option<u32> {
+        let held = lock(self.shared.groups.get(group.index())?);
+        held.iter().find(|it| it.plan.address.address == address).map(|it| it.plan.lan.index)
+    }
+
     /// Stops a resource that runs here, with what depends on it, and starts it again.
     pub fn restart(&self, group: GroupId, resource: usize) {
         self.give(group, ResourceOrder::Restart(resource));
@@ -153,6 +160,9 @@ impl Worker {
 
     /// A failed check counts as a failed status.
     fn take_check(&mut self, index: usize, check: usize, answer: CheckAnswer) {
+        if self.suspended {
+            return;
+        }
         self.watched[index].serving.note_answer(check, answer.clone());
         let is_watched = self.waits(index).is_none() && self.watched[index].intervention.is_none();
         if let CheckAnswer::Failed(why, since) = answer

@@ -4,8 +4,8 @@
 //! called by, it emulates `crm_attribute`, `crm_mon` and others, as far as Debian's
 //! `resource-agents` and DRBD's agent need. Attributes are local to this node. Group locations come
 //! from a file that the engine writes, so no call waits for the engine.
-use super::address_upkeep::ResourcesShared;
 use super::lock;
+use super::shared::ResourcesShared;
 use latido_config::{Durability, NewFile, StateFile};
 use latido_messages::msg;
 use rustix::system::uname;

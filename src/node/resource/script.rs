@@ -18,7 +18,7 @@ use std::time::Duration;
 
 const INIT_D: &str = "/etc/init.d";
 /// systemd is the running init system if this exists (sd_booted(3)).
-const SYSTEMD_RUNS: &str = "/run/systemd/system";
+pub(super) const SYSTEMD_RUNS: &str = "/run/systemd/system";
 /// The service manager tells of a unit within this time.
 pub(super) const LOOK_UP: Duration = Duration::from_secs(2);
 

@@ -139,6 +139,11 @@ impl ResourceTable {
         why.to_string()
     }
 
+    /// Discards the checks that are under way, as after a restart.
+    pub(super) fn note_run(&self, place: (usize, usize), run: u64) {
+        self.change(place, |known| known.run = run);
+    }
+
     /// Nothing is remembered of what has failed.
     pub(super) fn clear(&self, place: (usize, usize)) {
         self.change(place, |known| (known.last, known.restarts) = (None, 0));

@@ -168,6 +168,10 @@ impl WatchedResource {
     /// Nothing is asked of it, until it is begun with again.
     pub(super) fn rest(&mut self) {
         (self.heads, self.next, self.intervention) = (Vec::new(), None, None);
+        self.drop_question();
+    }
+
+    fn drop_question(&mut self) {
         if let Some(mut asking) = self.asking.take() {
             // Else nobody would ever reap it.
             asking.child.kill(Duration::ZERO);
@@ -283,9 +287,34 @@ impl Worker {
         Some(due.saturating_duration_since(Instant::now()))
     }
 
+    /// Pauses the monitoring while an address is suspended: services and routes fail without it,
+    /// and no restart would help. Afterwards all are asked at once.
+    pub(super) fn follow_suspension(&mut self) {
+        let suspended = self.up && self.shared.is_suspended(self.id.index());
+        let resumed = self.shared.take_resumed(self.id.index()) && self.up;
+        if std::mem::replace(&mut self.suspended, suspended) == suspended && !resumed || !self.up {
+            return;
+        }
+        for index in 0..self.watched.len() {
+            let watched = &mut self.watched[index];
+            if watched.restarts.due().is_some() {
+                break;
+            }
+            if suspended {
+                (watched.heads, watched.next) = (Vec::new(), None);
+                watched.drop_question();
+            } else {
+                watched.resume(&self.group.resources[index].monitoring);
+                // The checks count their failures anew.
+                watched.run = clock::now().micros();
+                self.shared.board.note_run((self.id.index(), index), watched.run);
+            }
+        }
+    }
+
     fn watch_one(&mut self, index: usize) {
         if self.watched[index].restarts.is_due() {
-            if self.shared.is_maintained() {
+            if self.shared.is_maintained() || self.suspended {
                 return self.watched[index].restarts.postpone();
             }
             return self.try_again(index);

@@ -1,10 +1,11 @@
 //! The thread of one group: does its jobs, one after the other.
 use super::address::{OwnAddress, among, machines, places, resolve};
-use super::address_upkeep::{ResourcesShared, give_way};
+use super::address_upkeep::give_way;
 use super::events::{kernel_error, log_error, log_warning};
-use super::held_address::HeldAddress;
+use super::held_address::{HeldAddress, Missing};
 use super::promotable::Unpromoted;
 use super::script::ScriptStatus;
+use super::shared::ResourcesShared;
 use super::status::ResourceHealth;
 use super::watch::WatchedResource;
 use super::{JobResult, WorkerJob, WorkerSlots, announce};
@@ -14,6 +15,7 @@ use latido_core::health::LocalHealth;
 use latido_core::id::GroupId;
 use latido_core::io::Outcome;
 use latido_messages::{Message, msg};
+use latido_platform::clock;
 use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use latido_platform::process::{Child, wait_readable};
 use latido_platform::thread::lock;
@@ -23,10 +25,13 @@ use rustix::fd::AsFd;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// How long a new interface waits for the lease gate.
 const GATE_WAIT: Duration = Duration::from_secs(2);
+/// How old the decision not to wait for the machine's own address may be at a start.
+const WAIVER_AGE: latido_core::time::Duration = latido_core::time::Duration::from_millis(3_000);
 
 /// What may abort a script.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -82,6 +87,8 @@ pub(super) struct Worker {
     pub(super) failing: bool,
     /// The group health last reported to the engine.
     pub(super) health: LocalHealth,
+    /// An address is suspended, so the resources behind it are not judged.
+    pub(super) suspended: bool,
     /// The last probe found all of it running.
     found_running: bool,
     /// The lease was over before the group was stopped: its processes were killed.
@@ -109,6 +116,7 @@ impl Worker {
             unpromoted: Unpromoted::default(),
             failing: false,
             health: LocalHealth::default(),
+            suspended: false,
             found_running: false,
             killed: false,
             group,
@@ -144,6 +152,8 @@ impl Worker {
                     let outcome = self.start();
                     self.up = outcome == Outcome::Running;
                     if self.up {
+                        self.shared.check_order.store(true, Ordering::Release);
+                        self.shared.kick();
                         self.begin_watching(adopted);
                     }
                     (job, outcome)
@@ -188,6 +198,7 @@ impl Worker {
     /// Handles requests and monitors resources between jobs. Returns the time until more is due.
     fn serve(&mut self) -> Option<Duration> {
         self.meet_families();
+        self.follow_suspension();
         self.serve_orders();
         [self.keep_sources(), self.watch()].into_iter().flatten().min()
     }
@@ -283,6 +294,18 @@ impl Worker {
             a.index == index && a.prefix == prefix
         };
         let adopted = there.iter().any(|place| same(&place));
+        let since = clock::now() - WAIVER_AGE;
+        if !adopted && !self.shared.expected.allow(&mut self.socket, &plan.lan, since) {
+            let (name, carrier) = (&plan.lan.name, plan.lan.carrier);
+            log_warning(label, &msg!(address_suspended, name, carrier));
+            let mut new = HeldAddress::new(plan, false);
+            new.missing = Some(Missing::Suspended);
+            let mut held = lock(&self.shared.groups[self.id.index()]);
+            held.retain(|held| held.plan.address.address != ip);
+            held.push(new);
+            self.shared.kick();
+            return Ok(());
+        }
         {
             let mut held = lock(&self.shared.groups[self.id.index()]);
             plan.put(&mut self.socket).map_err(kernel_error)?;
@@ -304,10 +327,6 @@ impl Worker {
         let name = &plan.link.name;
         let how = if adopted { "adopted" } else { "added" };
         info!(target: "resource", "{label}: {how} on {name} as {ip}/{prefix}");
-        if !plan.lan.carrier {
-            let name = &plan.lan.name;
-            log_warning(label, &msg!(address_no_carrier, name));
-        }
         for other in there.iter().filter(|place| !same(place)) {
             match remove(&mut self.socket, other) {
                 Ok(_) => log_warning(label, &msg!(address_second_copy, other = other.to_string())),

@@ -351,9 +351,8 @@ fn directories_without_a_watch_are_looked_at() {
         assert!(more.changes.iter().all(|change| change.what == FsChangeKind::Entry), "{more:?}");
         seen.extend(more.changes.into_iter().map(|change| change.path));
     }
-    fs::remove_file(&files[0]).expect("removed");
-    fs::remove_file(&files[49]).expect("removed");
     for file in [&files[0], &files[49]] {
+        fs::remove_file(file).expect("removed");
         let directory = file.parent().expect("has one").to_owned();
         let gone = |change: &FsChange| change.path == *file || change.path == directory;
         until(&mut changes, gone);

@@ -91,6 +91,7 @@ impl fmt::Display for IfName {
 }
 
 /// A non-blocking socket that hears every change of links and addresses in its namespace.
+#[derive(Debug)]
 pub struct NetlinkMonitor {
     fd: OwnedFd,
     buffer: Box<[u8; BUFFER]>,

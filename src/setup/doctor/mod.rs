@@ -9,6 +9,8 @@ mod network;
 mod serial;
 mod storage;
 
+pub(crate) use firewall::{Certainty, opening_command};
+
 use super::old_daemons::{OldDaemon, OldProgram, conflict};
 use super::{Profile, detect, read};
 use latido_config::{Medium, NodeConfig};

@@ -83,7 +83,7 @@ fn manager(patient: &mut Diagnosis<'_>) {
                 "network",
                 FindingLevel::Note,
                 format!("{program} manages interfaces here"),
-                "if it removes a floating address, Latido restores it and logs an event",
+                "Latido adds floating addresses only after the machine's own",
             );
         }
     }

@@ -69,6 +69,8 @@ pub(super) struct SyncOutbox {
     state: Mutex<OutboxState>,
     /// Signalled when `state` changes.
     news: Condvar,
+    /// Held while the files are verified, so that an older verdict cannot undo their acceptance.
+    verdict: Mutex<()>,
 }
 
 #[derive(Default)]
@@ -165,6 +167,7 @@ impl SyncOutbox {
             recorder,
             state: Mutex::new(state),
             news: Condvar::new(),
+            verdict: Mutex::new(()),
         });
         let watcher = outbox.clone();
         thread::start("sync-watch", STACK, move || watcher.watch(watch))?;
@@ -231,13 +234,14 @@ impl SyncOutbox {
 
     /// Accepts the files as they are: an administrator confirmed them, or no node has better ones.
     pub(super) fn accept(&self, change: impl FnOnce(&mut Replica)) {
+        let verdict = lock(&self.verdict);
         self.recorder.update(|record| {
             record.change(change);
             record.unseen_by.clone_from(&self.others);
         });
         let mut state = self.lock();
         (state.suspect_since, state.filling) = (None, false);
-        drop(state);
+        drop((state, verdict));
         self.survey(None);
         self.news.notify_all();
     }

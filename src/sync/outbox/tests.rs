@@ -278,7 +278,12 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
         let mut pi = Receiver::new(&outbox, "pi");
         let mut nas = Receiver::new(&outbox, "nas");
         outbox.flush(SOON, &|| false).expect("they have all");
-        fs::write(ground.www("file"), "x".repeat(3_000_000)).expect("written");
+        // One change: a file that is written in place may be announced twice.
+        let upload = |letter: &str| {
+            fs::write(ground.path("upload"), letter.repeat(3_000_000)).expect("written");
+            fs::rename(ground.path("upload"), ground.www("file")).expect("renamed");
+        };
+        upload("x");
         std::thread::scope(|scope| {
             let flush = scope.spawn(|| outbox.flush(SOON, &|| false));
             pi.entry(&ground.www("file"));
@@ -287,7 +292,7 @@ fn a_flush_waits_for_all_who_are_connected_and_names_who_is_late() {
             nas.done(&news);
             flush.join().expect("no panic").expect("both have it");
         });
-        fs::write(ground.www("file"), "y".repeat(3_000_000)).expect("written");
+        upload("y");
         std::thread::scope(|scope| {
             let flush = scope.spawn(|| outbox.flush(Duration::from_secs(2), &|| false));
             pi.entry(&ground.www("file"));

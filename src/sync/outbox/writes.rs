@@ -8,6 +8,7 @@ use latido_api::replica::{ChangeLog, FileTime, ReplicaRecord, Sample, SampleResu
 use latido_core::generation::Generation;
 use latido_core::replica::Integrity;
 use latido_platform::changes::WatchedDirs;
+use latido_platform::thread::lock;
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
@@ -242,6 +243,7 @@ impl SyncOutbox {
     /// Looks whether the files are still there, if something speaks against it. `replaced`: one of
     /// the directories is another one now. `changed`: something in them has just changed.
     pub(super) fn verify(&self, changes: &mut Unrecorded, replaced: bool, changed: bool) {
+        let _verdict = lock(&self.verdict);
         let (now, since) = (Instant::now(), self.lock().suspect_since);
         if !replaced && since.is_none() {
             let is_due = now >= changes.verify_at;

@@ -224,8 +224,24 @@ impl Notifier {
         if let Some((report, _)) = desk.status() {
             let bad = StatusView(&report).bad_conditions();
             changed |= state.book.compare(&StatusView(&report), state.scene.now);
+            state.book.detail_outages(|group, cause, owner| {
+                let update = |node| desk.with_other(node, |other| other.said.clone()).flatten();
+                let theirs = owner.and_then(update).map(|(update, _)| update);
+                let of_owner = match owner == Some(&self.node) {
+                    true => Some(&*report),
+                    false => theirs.as_ref().and_then(|update| update.status.as_ref()),
+                };
+                StatusView(&report).exact_reason((group, cause), owner, of_owner)
+            });
             changed |= StatusView(&report).note_certificates(&mut state.book, state.scene.now);
             changed |= state.book.feel(&self.node, &bad, state.scene.now);
+            for peer in report.nodes.iter().filter(|node| !node.me && node.is_heard()) {
+                // A node that has lost its network cannot send its own notification.
+                let is_mute = state.peers.iter().all(|it| it.name != peer.name || !it.there);
+                let mut bad = StatusView(&report).unready_groups(&peer.name);
+                bad.retain(|(name, _)| is_mute || state.book.has_condition(name, &peer.name));
+                changed |= state.book.feel(&peer.name, &bad, state.scene.now);
+            }
         }
         if let Some(wall) = state.scene.wall {
             let span = Span { from: 0.0, to: state.scene.now + wall };

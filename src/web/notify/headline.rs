@@ -13,7 +13,13 @@ pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance,
     let incident = &part.incident;
     let (kind, name) = incident.kind();
     let over = incident.ended.is_some();
+    let has = |prefix: &str| incident.points.iter().any(|point| point.key.starts_with(prefix));
     let text = match (kind, &incident.outage) {
+        _ if has(super::ledger::REMOVED) => msg!(notify_removed, name),
+        // No alert of its periods says so.
+        ("watch", _) if incident.ended > Some(incident.began) && !has("up:") => {
+            msg!(notify_watch_over, name)
+        }
         (_, Some(facts)) => outage(part, facts, scene),
         ("node", _) => node(part, name, scene),
         ("group", _) => group(incident, name, scene),
@@ -45,8 +51,9 @@ pub(super) fn of(part: &IncidentUpdate, scene: &ServingSnapshot) -> (Importance,
 
 /// The node that a group moved away from after failing there, and that still needs fixing.
 pub(super) fn failed_node<'a>(incident: &'a Incident, scene: &ServingSnapshot) -> Option<&'a str> {
-    let has_failed =
-        |it: &&OutageFacts| ["check", "resource", "start-failed"].contains(&&*it.cause);
+    let has_failed = |it: &&OutageFacts| {
+        ["check", "resource", "start-failed", "outside", "notify"].contains(&&*it.cause)
+    };
     let before = incident.outage.as_ref().filter(has_failed)?.owner.as_deref()?;
     let now = scene.group(incident.kind().1)?.server()?;
     (now != before).then_some(before)

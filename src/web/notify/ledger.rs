@@ -26,6 +26,8 @@ const TOGETHER: f64 = 5.0;
 const LATE: f64 = 900.0;
 /// Nobody is told any more of what is older than this: a week.
 const OLD: f64 = 7.0 * 86_400.0;
+/// The point of an incident whose subject was removed from the configuration.
+pub(super) const REMOVED: &str = "removed";
 
 /// All incidents.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -185,7 +187,12 @@ impl IncidentLog {
         })
     }
 
-    /// What this node feels, or is told from outside: each bad condition with its reason.
+    /// Whether a bad condition of a node has an open incident.
+    pub(super) fn has_condition(&self, name: &str, node: &str) -> bool {
+        self.open(&format!("condition:{name}/{node}")).is_some()
+    }
+
+    /// Takes all bad conditions of the node `me`, each with its reason.
     pub(super) fn feel(&mut self, me: &str, bad: &[(String, Message)], now: f64) -> bool {
         let mut changed = false;
         let subject = |name: &str| format!("condition:{name}/{me}");
@@ -212,20 +219,22 @@ impl IncidentLog {
         changed
     }
 
-    /// Ends what the engine knows to be over, and forgets what the configuration no longer has: an
+    /// Ends what the engine knows to be over, and what the configuration no longer has: an
     /// event can be lost, and a node can be removed while it is dead.
     pub(super) fn compare(&mut self, facts: &StatusView, now: f64) -> bool {
         let before = self.incidents.len();
-        self.incidents.retain(|one| one.ended.is_some() || facts.knows(one));
+        self.incidents
+            .retain(|one| one.ended.is_some() || !one.said.is_empty() || facts.knows(one));
         let mut changed = self.incidents.len() != before;
+        for removed in self.incidents.iter_mut().filter(|it| it.ended.is_none() && !facts.knows(it))
+        {
+            removed.add(IncidentEvent::new(REMOVED, EventClass::Group, EventWeight::Asked));
+            (removed.ended, changed) = (Some(now), true);
+        }
         let open = self.incidents.iter_mut().filter(|one| one.ended.is_none());
         for incident in open.filter(|one| now - one.began > SAME && facts.is_over(one)) {
             incident.ended = Some(now);
             incident.outage.iter_mut().for_each(|facts| facts.lost += now - facts.since);
-            if incident.kind().0 == "watch" {
-                // Its periods have asked for no alert of that.
-                incident.said.values_mut().for_each(|known| known.over = true);
-            }
             changed = true;
         }
         changed | facts.note_absences(self, now)
@@ -252,6 +261,18 @@ impl IncidentLog {
                 && incident.began - one.began < REMEMBERED
         };
         self.incidents.iter().filter(before).count()
+    }
+
+    /// This node has delivered a message about an incident, in the state that it had when the
+    /// message was written. After one that says it lasts, an all-clear is due, whatever the other
+    /// nodes have sent before.
+    pub(super) fn delivered(&mut self, way: &str, told: &Incident, at: f64) {
+        let points = told.points.iter().map(|point| point.key.clone()).collect();
+        let known = Notified { points, over: told.ended.is_some(), at };
+        self.know(way, &told.subject, told.began, &known);
+        let is_it = |one: &&mut Incident| one.subject == told.subject && one.began == told.began;
+        let said = self.incidents.iter_mut().filter(is_it).filter_map(|one| one.said.get_mut(way));
+        said.for_each(|said| said.over &= known.over);
     }
 
     /// People know this by that way.
@@ -281,7 +302,7 @@ impl IncidentLog {
             return incident.begin_after_all_clear(known.at);
         }
         let ours = incident.said.entry(way.to_owned()).or_default();
-        if of_outage && known.over && !ours.points.is_empty() && known.at < ours.at {
+        if known.over && !ours.points.is_empty() && known.at < ours.at {
             // Since that all-clear people have heard again that it is down.
             return false;
         }

@@ -1,10 +1,11 @@
 //! The notification message: a line for the lock screen of a telephone, and the rest.
 use super::channels::NotifyChannel;
 use super::headline;
-use super::incident::{Incident, IncidentLine, Notified};
+use super::incident::{Incident, IncidentLine};
 use super::ledger::IncidentLog;
 use super::pending::{IncidentUpdate, is_confirmed, is_explained};
 use super::snapshot::ServingSnapshot;
+use latido_api::health::{HealthState, is_planned};
 use latido_config::format_duration;
 use latido_messages::{Language, Message, msg};
 use latido_platform::calendar::Calendar;
@@ -186,6 +187,7 @@ fn paragraphs(part: &IncidentUpdate, way: &NotifyChannel, scene: &ServingSnapsho
     facts.extend(
         headline::failed_node(incident, scene).map(|node| msg!(notify_fix_node, node, group)),
     );
+    facts.extend(advice(incident, scene));
     let line = |line: &IncidentLine| {
         let label = Message::join([scene.clock(line.at), Message::from(&line.node)], " ");
         msg!(labelled, label, text = line.says())
@@ -211,6 +213,38 @@ fn paragraphs(part: &IncidentUpdate, way: &NotifyChannel, scene: &ServingSnapsho
     text
 }
 
+/// What to do about an outage or a bad condition that lasts.
+fn advice(incident: &Incident, scene: &ServingSnapshot) -> Vec<Message> {
+    let (kind, name) = incident.kind();
+    match (kind, &incident.outage, scene.group(name)) {
+        _ if incident.ended.is_some() => Vec::new(),
+        (_, Some(facts), Some(group)) => {
+            let reason = if is_planned(&group.reason) { &facts.cause } else { &group.reason };
+            // The group may be on its way from the node where it has failed.
+            let has_left = *reason == facts.cause && group.health != HealthState::Failing;
+            let first = facts.owner.as_ref().filter(|_| has_left);
+            let node = first.or(group.owner.as_ref()).or(facts.owner.as_ref());
+            let node = node.filter(|_| reason != "node-dead");
+            let node = node.unwrap_or(&scene.node);
+            let paused = group.owner.as_ref().filter(|_| group.is_paused);
+            let paused = paused.map(|node| msg!(notify_in_maintenance, node, group = name));
+            paused.into_iter().chain([msg!(notify_advice, reason, node)]).collect()
+        }
+        ("node", ..) if scene.no_quorum => {
+            vec![msg!(notify_advice, reason = "lease-over", node = scene.node)]
+        }
+        ("condition", ..) => {
+            let (condition, node) = name.rsplit_once('/').unwrap_or((name, ""));
+            let needing =
+                scene.groups.iter().filter(|it| it.needs.iter().any(|it| it == condition));
+            let groups: Vec<&String> = needing.map(|group| &group.name).collect();
+            let affects = (!groups.is_empty()).then(|| msg!(notify_affects, groups));
+            affects.into_iter().chain([msg!(notify_advice, reason = "condition", node)]).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
 impl ServingSnapshot {
     /// The time of day at this moment, with its date if it was on another day.
     pub(super) fn clock(&self, at: f64) -> Message {
@@ -227,13 +261,6 @@ impl ServingSnapshot {
             false => format!("{}-{:02}-{:02} {time}", then.year, then.month, then.day).into(),
         }
     }
-}
-
-/// What people know once they have read about it.
-pub(super) fn learnt(part: &IncidentUpdate, at: f64) -> Notified {
-    let incident = &part.incident;
-    let points = incident.points.iter().map(|point| point.key.clone()).collect();
-    Notified { points, over: incident.ended.is_some(), at }
 }
 
 /// What needs somebody and is not over, each in words. A link that another incident explains is not

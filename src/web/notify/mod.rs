@@ -236,10 +236,7 @@ impl Notifier {
     fn learnt(&self, way: &NotifyChannel, parts: &[pending::IncidentUpdate]) {
         let now = self.now();
         let mut state = lock(&self.state);
-        for part in parts {
-            let (subject, began) = (&part.incident.subject, part.incident.began);
-            state.book.know(&way.id, subject, began, &message::learnt(part, now));
-        }
+        parts.iter().for_each(|part| state.book.delivered(&way.id, &part.incident, now));
         state.changed = true;
     }
 

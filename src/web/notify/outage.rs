@@ -4,13 +4,18 @@ use super::incident::{EventClass, EventWeight, Incident, IncidentEvent, Incident
 use super::ledger::IncidentLog;
 use latido_api::health::{PLANNED_GRACE_S, is_planned};
 use latido_api::history::{Outage, Record};
-use latido_messages::{Message, msg};
+use latido_messages::{Message, ids, msg};
 use serde::{Deserialize, Serialize};
 
 /// The key of an outage's one point.
 pub(super) const OUTAGE: &str = "outage";
 /// A resource's failure is noted within so many seconds of the outage that it causes.
 const NEAR: f64 = 2.0;
+/// Two interruptions with less service in between are one incident. The nodes identify an incident
+/// by its beginning, and could not tell them apart.
+const BLINK: f64 = 1.0;
+/// A first start is no outage for so many seconds: under `majority` it waits for the votes.
+const FIRST_START: f64 = 60.0;
 
 /// What an incident knows of its outage.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -27,10 +32,21 @@ pub(super) struct OutageFacts {
     pub(super) lost: f64,
 }
 
+impl OutageFacts {
+    /// For how many seconds it needs nobody's attention.
+    pub(super) fn grace(&self) -> f64 {
+        match self.cause.as_str() {
+            "boot" => FIRST_START,
+            cause if is_planned(cause) => PLANNED_GRACE_S as f64,
+            _ => 0.0,
+        }
+    }
+}
+
 impl Incident {
     /// Whether it is a switchover or a restart that took no longer than such things do.
     pub(super) fn is_harmless(&self) -> bool {
-        let is_short = |it: &OutageFacts| is_planned(&it.cause) && it.lost < PLANNED_GRACE_S as f64;
+        let is_short = |it: &OutageFacts| it.lost < it.grace();
         self.ended.is_some() && self.said.is_empty() && self.outage.as_ref().is_some_and(is_short)
     }
 
@@ -78,14 +94,14 @@ impl IncidentLog {
         true
     }
 
-    /// A new incident; or the last one goes on, if people still take it for open.
+    /// A new incident, unless the last one has only just ended or people take it for open.
     fn begin_outage(&mut self, subject: &str, record: &Record, since: f64) -> usize {
         let last =
             self.incidents.iter().rposition(|it| it.subject == subject && it.outage.is_some());
         let is_awaited = |index: &usize| {
             let Incident { said, ended, .. } = &self.incidents[*index];
-            let is_recent = ended.is_some_and(|ended| since - ended < super::ledger::SAME);
-            is_recent && !said.is_empty() && said.values().all(|known| !known.over)
+            let gap = if said.is_empty() { BLINK } else { super::ledger::SAME };
+            ended.is_some_and(|ended| since - ended < gap) && said.values().all(|known| !known.over)
         };
         let index = last.filter(is_awaited).unwrap_or_else(|| {
             let point = IncidentEvent::new(OUTAGE, EventClass::Group, EventWeight::Serious);
@@ -161,21 +177,40 @@ impl IncidentLog {
         Some(index)
     }
 
-    /// An outage that was first noted at a boot began before it. `last` gives a group's last outage
-    /// by the history of all nodes; `wall` is the time on the wall minus the desk's clock.
+    /// Adds what the status knows about an outage and its event does not: the failed check or
+    /// condition, or the missing voters. `why` takes the group, the cause and the owner.
+    pub(super) fn detail_outages(
+        &mut self,
+        why: impl Fn(&str, &str, Option<&str>) -> Option<Message>,
+    ) {
+        for incident in self.incidents.iter_mut().filter(|one| one.said.is_empty()) {
+            let group = incident.kind().1.to_owned();
+            let is_vague = |it: &&mut OutageFacts| {
+                let vague = [ids::health_tracking, ids::health_no_quorum, ids::health_condition];
+                vague.into_iter().any(|id| it.why.is(id))
+            };
+            if let Some(facts) = incident.outage.as_mut().filter(is_vague)
+                && let Some(exact) = why(&group, &facts.cause, facts.owner.as_deref())
+            {
+                facts.why = exact;
+            }
+        }
+    }
+
+    /// An outage that was first noted after a boot began before it. `last` gives a group's last
+    /// outage by the history of all nodes; `wall` is the time on the wall minus the desk's clock.
     pub(super) fn date_blackouts(
         &mut self,
         (now, wall): (f64, f64),
         last: impl Fn(&str) -> Option<Outage>,
     ) {
         let is_new = |one: &&mut Incident| {
-            one.said.is_empty() && one.ended.is_none_or(|ended| now < ended + DATED)
+            one.said.is_empty() && now < one.ended.unwrap_or(one.began + 10.0 * DATED) + DATED
         };
         for incident in self.incidents.iter_mut().filter(is_new) {
             let group = incident.kind().1.to_owned();
-            let of_boot =
-                |facts: &&mut OutageFacts| ["boot", "power", "off"].contains(&&*facts.cause);
-            let Some(facts) = incident.outage.as_mut().filter(of_boot) else { continue };
+            let Some(facts) = incident.outage.as_mut() else { continue };
+            let of_boot = ["boot", "power", "off"].contains(&&*facts.cause);
             let is_this = |it: &Outage| {
                 it.span.from - wall < incident.began - NEAR
                     && it.span.to - wall > incident.began - NEAR
@@ -183,7 +218,7 @@ impl IncidentLog {
             let Some(outage) = last(&group).filter(is_this) else { continue };
             (facts.cause, facts.why) = match outage.cause.as_str() {
                 "power" => ("power".to_owned(), msg!(notify_blackout)),
-                "shutdown" => ("off".to_owned(), msg!(notify_all_stopped)),
+                "shutdown" if of_boot => ("off".to_owned(), msg!(notify_all_stopped)),
                 // A node that ran at its beginning has notified it.
                 _ => continue,
             };

@@ -3,7 +3,7 @@ use super::channels::NotifyChannel;
 use super::incident::{EventWeight, Incident, IncidentEvent, Notified};
 use super::ledger::IncidentLog;
 use super::snapshot::{GroupService, ServingSnapshot};
-use latido_api::health::{HealthState, PLANNED_GRACE_S, is_planned};
+use latido_api::health::HealthState;
 
 /// A link, or a condition, is told of only if it stays bad for so long, in seconds.
 const LASTING: f64 = 60.0;
@@ -115,9 +115,9 @@ fn of(
     let is_known = wanted().any(|point| known.points.contains(&point.key));
     let gather = notify.gather.as_secs_f64();
     let lasting = match &incident.outage {
-        Some(facts) if is_planned(&facts.cause) => PLANNED_GRACE_S as f64,
+        Some(facts) => facts.grace(),
         None if ["link", "condition"].contains(&incident.kind().0) => LASTING,
-        _ => 0.0,
+        None => 0.0,
     };
     let part = |again| IncidentUpdate { incident: incident.clone(), known: is_known, again };
     let first = |points: Vec<&IncidentEvent>, patience: f64| {

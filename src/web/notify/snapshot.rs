@@ -6,7 +6,7 @@ use latido_api::health::HealthState;
 use latido_api::report::{GroupReport, NodeReport, PeerLinkReport, Report};
 use latido_api::resources::expiring_certificates;
 use latido_core::io::LinkState;
-use latido_messages::{Message, ids};
+use latido_messages::{Message, ids, msg};
 
 /// The point of a node's incident that says: this node was cut off meanwhile.
 pub(super) const CUT_OFF: &str = "cut-off";
@@ -47,6 +47,10 @@ pub(super) struct GroupService {
     pub(super) reason: String,
     pub(super) why: Message,
     pub(super) planned: bool,
+    /// Its owner is in maintenance.
+    pub(super) is_paused: bool,
+    /// Its conditions and tracked checks.
+    pub(super) needs: Vec<String>,
 }
 
 impl GroupService {
@@ -89,6 +93,8 @@ impl StatusView<'_> {
             (super::real_servers::KIND, name) => {
                 self.group(name).is_some() && self.0.balance.is_some()
             }
+            // The companion that watches has reported by then, if there is one.
+            ("watch", _) => self.0.watches.is_some() || self.0.uptime_s < REBOOT.into(),
             // Links of two other nodes are theirs.
             ("link", name) if name.split([' ', '/']).any(|end| end == self.0.node) => {
                 let own = name.split_once('/').map_or("", |(_, link)| link);
@@ -112,6 +118,36 @@ impl StatusView<'_> {
             }),
             ("link", name) => self.link(name).is_some_and(|link| link.state == LinkState::Up),
             _ => false,
+        }
+    }
+
+    /// Why a group is not served, with the checks or voters. `of_owner`: the owner's own report.
+    pub(super) fn exact_reason(
+        &self,
+        (group, cause): (&str, &str),
+        owner: Option<&str>,
+        of_owner: Option<&Report>,
+    ) -> Option<Message> {
+        let health = &self.group(group)?.health;
+        let is_condition = cause == "unsuited";
+        let tracked = |report: &Report| {
+            let all = report.conditions.iter().filter(|it| it.required.is_some() != is_condition);
+            Vec::from_iter(all.filter(|it| it.needed_by.iter().any(|it| it == group)).cloned())
+        };
+        let mut checks = tracked(of_owner.unwrap_or(self.0));
+        if checks.len() > 1 {
+            checks.retain(|it| of_owner.is_some() && it.state == Quality::Bad);
+        }
+        let checks: Vec<String> = checks.into_iter().map(|check| check.name).collect();
+        match owner {
+            Some(node) if is_condition => {
+                (!checks.is_empty()).then(|| msg!(placement_conditions_bad, checks, node))
+            }
+            _ if health.reason == cause => Some(self.0.messages.get(&health.why)),
+            Some(node) if cause == "tracking" && !checks.is_empty() => {
+                Some(msg!(placement_checks_fail, checks, nodes = vec![node]))
+            }
+            _ => None,
         }
     }
 
@@ -163,6 +199,14 @@ impl StatusView<'_> {
             Some((format!("{STANDBY}{}", group.name), why))
         });
         bad.chain(unsaved.map(|why| (STATE_DIR.to_owned(), why))).chain(not_ready).collect()
+    }
+
+    /// The groups that a peer is not ready for, as bad conditions of that peer.
+    pub(super) fn unready_groups(&self, node: &str) -> Vec<(String, Message)> {
+        let groups =
+            self.0.groups.iter().filter(|it| it.health.not_ready.iter().any(|it| it == node));
+        let why = |group: &str| msg!(warning_not_ready, group, node);
+        groups.map(|group| (format!("{STANDBY}{}", group.name), why(&group.name))).collect()
     }
 
     /// Notes the certificates of checked servers that expire soon. Whether that is news.
@@ -246,6 +290,7 @@ impl ServingSnapshot {
 
 fn service(group: &GroupReport, report: &Report) -> GroupService {
     let health = &group.health;
+    let needs = report.conditions.iter().filter(|it| it.needed_by.contains(&group.name));
     GroupService {
         name: group.name.clone(),
         owner: group.owner.clone(),
@@ -253,5 +298,10 @@ fn service(group: &GroupReport, report: &Report) -> GroupService {
         reason: health.reason.clone(),
         why: report.messages.get(&health.why),
         planned: health.planned,
+        is_paused: report
+            .nodes
+            .iter()
+            .any(|it| it.maintenance && group.owner.as_ref() == Some(&it.name)),
+        needs: needs.map(|condition| condition.name.clone()).collect(),
     }
 }

@@ -111,7 +111,7 @@ fn why(outage: &Outage) -> Message {
         "power" => msg!(page_why_power),
         "nowhere" | "start-failed" => msg!(page_why_nowhere),
         "failing" | "resource" => msg!(page_why_failing),
-        "check" | "tracking" => msg!(page_why_check),
+        "check" | "tracking" | "outside" => msg!(page_why_check),
         "starting" | "boot" | "unchecked" => msg!(page_why_starting),
         "restart" => msg!(page_why_restart),
         "stop-failed" => msg!(page_why_blocked),

@@ -75,7 +75,9 @@ fn is_news_of_health(event: &Record, view: &View) -> bool {
             Some("serving") => {
                 event.lost_ms.is_some() && !near.any(|it| it.event == "group-running")
             }
-            cause => matches!(cause, Some("check" | "resource" | "unreachable")),
+            cause => {
+                matches!(cause, Some("check" | "resource" | "unreachable" | "outside" | "notify"))
+            }
         }
 }
 
@@ -100,7 +102,7 @@ fn sentence(event: &Record) -> Message {
     let cause = event.cause.as_deref().unwrap_or_default();
     match (event.event.as_str(), cause) {
         ("takeover", _) if event.peer.is_some() => msg!(page_event_took_over, node, group, peer),
-        ("takeover" | "switchover", _) => msg!(page_event_moved, node, group),
+        ("takeover", _) | ("switchover", "handed-over" | "") => msg!(page_event_moved, node, group),
         ("group-running", "adopted") => msg!(page_event_goes_on, node, group),
         ("group-running", _) => msg!(page_event_runs, node, group),
         ("group-stopped", _) => msg!(page_event_stopped, node, group),

@@ -4,6 +4,7 @@ use super::serving::GroupView;
 use super::{chart, forms, times};
 use crate::view::View;
 use latido_api::health::HealthState;
+use latido_api::placement;
 use latido_api::report::ResourceReport;
 use latido_api::states::ResourceState;
 use latido_core::io::Phase;
@@ -57,6 +58,7 @@ fn parts(view: &View, language: Language, serving: &GroupView, number: usize) ->
             p.soft { (summary(view, language, serving)) }
         }
         @if !serving.why.is_empty() { p { (daemon(&serving.why, language)) } }
+        @for why in placement::explanations(serving.group) { p.soft { (daemon(&why, language)) } }
         @if all().any(|one| troubled(&one)) {
             ul.parts { @for one in all().filter(troubled) {
                 (trouble(view, language, serving, one))

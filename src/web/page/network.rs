@@ -9,6 +9,7 @@
 use super::serving::{GroupView, is_unheard, reports};
 use super::{forms, times};
 use crate::view::View;
+use latido_api::placement::rank_of;
 use latido_api::report::{NodeReport, Report};
 use latido_core::io::{LinkState, NodeState};
 use latido_messages::{Language, msg};
@@ -109,6 +110,13 @@ fn state(
     let runs: Vec<&str> = runs.map(|group| group.group.name.as_str()).collect();
     if (node.me || node.state == NodeState::Alive) && !runs.is_empty() {
         return html! { (say!(language, page_serves, groups = runs)) };
+    }
+    let is_unfit =
+        |it: &&GroupView| rank_of(it.group, &node.name).is_some_and(|it| it.fault().is_some());
+    let unfit: Vec<&str> =
+        groups.iter().filter(is_unfit).map(|it| it.group.name.as_str()).collect();
+    if (node.me || node.state == NodeState::Alive) && !unfit.is_empty() {
+        return html! { b { (say!(language, page_not_ready_for, groups = unfit)) } };
     }
     if node.me {
         return html! { (say!(language, page_alive)) };

@@ -106,14 +106,16 @@ fn unserved<'a>(
         .filter(|(state, _)| !matches!(state, Serving | Stopped))
         .min_by_key(|(state, it)| (!it.health.is_alarming(), *state != Down, *state != Failing))?;
     let alarms = first.health.is_alarming();
-    let alike = all().filter(|(other, it)| *other == state && it.health.is_alarming() == alarms);
-    let groups: Vec<&str> = alike.map(|(_, group)| group.name.as_str()).collect();
+    let alike = || {
+        all().filter(|(other, it)| if alarms { it.health.is_alarming() } else { *other == state })
+    };
+    let groups: Vec<&str> = alike().map(|(_, group)| group.name.as_str()).collect();
     let group = &first.name;
     let message = match (state, &first.owner) {
         (Down | Unknown, None) if !status.ready => msg!(page_waits, node = status.node),
         (Unknown, _) => msg!(page_health_unknown, groups),
-        (Starting, Some(node)) => msg!(page_starting, group, node),
-        (Failing, _) if alarms => msg!(page_failing, groups),
+        (Starting, Some(node)) if !alarms || groups.len() == 1 => msg!(page_starting, group, node),
+        _ if alarms && alike().all(|(state, _)| state == Failing) => msg!(page_failing, groups),
         _ if alarms => msg!(page_down, groups),
         (_, Some(node)) if first.state == Phase::Stopping => msg!(page_stopping, group, node),
         _ => msg!(page_paused, group),

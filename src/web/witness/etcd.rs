@@ -1,11 +1,15 @@
 //! The client for a seat's key, through etcd's JSON gateway (etcd 3.4 and later).
 //!
-//! The value is `INCARNATION COUNTER HEARD HOST`. In the gateway's JSON, keys and values are
-//! base64, and fields that are false or empty are omitted.
+//! The value is `INCARNATION COUNTER HEARD HOST`. A holder that stops writes `released` for
+//! `HEARD`, and its votes under a second key.
+//!
+//! In the gateway's JSON, keys and values are base64, and fields
+//! that are false or empty are omitted.
 use crate::http::{self, HttpCall, HttpError};
 use crate::notify::clean;
 use crate::trust;
 use domain::utils::base64::{decode, encode_string};
+use latido_api::witness::FleetVotes;
 use latido_config::{EtcdConfig, name_hash};
 use latido_core::id::Incarnation;
 use latido_core::witness::seat::{REQUEST_TIMEOUT, SeatReply, SeatRequest, SeatValue};
@@ -15,12 +19,28 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const PREFIX: &str = "/latido/seats/";
+const RELEASED: &str = "released";
+/// etcd refuses requests of more than 1.5 MiB.
+const VOTES_MAX: usize = 1_400_000;
+
+/// What the next swap does with the key of the votes.
+#[derive(Default)]
+pub(super) enum VotesAccess {
+    #[default]
+    None,
+    Leave(FleetVotes),
+    /// It reads and deletes them.
+    Take,
+    /// They were read, and belong to this released value.
+    Taken(SeatValue, FleetVotes),
+}
 
 pub(super) struct EtcdClient {
     pub(super) config: EtcdConfig,
     host: String,
     /// The number of clusters that this candidate hears.
     pub(super) heard: usize,
+    pub(super) votes: VotesAccess,
     /// Selects the endpoint; each failure advances it.
     turn: usize,
     token: Option<String>,
@@ -38,6 +58,7 @@ impl EtcdClient {
             config,
             host,
             heard: 0,
+            votes: VotesAccess::None,
             turn: 0,
             token: None,
             tls: None,
@@ -59,13 +80,14 @@ impl EtcdClient {
 
     /// Whether the settings allow writing the seat. Nothing is written: counters start at 1.
     pub(super) async fn works(&mut self) -> bool {
-        let never = SeatValue { holder: Incarnation(u64::MAX), counter: 0 };
+        let never = SeatValue { holder: Incarnation(u64::MAX), counter: 0, released: false };
         self.send(SeatRequest::Swap { old: Some(never), new: never }).await != SeatReply::Unknown
     }
 
     /// Continues with the settings and the login of `other`.
     pub(super) fn switch_to(&mut self, other: EtcdClient) {
-        *self = EtcdClient { heard: self.heard, stored: self.stored.take(), ..other };
+        let votes = std::mem::take(&mut self.votes);
+        *self = EtcdClient { heard: self.heard, stored: self.stored.take(), votes, ..other };
     }
 
     /// Why etcd cannot be used, once every endpoint has failed.
@@ -112,24 +134,46 @@ impl EtcdClient {
             Some(old) => json!({ "key": key, "target": "VALUE", "value": old }),
             None => json!({ "key": key, "target": "CREATE", "create_revision": "0" }),
         };
-        let new = self.bytes_of(new);
+        let (votes, new) = (self.votes_request(new), self.bytes_of(new));
+        let put = json!({ "request_put": { "key": key, "value": encode_string(&new) } });
         let swap = json!({
             "compare": [compare],
-            "success": [{ "request_put": { "key": key, "value": encode_string(&new) } }],
+            "success": Vec::from_iter([put].into_iter().chain(votes)),
             "failure": [{ "request_range": { "key": key } }],
         });
         let reply = self.post(url, "kv/txn", swap).await?;
         if reply["succeeded"] == true {
             self.stored = Some(new);
+            let deleted = &reply["responses"][1]["response_delete_range"]["prev_kvs"][0]["value"];
+            let bytes = deleted.as_str().and_then(|value| decode::<Vec<u8>>(value).ok());
+            if let Some((released, votes)) = bytes.and_then(|it| serde_json::from_slice(&it).ok()) {
+                self.votes = VotesAccess::Taken(released, votes);
+            }
             return Ok(SeatReply::Swapped);
         }
         self.found(&reply["responses"][0]["response_range"])
     }
 
+    /// The operation on the votes that goes with writing `new`.
+    fn votes_request(&self, new: SeatValue) -> Option<Value> {
+        let key = encode_string(&format!("{PREFIX}{}/votes", self.config.seat));
+        match &self.votes {
+            VotesAccess::Leave(votes) => {
+                let bytes =
+                    serde_json::to_vec(&(new, votes)).ok().filter(|it| it.len() <= VOTES_MAX)?;
+                Some(json!({ "request_put": { "key": key, "value": encode_string(&bytes) } }))
+            }
+            VotesAccess::Take => {
+                Some(json!({ "request_delete_range": { "key": key, "prev_kv": true } }))
+            }
+            VotesAccess::None | VotesAccess::Taken(..) => None,
+        }
+    }
+
     fn bytes_of(&self, value: SeatValue) -> Vec<u8> {
-        let own = || {
-            format!("{:016x} {} {} {}", value.holder.0, value.counter, self.heard, self.host).into()
-        };
+        let heard = if value.released { RELEASED.to_owned() } else { self.heard.to_string() };
+        let own =
+            || format!("{:016x} {} {heard} {}", value.holder.0, value.counter, self.host).into();
         self.stored.clone().filter(|stored| parse(stored) == value).unwrap_or_else(own)
     }
 
@@ -152,6 +196,7 @@ impl EtcdClient {
             url: format!("{url}/v3/{path}"),
             head: self.token.iter().map(|it| ("authorization".to_owned(), it.clone())).collect(),
             body: Some(body.to_string()),
+            answer_max: Some(2 * VOTES_MAX),
             ..HttpCall::default()
         };
         let reply = http::ask(&call, &mut || self.tls(), |_| true).await;
@@ -179,5 +224,5 @@ fn parse(stored: &[u8]) -> SeatValue {
     let mut words = text.split(' ');
     let mut number = |radix| u64::from_str_radix(words.next()?, radix).ok();
     let (holder, counter) = number(16).zip(number(10)).unwrap_or((0, name_hash(&text).into()));
-    SeatValue { holder: Incarnation(holder), counter }
+    SeatValue { holder: Incarnation(holder), counter, released: words.next() == Some(RELEASED) }
 }

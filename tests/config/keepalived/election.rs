@@ -2,6 +2,9 @@
 //!
 //! In a set of script results, bit `3 * node + script` means that the script fails on that node.
 use super::*;
+use latido_core::cluster_orders::ClusterOrder;
+use latido_core::id::GroupSet;
+use latido_core::io::Command;
 use latido_core::tracking::Tracking;
 use latido_sim::{Fault, Setup, World};
 use proptest::prelude::*;
@@ -122,6 +125,9 @@ fn simulate(nodes: &[ModelNode; 2], choice: LatidoChoice, changes: &[u8]) {
         let expected = keepalived_owner(nodes, results, last);
         let serving = Vec::from_iter(world.serving(0).iter().map(|it| it ^ choice.preferred));
         assert_eq!(serving, expected.as_slice(), "results {results:06b}\n{}", world.story());
+        // Unlike keepalived, Latido damps returns to a node that has just failed. This ends that.
+        let clear = Command::Everywhere(ClusterOrder::ClearFailures(GroupSet::first(1)));
+        (0..2).for_each(|node| world.apply(Fault::Command(node, clear)));
         last = expected.unwrap_or(last);
     }
 }

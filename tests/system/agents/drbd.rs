@@ -149,7 +149,7 @@ fn a_node_in_standby_keeps_the_group_until_the_peer_has_all_data() {
 }
 
 #[test]
-fn a_takeover_by_hand_waits_until_the_node_has_all_data() {
+fn a_takeover_by_hand_is_refused_until_the_node_has_all_data() {
     let scene = pair(SERIAL);
     set(&scene, "laptop", &[("disk", "Inconsistent")]);
     scene.logged("laptop", 0, &["DRBD resource r0: its local data is being copied"]);
@@ -157,7 +157,9 @@ fn a_takeover_by_hand_waits_until_the_node_has_all_data() {
     let before = term().expect("the group");
     let (code, said) = scene.latido("laptop", &["takeover"]);
     assert_eq!((code, term()), (1, Some(before)), "{said}");
+    assert!(said.contains("the data on laptop is not up to date"), "{said}");
     set(&scene, "laptop", &CONNECTED);
+    scene.wait("a takeover", || (scene.latido("laptop", &["takeover"]).0 == 0).then_some(()));
     scene.settled("data", "laptop");
 }
 

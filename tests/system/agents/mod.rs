@@ -186,6 +186,31 @@ fn agents_start_fail_start_again_and_move() {
     says(&scene, "laptop", "redis-cli get key", &["laptop-0"]);
 }
 
+/// The agent's `notify` waits until the replica has connected, also if that is dead by then.
+#[test]
+fn a_replica_that_dies_while_it_connects_to_the_new_master_is_restarted() {
+    let scene = Scene::pair();
+    let (cluster, groups) = CONFIG.split_at(CONFIG.find("[[group]]").expect("groups"));
+    let (_, redis) = groups.rsplit_once("[[group]]").expect("the last group");
+    scene.toml(&format!("{cluster}[[group]]{redis}"));
+    for node in ["pi", "laptop"] {
+        shell(&scene, node, MACHINE).unwrap_or_else(|| panic!("{node} cannot be prepared"));
+    }
+    let block = "nft 'table inet slow { chain input { type filter hook input priority 0;
+        iif != lo tcp dport 6379 reject with tcp reset; }; }'";
+    shell(&scene, "laptop", block).expect("a firewall");
+    scene.start_all();
+    says(&scene, "laptop", "redis-cli info replication", &["master_link_status:up"]);
+    let (code, text) = scene.latido("pi", &["standby"]);
+    assert_eq!(code, 0, "{text}");
+    says(&scene, "pi", "redis-cli info replication", &["master_host:laptop"]);
+
+    shell(&scene, "pi", FAULTS[5].1).expect("a replica");
+    shell(&scene, "laptop", "nft delete table inet slow").expect("no firewall");
+    says(&scene, "laptop", "redis-cli set key new", &["OK"]);
+    says(&scene, "pi", "redis-cli get key", &["new"]);
+}
+
 /// An agent whose tool is gone ends with 5 without looking at its resource.
 #[test]
 fn an_agent_that_cannot_tell_keeps_its_group_from_the_other_node() {

@@ -1,6 +1,7 @@
 //! Service checks with real daemons: a failed service is restarted, then moved. The check companion
 //! can crash or hang without affecting anything else.
 
+mod outside;
 mod servers;
 
 use crate::world;

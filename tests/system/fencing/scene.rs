@@ -1,7 +1,7 @@
 //! A pair powered through a strip of outlets that both nodes can ask.
 use crate::world::{PROGRAM, Scene, VIRTUAL, node_of};
 use latido_lab::cable::CableEnd;
-use latido_lab::client::{LabClient, Probe};
+use latido_lab::client::LabClient;
 use latido_lab::outlet::{OutletAnswer, Outlets};
 use latido_lab::{CROSSOVER, LAN};
 use serde_json::Value;
@@ -164,7 +164,7 @@ impl Pair {
                 (peer["fence"]["devices"][0]["test"] == "passed").then_some(())
             });
         }
-        pair.client = Some(pair.client(Probe::Udp, VIRTUAL));
+        pair.client = Some(pair.slow_client());
         pair.served_by("pi");
         pair
     }

@@ -101,6 +101,8 @@ impl Site {
         scene.serve(VIRTUAL);
         let serial = "[[link]]\nserial = \"{serial}\"\nbaud = 115200\n";
         let text = trio::text("test", NODES, GROUP, VIRTUAL, &(udp("eth1") + serial));
+        // Each byte costs QEMU several wake-ups. With more frames, a busy machine falls behind.
+        let text = text.replace("interval = \"50ms\"", "interval = \"100ms\"");
         scene.recorder("init.d", "db");
         scene.toml(&change(text));
         let bound = trio::bound(&scene);

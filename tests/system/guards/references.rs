@@ -36,16 +36,18 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
 
 #[test]
 fn a_reference_that_comes_and_goes_moves_nothing() {
-    let pair = Pair::running(Setup::default());
+    // Each cut must be shorter than this, even if the test is slow to end it.
+    let settle = ms(5_000);
+    let pair = Pair::running(Setup { settle: Some(settle), ..Setup::default() });
     let begin = Instant::now();
-    for _ in 0..4 {
+    while begin.elapsed() < settle + ms(1_500) {
         pair.cut("pi", GATEWAY, true);
         pair.reaches("pi", 0);
         pair.cut("pi", GATEWAY, false);
         pair.reaches("pi", 1);
     }
     // A reference host that is unreachable from both nodes.
-    for node in ["pi", "laptop"] {
+    for node in ["laptop", "pi"] {
         pair.cut(node, GATEWAY, true);
     }
     pair.reaches("pi", 0);
@@ -54,7 +56,7 @@ fn a_reference_that_comes_and_goes_moves_nothing() {
         let mut problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
         problems.find(|one| one.contains("unreachable reference hosts: 10.77.0.254")).map(drop)
     });
-    wait::never(ms(3_000), "a move", || {
+    wait::never(settle + ms(1_500), "a move", || {
         let holders = pair.holders();
         (holders != ["pi"]).then_some(holders)
     })

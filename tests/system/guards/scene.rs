@@ -1,7 +1,7 @@
 //! A pair whose LAN has a client and a gateway; the gateway is the reference.
 use crate::world::{GROUP, PROGRAM, Scene, VIRTUAL, ms};
 use latido_lab::cable::CableEnd;
-use latido_lab::client::{LabClient, Probe};
+use latido_lab::client::LabClient;
 use latido_lab::impostor::Impostor;
 use latido_lab::relay::{Impairment, RelaySwitch};
 use latido_lab::{CLIENT, CROSSOVER, LAN, LabPlan, Switch, plan};
@@ -88,7 +88,7 @@ impl Pair {
         let scene = Scene::new(&plan);
         scene.serve(VIRTUAL);
         scene.toml(&text(&setup));
-        let client = scene.client(Probe::Udp, VIRTUAL);
+        let client = scene.slow_client();
         Pair { client, scene, setup }
     }
 

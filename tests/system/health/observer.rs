@@ -113,9 +113,11 @@ fn is_wrong(answers: &[(f64, bool)], at: f64, serves: bool) -> bool {
     let is_covered = answers.first().is_some_and(|it| it.0 < at - NOTICE)
         && answers.last().is_some_and(|it| it.0 > at + 1.0);
     let is_around = |(asked, _): &&(f64, bool)| (at - NOTICE..at + 1.0).contains(asked);
-    // A question that was answered only at its second try has waited out a short outage.
-    let has_waited =
-        |pair: &[(f64, bool)]| (pair[0].0..pair[1].0).contains(&at) && pair[1].0 - pair[0].0 > 0.3;
+    // A question that was answered only at its second try has waited out a short outage. The
+    // status reports a switchover from just before that until the first check has passed.
+    let has_waited = |pair: &[(f64, bool)]| {
+        (pair[0].0 - 1.0..pair[1].0 + 1.0).contains(&at) && pair[1].0 - pair[0].0 > 0.3
+    };
     let is_hidden = !serves && answers.windows(2).any(has_waited);
     is_covered && !is_hidden && answers.iter().filter(is_around).all(|(_, ok)| *ok != serves)
 }
@@ -177,4 +179,13 @@ fn the_observer_finds_a_view_that_stays_wrong() {
     let answers: Vec<_> = (0..300).map(|tenth| (f64::from(tenth) / 10.0, tenth < 100)).collect();
     assert!(!is_wrong(&answers, 9.0 + NOTICE, true) && is_wrong(&answers, 11.0 + NOTICE, true));
     assert!(is_wrong(&answers, 8.0, false) && !is_wrong(&answers, 20.0, false));
+}
+
+#[test]
+fn the_observer_counts_a_delayed_answer_as_a_short_outage() {
+    // The request at 10 s takes 0.7 s.
+    let asked = (0..=100).chain(108..300);
+    let answers: Vec<_> = asked.map(|tenth| (f64::from(tenth) / 10.0, true)).collect();
+    let verdicts = [8.0, 9.95, 10.4, 11.0, 13.0].map(|at| is_wrong(&answers, at, false));
+    assert_eq!(verdicts, [true, false, false, false, true]);
 }

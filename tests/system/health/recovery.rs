@@ -60,6 +60,9 @@ fn a_restart_by_hand_is_no_failure_and_a_crash_after_it_is_noticed_at_once() {
         assert!(site.by_hand(&scene, "pi", "restart"));
         scene.wait("a new run", || (web(&scene, "pi")["resources"][1]["run"] != run).then_some(()));
         wait_health(&scene, "serving", Some("pi"));
+        // Interruptions with less service in between are one outage.
+        let served = || web(&scene, "pi")["health"]["since_s"].as_u64().filter(|it| *it >= 1);
+        scene.wait("a second of service", served);
     }
     let server = &web(&scene, "pi")["resources"][1];
     assert!(server["restarts"].is_null() && server["last_failure"].is_null(), "{server}");

@@ -1,16 +1,24 @@
 //! A small site before Latido is set up: unlike machines with sshd and the user `ana`.
 //!
 //! ```text
-//!     laptop ─ enp0s25 ──[switch]── eth0 ─ pi        192.168.0.2 and .3; nas has .4
-//!        ├──── usb0 ──── crossover ── eth1 ─┤        both down
-//!        └──── by-id/… ─ null modem ─ serial0
+//!                                 router, DHCP: 192.168.0.1
+//!                                    │
+//!     laptop ─ enp0s25 ──────────[switch]── eth0, wlan0 ─ pi
+//!        ├──── usb0 ──────────── crossover ───── eth1 ────┤
+//!        ├──── by-id/… ───────── null modem ──── serial0 ─┘
+//!        └──── eno2, unused
 //! ```
+//!
+//! `laptop` (.2) is like a Debian server, with systemd-networkd and a firewall. `pi` (.3) is like
+//! Raspberry Pi OS, with NetworkManager and DHCP. `nas` has .4.
 use super::machine::{Machine, Ran, output};
+use super::network::{Card, Manager};
 use crate::world::uml::quoted;
 use latido_lab::cable::{CableEnd, NullModem};
 use latido_lab::namespace::Namespace;
 use latido_testing::TempDir;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -29,7 +37,7 @@ const FIRST_BOOT: &str = "set -e
     rm -f /etc/ssh/ssh_host_*; ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
     systemctl enable --now ssh";
 
-/// The names of a machine and its ports.
+/// The names of a machine and its ports, and what manages them.
 #[derive(Clone, Copy)]
 pub(super) struct Model {
     pub(super) name: &'static str,
@@ -37,6 +45,11 @@ pub(super) struct Model {
     pub(super) lan: &'static str,
     /// The crossover interface, the serial port and its end of the cable.
     pub(super) cables: Option<(&'static str, &'static str, CableEnd)>,
+    pub(super) manager: Manager,
+    pub(super) dhcp: bool,
+    pub(super) wifi: bool,
+    pub(super) unused_port: bool,
+    pub(super) firewall: bool,
 }
 
 pub(super) const LAPTOP: Model = Model {
@@ -44,21 +57,44 @@ pub(super) const LAPTOP: Model = Model {
     number: 2,
     lan: "enp0s25",
     cables: Some(("usb0", "/dev/serial/by-id/usb-CP2102-if00", CableEnd::First)),
+    manager: Manager::Networkd,
+    dhcp: false,
+    wifi: false,
+    unused_port: true,
+    firewall: true,
 };
 pub(super) const PI: Model = Model {
     name: "pi",
     number: 3,
     lan: "eth0",
     cables: Some(("eth1", "/dev/serial0", CableEnd::Second)),
+    manager: Manager::Desktop,
+    dhcp: true,
+    wifi: true,
+    unused_port: false,
+    firewall: false,
 };
-pub(super) const NAS: Model = Model { name: "nas", number: 4, lan: "eno1", cables: None };
+pub(super) const NAS: Model = Model {
+    name: "nas",
+    number: 4,
+    lan: "eno1",
+    cables: None,
+    unused_port: false,
+    firewall: false,
+    ..LAPTOP
+};
 
 /// The switches, the serial cable and the machines' disks.
 pub(super) struct Lan {
     /// Keeps the namespaces of the switches and disks until its input is closed.
-    holder: Child,
+    pub(super) holder: Child,
     cable: NullModem,
-    ports: Cell<u32>,
+    pub(super) dhcp_server: Cell<Option<Child>>,
+    /// The last byte of the address that DHCP gives to each MAC address.
+    pub(super) leases: RefCell<BTreeMap<String, u8>>,
+    /// The ports whose cable is pulled, and whether the LAN's switch is off.
+    unplugged: RefCell<BTreeSet<String>>,
+    is_switch_off: Cell<bool>,
     dir: TempDir,
 }
 
@@ -74,12 +110,19 @@ impl Lan {
             Command::new("ssh-keygen").args(["-t", "ed25519", "-N", "", "-f"]).arg(dir.path("id")),
         );
         let cable = NullModem::new(["one", "two"].map(|end| dir.path(end)), None).expect("a cable");
-        let lan = Lan { holder, cable, ports: Cell::new(0), dir };
-        lan.inside("ip link add lan up type bridge; ip link add crossover up type bridge");
+        let (dhcp_server, leases, unplugged, is_switch_off) = Default::default();
+        let lan = Lan { holder, cable, dhcp_server, leases, unplugged, is_switch_off, dir };
+        lan.inside("ip link add lan up address 52:54:00:00:00:01 type bridge");
+        lan.inside("ip link add crossover up type bridge");
+        for model in [LAPTOP, PI, NAS] {
+            lan.reserve(model, Card::Lan, model.number);
+            lan.reserve(model, Card::Wifi, model.number + 10);
+        }
+        lan.set_router(true);
         lan
     }
 
-    fn inside(&self, line: &str) {
+    pub(super) fn inside(&self, line: &str) {
         let target = self.holder.id().to_string();
         output(Command::new("nsenter").args(["-t", &target, "-n", "-m", "sh", "-ec", line]));
     }
@@ -100,48 +143,87 @@ impl Lan {
         ]);
         let memory = quoted(&disk.path("memory").display().to_string());
         self.inside(&format!("mkdir {memory}; mount -t tmpfs disk {memory}"));
-        let machine = self.power_on(model, disk);
+        let machine = self.start_booting(model, disk);
+        machine.until_booted();
         machine.does(FIRST_BOOT);
+        machine.install_network(&model);
+        machine.until_connected(&model);
         if model.name == LAPTOP.name {
             super::install(&machine);
         }
         machine
     }
 
+    /// Boots a machine, and waits for its network.
     pub(super) fn power_on(&self, model: Model, disk: Arc<TempDir>) -> Machine {
-        let address = format!("192.168.0.{}/24", model.number);
-        let mut arguments = vec![model.name, &address, model.lan];
-        let mut cards = vec![("lan", model.lan)];
+        let machine = self.start_booting(model, disk);
+        machine.until_booted();
+        machine.until_connected(&model);
+        machine
+    }
+
+    pub(super) fn start_booting(&self, model: Model, disk: Arc<TempDir>) -> Machine {
+        let cards = model.cards();
+        // The machine boots when its last card appears.
+        let mut arguments = vec![model.name, "-", cards.last().expect("a card").1];
         let pty;
-        if let Some((card, port, end)) = model.cables {
+        if let Some((_, port, end)) = model.cables {
             pty = self.cable.path(end).display().to_string();
             arguments.extend([&pty, port]);
-            // The machine boots when the LAN's card appears.
-            cards.insert(0, ("crossover", card));
         }
         let holder = self.holder.id().to_string();
         let machine = Machine::boot(disk, &["nsenter", "-t", &holder, "-m"], &arguments);
-        for (switch, card) in cards {
-            let port = self.ports.replace(self.ports.get() + 1);
-            let (card, pid) = (quoted(card), machine.pid);
-            let mac = format!("52:54:00:00:0{}:0{}", u8::from(switch == "lan"), model.number);
+        for (card, name) in cards {
+            let switch = if card == Card::Crossover { "crossover" } else { "lan" };
+            let (port, name, mac) = (port(model, card), quoted(name), model.mac(card));
             self.inside(&format!(
-                "ip link add port{port} group {} master {switch} up type veth \
-                 peer name {card} address {mac} netns {pid}",
-                model.number
+                "ip link add {port} group {} master {switch} type veth \
+                 peer name {name} address {mac} netns {}",
+                model.number, machine.pid
             ));
         }
-        machine.until_booted();
+        self.update_carriers();
         machine
+    }
+
+    /// Gives each card the carrier that follows from the cables and the switch.
+    fn update_carriers(&self) {
+        let mut lines = String::new();
+        for model in [LAPTOP, PI, NAS] {
+            for card in [Card::Lan, Card::Wifi, Card::Crossover] {
+                let port = port(model, card);
+                let is_off = self.is_switch_off.get() && card != Card::Crossover;
+                let state =
+                    if is_off || self.unplugged.borrow().contains(&port) { "down" } else { "up" };
+                lines += &format!("link set {port} {state}\n");
+            }
+        }
+        // Some of the ports do not exist.
+        self.inside(&format!("echo '{lines}' | ip -force -batch - || true"));
+    }
+
+    pub(super) fn set_cable(&self, model: Model, card: Card, plugged: bool) {
+        match plugged {
+            true => self.unplugged.borrow_mut().remove(&port(model, card)),
+            false => self.unplugged.borrow_mut().insert(port(model, card)),
+        };
+        self.update_carriers();
     }
 
     /// Plugs or pulls all network cables of a machine.
     pub(super) fn set_cables(&self, model: Model, plugged: bool) {
-        self.inside(&format!(
-            "ip link set group {} {}",
-            model.number,
-            if plugged { "up" } else { "down" }
-        ));
+        model.cards().into_iter().for_each(|(card, _)| self.set_cable(model, card, plugged));
+    }
+
+    pub(super) fn set_switch(&self, on: bool) {
+        self.is_switch_off.set(!on);
+        self.update_carriers();
+    }
+
+    /// A deaf port of the switch keeps its carrier, and passes nothing.
+    pub(super) fn set_port_deaf(&self, model: Model, deaf: bool) {
+        let master = if deaf { "nomaster" } else { "master lan" };
+        self.inside(&format!("ip link set {} {master}", port(model, Card::Lan)));
     }
 
     /// A client at 192.168.0.100.
@@ -167,8 +249,16 @@ impl Lan {
     }
 }
 
+/// The switch's end of a card's cable.
+fn port(model: Model, card: Card) -> String {
+    format!("{card:?}{}", model.number)
+}
+
 impl Drop for Lan {
     fn drop(&mut self) {
+        if let Some(mut server) = self.dhcp_server.take() {
+            let _ = server.kill().and_then(|()| server.wait());
+        }
         let _ = self.holder.wait();
     }
 }

@@ -70,11 +70,10 @@ impl Machine {
         [one, other]
     }
 
+    /// Not `is-system-running`, which waits for every job: a standby asks for
+    /// `network-online.target`, and with an unused port that takes two minutes.
     pub(super) fn until_booted(&self) {
-        self.until("booted", || {
-            let state = self.run("systemctl is-system-running").text;
-            matches!(state.trim(), "running" | "degraded")
-        });
+        self.until("booted", || self.run("systemctl is-active multi-user.target").code == Some(0));
     }
 
     /// The directory of a machine that has these files and the package.
@@ -168,16 +167,28 @@ impl Machine {
     }
 
     /// Waits for a condition; prints the journal on timeout.
-    pub(super) fn until(&self, what: &str, mut so: impl FnMut() -> bool) {
+    pub(super) fn until(&self, what: &str, so: impl FnMut() -> bool) {
+        self.until_after(Duration::ZERO, what, so);
+    }
+
+    /// The same for something that is due only after `delay`.
+    pub(super) fn until_after(&self, delay: Duration, what: &str, mut so: impl FnMut() -> bool) {
         let begun = Instant::now();
         while !so() {
-            if begun.elapsed() > SOON {
-                let journal = self.run("journalctl --no-pager -o short-monotonic | tail -60").text;
+            if begun.elapsed() > delay + SOON {
+                let journal = self.journal("");
                 let boot = fs::read_to_string(self.dir.join("boot.log")).unwrap_or_default();
                 panic!("{}: never {what}\n{boot}{journal}", self.name);
             }
-            std::thread::sleep(Duration::from_millis(20));
+            // Each look starts several processes, which take CPU time from the machines.
+            let pause = (begun.elapsed() / 4).as_millis().clamp(20, 250);
+            std::thread::sleep(Duration::from_millis(pause as u64));
         }
+    }
+
+    /// The last lines of the journal that match these options.
+    fn journal(&self, options: &str) -> String {
+        self.run(&format!("timeout 10 journalctl -o short-monotonic --lines 60 {options}")).text
     }
 }
 
@@ -198,6 +209,9 @@ impl Machine {
 
 impl Drop for Machine {
     fn drop(&mut self) {
+        if std::thread::panicking() && !self.is_off() {
+            eprintln!("--- {}:\n{}", self.name, self.journal("--unit latido"));
+        }
         let group = self.control_group();
         // Killing `unshare` kills process 1, and with it every process of the machine.
         let _ = self.boot.kill();

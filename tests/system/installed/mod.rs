@@ -10,8 +10,11 @@ mod lan;
 mod lease;
 mod machine;
 mod manual;
+mod network;
+mod ordinary;
 mod pair;
 mod restart;
+mod router;
 mod users;
 
 use crate::world::key_file;
@@ -307,7 +310,11 @@ fn what_a_machine_has_by_dhcp_and_slaac_is_its_own_and_stays() {
     pi.until("serving", || pi.has(ADDRESS));
     pi.does("systemctl kill --signal=KILL latido; systemctl stop latido");
     pi.until("gone", || !pi.has(ADDRESS));
-    assert_eq!(network_of(&pi), before, "the addresses and their routes stay");
+    // The IPv6 default route may come only with a later router advertisement.
+    let after = network_of(&pi);
+    let is_late = |line: &&str| line.starts_with("default via fe80:") && !before.contains(line);
+    let kept: Vec<&str> = after.lines().filter(|line| !is_late(line)).collect();
+    assert_eq!(kept, Vec::from_iter(before.lines()), "the addresses and their routes stay");
 }
 
 /// Addresses and routes, without their remaining lifetimes.
@@ -335,7 +342,10 @@ fn companions_without_rights_keep_what_they_know_also_under_the_hardened_unit() 
         install(node);
         node.does(&format!("cat > /etc/latido/latido.toml <<'END'\n{config}\n{tables}END"));
         node.does("cp /etc/site/keys /etc/latido/");
-        node.run("cp /usr/share/doc/latido/examples/hardening.conf /etc/systemd/system/latido.service.d/");
+        node.run(
+            "cp /usr/share/doc/latido/examples/hardening.conf \
+             /etc/systemd/system/latido.service.d/",
+        );
         node.does("systemctl daemon-reload && systemctl start latido");
     }
     assert_eq!([&pi, &laptop].map(|node| node.unit("ProtectSystem")), ["no", "strict"]);

@@ -1,6 +1,7 @@
 //! `latido pair` over the real ssh, sudo and systemd.
 use super::lan::{ADDRESS, LAPTOP, Lan, Model, NAS, PAIR, PI};
 use super::machine::Machine;
+use super::network::Card;
 use latido_lab::cable::CableEnd;
 use serde_json::Value;
 
@@ -150,6 +151,11 @@ fn a_witness_is_set_up_with_a_sudo_password_and_without_broadcasts() {
     nas.write("/etc/sudoers.d/ana", "ana ALL=(ALL) ALL\n");
     let command = format!("{PAIR} --witness nas --yes");
     laptop.fails(&command, "sudo needs a password");
+    // Linux answers ARP on every card, and the first reply counts.
+    let wifi = PI.mac(Card::Wifi);
+    nas.does(&format!("ip neigh replace 192.168.0.3 lladdr {wifi} dev {} nud reachable", NAS.lan));
+    let wired = NAS.mac(Card::Lan);
+    pi.does(&format!("ip neigh replace 192.168.0.4 lladdr {wired} dev {} nud reachable", PI.lan));
     // `script` provides the terminal. The first password is wrong.
     let said = laptop.succeeds(&format!(
         "asked() {{ until [ $(grep -c 'password on' /tmp/tty) = $1 ]; do sleep 0.1; done; }}
@@ -160,6 +166,32 @@ fn a_witness_is_set_up_with_a_sudo_password_and_without_broadcasts() {
     nas.does("systemctl is-enabled latido-witness");
     // Without the witness's vote, `pi` would have no majority.
     assert!(laptop.config().contains("majority") && laptop.has(ADDRESS));
+    lan.cut_power(LAPTOP, laptop);
+    pi.until("a takeover", || pi.has(ADDRESS));
+}
+
+#[test]
+fn a_running_pair_gets_a_witness_without_an_outage() {
+    let lan = Lan::new();
+    let [laptop, pi, nas] = [LAPTOP, PI, NAS].map(|it| lan.install(Model { cables: None, ..it }));
+    laptop.succeeds(PAIR);
+    // Each node owns a group, so the first one to reload depends on the witness alone.
+    let group = "[[group]]\nname = \"dns\"\nprefer = [\"pi\", \"laptop\"]\n\
+                 resources = [{ address = \"192.168.0.21/24\" }]\n";
+    laptop.write("/etc/latido/latido.toml", &(laptop.config() + group));
+    laptop.succeeds("latido apply --yes");
+    pi.until("dns on pi", || pi.has("192.168.0.21"));
+    let terms = |node: &Machine| [0, 1].map(|group| status(node)["groups"][group]["term"].clone());
+    let stops = |node: &Machine| node.does("journalctl -u latido | grep -c 'stopping here' || :");
+    let before = (terms(&laptop), stops(&laptop), stops(&pi));
+
+    let said = laptop.succeeds("latido pair --witness nas --yes");
+    assert!(said.contains("The witness nas prevents split brain"), "{said}");
+    laptop.until_all_is_well();
+    assert_eq!((terms(&laptop), stops(&laptop), stops(&pi)), before);
+    assert!(pi.config() == laptop.config() && status(&pi)["quorum"]["rule"] == "majority");
+    assert!(laptop.succeeds("latido pair --witness nas").contains("already"));
+    nas.does("systemctl is-enabled latido-witness");
     lan.cut_power(LAPTOP, laptop);
     pi.until("a takeover", || pi.has(ADDRESS));
 }

@@ -97,7 +97,7 @@ fn a_node_in_standby_takes_nothing_until_failback() {
     let (_, text) = scene.latido("pi", &["status"]);
     assert!(text.contains("standby") && text.contains("latido failback"), "{text}");
     // No node is left to take over laptop's groups.
-    refused(&scene, "laptop", &["standby"], &["no other node can take", "latido status"]);
+    refused(&scene, "laptop", &["standby"], &["no other node can take", "pi is in standby"]);
     done(&scene, "pi", &["failback"], "web runs on pi");
     assert_eq!(now(&scene, "pi", "web"), runs_on("pi"));
     assert_eq!(now(&scene, "pi", "mail"), runs_on("laptop"));
@@ -112,11 +112,8 @@ fn one_group_moves_by_hand_and_stays() {
     // failback = "auto" with a delay of 200 ms must not undo a manual move.
     let away = || (scene.holders(super::WEB) != ["laptop"]).then(|| scene.holders(super::WEB));
     wait::never(Duration::from_secs(1), "web moves by itself", away).unwrap();
-    // pi stays on standby for the group until that is cancelled on pi itself.
-    let words = ["no preferred node of web", "`latido failback` on that node"];
-    refused(&scene, "laptop", &["failback", "--group", "web"], &words);
-    done(&scene, "pi", &["failback", "--group", "web"], "web runs on pi");
-    assert_eq!(now(&scene, "laptop", "web"), runs_on("pi"));
+    done(&scene, "laptop", &["failback", "--group", "web"], "web runs on pi");
+    assert_eq!(now(&scene, "pi", "web"), runs_on("pi"));
 
     done(&scene, "pi", &["takeover", "--group", "mail"], "mail runs on pi");
     assert_eq!(now(&scene, "pi", "mail"), runs_on("pi"));
@@ -143,9 +140,9 @@ fn refused_commands_say_why_and_change_nothing() {
     }
     done(&scene, "laptop", &["stop"], "laptop has stopped");
     assert_eq!(now(&scene, "pi", "mail"), runs_on("pi"), "stop waited for the handover");
-    refused(&scene, "pi", &["standby"], &["no other node can take", "must be alive"]);
+    refused(&scene, "pi", &["standby"], &["no other node can take", "laptop is unreachable"]);
     refused(&scene, "pi", &["standby", "--group", "mail"], &["no other node can take over mail"]);
-    refused(&scene, "pi", &["failback", "--group", "mail"], &["mail", "latido status"]);
+    refused(&scene, "pi", &["failback", "--group", "mail"], &["mail", "laptop is unreachable"]);
     assert_eq!(now(&scene, "pi", "web"), runs_on("pi"));
     assert_eq!(now(&scene, "pi", "mail"), runs_on("pi"));
     assert_eq!(
@@ -167,7 +164,7 @@ fn nothing_is_handed_to_a_node_that_has_just_fallen_silent() {
     scene.wait_status("pi", "laptop is late", |status| {
         (node_of(status, "laptop")?["state"] == "late").then_some(())
     });
-    refused(&scene, "pi", &["standby"], &["no other node can take over web", "not late"]);
+    refused(&scene, "pi", &["standby"], &["no other node can take over web", "laptop is late"]);
     refused(&scene, "pi", &["standby", "--group", "web"], &["no other node can take over web"]);
     assert_eq!(node_of(&scene.status("pi"), "laptop").expect("it")["state"], "late", "not dead");
     // The same applies long after it has been declared dead.

@@ -1,6 +1,6 @@
 //! Invalid configurations and missing services.
 use super::{MAIL, WEB, config};
-use crate::world::{PROGRAM, SOON, Scene, fixture, group_of, run};
+use crate::world::{PROGRAM, SOON, Scene, fixture, run};
 use latido_lab::Exit;
 use std::path::Path;
 
@@ -162,18 +162,12 @@ fn without_systemd_a_service_is_an_init_script_and_a_missing_one_moves_the_group
     assert_eq!(scene.acted("laptop", "start", 0), ["httpd"]);
     let line = scene.logged("pi", 0, &["service httpd not found"]);
     assert!(line.contains("/etc/init.d") && line.contains("systemd"), "{line}");
-    scene.logged("pi", 0, &["group web: start failed on this node"]);
     assert!(!scene.log("pi").contains("group web: running here"), "{}", scene.log("pi"));
-    assert_eq!(scene.holders(WEB), ["laptop"], "pi has taken its address down again");
+    assert_eq!(scene.holders(WEB), ["laptop"], "pi does not keep the address");
     scene.settled("mail", "laptop");
     assert_eq!(scene.holders(MAIL), ["laptop"]);
-    scene.wait_status("pi", "the start has failed here", |status| {
-        (group_of(status, "web")?["failed_here"] == true).then_some(())
-    });
-    let (_, text_of_status) = scene.latido("pi", &["status"]);
-    let cure = "latido resource clear web";
-    let flat = text_of_status.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(flat.contains("web has failed on this node") && flat.contains(cure), "{flat}");
+    let (code, refusal) = scene.latido("laptop", &["switchover", "--group", "web"]);
+    assert!(code == 1 && refusal.contains("ready"), "{refusal}");
 
     // After the suggested fix, the group moves back.
     scene.write("pi", "init.d/httpd", &text);

@@ -3,6 +3,7 @@ use super::pair::{LONG, NODES, Pair};
 use super::site::{Kit, Site};
 use latido_testing::wait_for;
 use serde_json::Value;
+use std::time::{Duration, Instant};
 
 pub(crate) const CONFIG: &str = r#"
 [quorum]
@@ -65,7 +66,15 @@ pub(super) fn join_new_disks(site: &impl Pair) {
     for node in [0, 1] {
         site.does(node, "drbdadm create-md --force r0 && drbdadm adjust r0");
     }
+    let mut begun = Instant::now();
     wait_for(LONG, "DRBD's connection", || {
+        // Its handshake can time out on a busy machine, and then does not always recover.
+        if begun.elapsed() > Duration::from_secs(30) {
+            for node in [0, 1] {
+                site.does(node, "drbdadm disconnect r0; drbdadm adjust r0");
+            }
+            begun = Instant::now();
+        }
         site.does(0, "sleep 0.2; drbdadm cstate r0").contains("Connected").then_some(())
     });
     site.does(0, "drbdadm new-current-uuid --clear-bitmap r0/0");

@@ -38,6 +38,10 @@ fn a_committed_row_survives_a_power_cut() {
     assert!(applied.contains("db is serving on alpha"), "{applied}");
     site.does(0, &page.commands("## Test it"));
     site.does(THIRD, &page.commands("write a row:"));
+    // On the standby, the server's PID happens to be that of the process that checks it.
+    let pid = site.does(1, "until pgrep --newest latido-watch; do sleep 1; done");
+    let change = format!("sed -i 1c{pid} postmaster.pid && sync postmaster.pid .");
+    site.does(0, &format!("cd /var/lib/postgresql/15/main && {change}"));
     site.cut_power(0);
     site.logged(1, 0, &format!("db{RUNS}"));
     assert!(site.does(THIRD, &page.commands("read the row:")).contains("coffee"));

@@ -77,7 +77,9 @@ fn no_service_starts_on_a_standby_that_was_emptied_a_moment_before() {
     files.has("laptop", "page-19", Some("text"));
     files.settled("pi");
     files.run("laptop", &["sh", "-c", "rm /srv/ftp/page-*"]);
-    files.scene.latido("pi", &["standby"]);
+    // If laptop notices the loss only during its start, the group returns and the order fails.
+    let standby = || (files.scene.latido("pi", &["standby"]).0 == 0).then_some(());
+    files.scene.wait("the switchover", standby);
     files.scene.wait_status("laptop", "it serves", |status| {
         (status["groups"][0]["local"] == "running").then_some(())
     });

@@ -103,7 +103,7 @@ fn status_events_and_report_speak_the_language_of_the_locale() {
     for (args, expected) in [
         (&["status", "--json"][..], "pi is dead"),
         (&["events", "--json"], "group web"),
-        (&["report", "--days", "1", "--json"], "The last 1 days"),
+        (&["report", "--days", "1", "--json"], "The last day"),
     ] {
         let text = spanish(args);
         assert!(text.contains(expected), "{expected}: {text}");

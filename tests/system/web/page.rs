@@ -40,7 +40,7 @@ fn who_has_logged_in_moves_a_group_and_is_still_in_on_the_other_node() {
     assert_eq!(act(&["--data", &proof]).status, 303);
     scene.settled("web", "laptop");
     let (_, events) = scene.latido("pi", &["events"]);
-    assert!(events.contains("ana (page): standby web"), "{events}");
+    assert!(events.contains("ana (page): switchover web"), "{events}");
 
     // Now the other node answers at this address.
     until(&scene, &["--cookie", &jar, ADDRESS], "ana is in there, too", |reply| {

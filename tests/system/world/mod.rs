@@ -2,6 +2,7 @@
 //!
 //! Root is needed. A failing test shows the nodes' logs, because the laboratory does.
 #![allow(unreachable_pub)]
+pub mod dice;
 pub mod uml;
 pub mod web;
 
@@ -319,6 +320,14 @@ impl Scene {
         LabClient::start(self.lab.client(CLIENT), question).unwrap_or_else(|why| panic!("{why}"))
     }
 
+    /// A client that asks [`VIRTUAL`] every 10 ms, for tests that measure no outage. Clients,
+    /// relays and services have real-time priority: a few at the full rate starve the tests.
+    pub fn slow_client(&self) -> LabClient {
+        let plan = ClientPlan::every_millisecond(Probe::Udp, SocketAddr::from((VIRTUAL, PORT)));
+        let plan = ClientPlan { interval: ms(10), ..plan };
+        LabClient::start(self.lab.client(CLIENT), plan).unwrap_or_else(|why| panic!("{why}"))
+    }
+
     /// Waits until the client is answered by `node`, asked after this call; when it was.
     pub fn answered_by(&self, client: &LabClient, node: &str) -> Instant {
         let since = Instant::now();
@@ -330,6 +339,8 @@ impl Scene {
     /// Waits for anything; panics with `what` and every node's status after [`SOON`].
     pub fn wait<T>(&self, what: impl Display, look: impl FnMut() -> Option<T>) -> T {
         wait::until(SOON, what, look).unwrap_or_else(|why| {
+            // The panic's own message follows hundreds of lines, which a CI log may cut.
+            eprintln!("{why}");
             for node in self.lab.nodes() {
                 eprintln!("--- status of {}: {:#}", node.name(), self.status(node.name()));
             }

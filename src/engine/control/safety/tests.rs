@@ -130,7 +130,7 @@ fn every_single_thing_that_is_not_well_counts() {
         (
             |it| it.in_force = false,
             "not every voter has confirmed it",
-            "start Latido on every",
+            "start Latido on each",
             true,
         ),
         (|it| it.unsaved = true, "cannot write this node's state", "free up space", true),

@@ -1,11 +1,14 @@
 //! Tests of the control socket's server, with its client.
 use super::*;
+use latido_api::protocol::REQUEST_MAX;
 use latido_api::{Client, ClientError, Names};
 use latido_core::id::{GroupId, NodeId};
 use latido_core::io::{Command, NodeState, Phase, Refusal, Reply, Status};
 use latido_node::logging::LogSettings;
 use latido_testing::{TempDir, wait_for};
+use std::io::Write;
 use std::io::{BufRead, BufReader};
+use std::os::unix::net::UnixStream;
 
 /// A server with a mock engine whose replies come from `decide`.
 struct Scene {
@@ -123,7 +126,8 @@ fn commands_reach_the_engine_and_its_word_comes_back() {
     assert!(client.order(Order::Standby, &[]).expect("accepted").ok);
     match client.order(Order::Takeover, &["web".into()]) {
         Err(ClientError::Refused(answer)) => {
-            assert_eq!(answer.why.as_deref(), Some("this node cannot run web"));
+            let why = "this node cannot run web: pi is not in its `prefer`";
+            assert_eq!(answer.why.as_deref(), Some(why));
         }
         other => panic!("{other:?}"),
     }

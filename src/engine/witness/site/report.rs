@@ -14,6 +14,9 @@ const QUIET: Duration = Duration::from_millis(10_000);
 /// Shorter symptoms are normal during restarts.
 const PERSISTENT: Duration = Duration::from_millis(3_000);
 
+/// For so long, a cluster that has not heard this candidate does not count for it.
+const UNANSWERED: Duration = Duration::from_millis(600_000);
+
 /// The first and the last frame of a series that indicates a problem.
 #[derive(Clone, Copy, Default)]
 struct Symptom(Option<(Instant, Instant)>);
@@ -110,6 +113,18 @@ impl Site {
     /// Whether authentic frames arrive.
     pub(in super::super) fn is_heard(&self, now: Instant) -> bool {
         self.heard_at.is_some_and(|at| now.since(at) <= QUIET)
+    }
+
+    /// Whether its frames arrive, and this candidate's answers would. A standby goes by what it
+    /// found when it was active, so that two candidates do not keep displacing each other.
+    pub(in super::super) fn is_reached(&mut self, now: Instant, active: Option<Instant>) -> bool {
+        let is_tried =
+            active.is_some_and(|since| self.since >= since && now.since(self.since) > QUIET);
+        if let Some(voter) = self.voter.as_ref().filter(|_| is_tried && self.is_heard(now)) {
+            let is_answered = voter.nodes().any(|node| node.alive && !node.deaf);
+            self.unanswered_at = (!is_answered).then_some(now);
+        }
+        self.is_heard(now) && self.unanswered_at.is_none_or(|at| now.since(at) > UNANSWERED)
     }
 
     pub(in super::super) fn report(&self, now: Instant, active: Option<Instant>) -> SiteReport {

@@ -163,25 +163,17 @@ fn a_full_line_never_blocks_and_carries_the_newest_next() {
     assert!(!readable(port.fd(), Duration::ZERO), "and then it is quiet");
 }
 
+/// Reading a terminal can wait for a kernel worker, so the engine's thread must not do it.
 #[test]
-fn nobody_waits_for_the_kernel_to_hand_over_what_has_come() {
+fn the_terminal_is_read_before_the_engine_asks_for_a_frame() {
     let line = Line::new();
     let mut port = open(&line, 115_200);
-    let (sent, mut buffer) = (frame(1, 90), [0; FRAME_MAX]);
-    let mut early = 0;
-    for _ in 0..300 {
-        line.write(&encoded(&sent));
-        // A read of the terminal itself would wait for the kernel's worker, each time.
-        match port.receive(&mut buffer) {
-            Received::Nothing => early += 1,
-            found => {
-                assert_eq!(found, Received::Frame(sent.len()));
-                continue;
-            }
-        }
-        assert_eq!(await_frame(&mut port), Ok(sent.clone()));
-    }
-    assert!(early > 0, "each of 300 receives has waited");
+    let sent = frame(1, 90);
+    line.write(&encoded(&sent));
+    assert!(readable(port.fd(), PATIENCE));
+    // A hang-up discards whatever is still in the terminal.
+    drop(line);
+    assert_eq!(await_frame(&mut port), Ok(sent));
 }
 
 #[test]

@@ -65,6 +65,13 @@ pub fn notify_obstacle(program: &latido_config::NotifyProgram) -> Option<Message
     programs::run(&run, &EarlierResources::default()).err()
 }
 
+/// Whether a path is on storage that one of the `earlier` resources or any group's mount provides.
+pub(super) fn group_provides(earlier: &[Resource], all: &[GroupConfig], path: &Path) -> bool {
+    let mut resources = EarlierResources::among(all);
+    earlier.iter().for_each(|resource| resources.add(&resource.kind));
+    resources.may_bring(path)
+}
+
 fn of_resource(resource: &Resource, earlier: &EarlierResources, how: Inspection) -> Readiness {
     match (&resource.kind, how) {
         (ResourceSpec::Mount(mount), _) => storage::mount(mount, earlier, how),

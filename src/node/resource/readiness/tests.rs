@@ -95,7 +95,13 @@ fn what_an_earlier_resource_brings_is_not_missing() {
 
 #[test]
 fn a_unit_is_judged_by_what_systemd_shows() {
-    let judge = |shown: &str| unit::judge_unit("web", shown, &EarlierResources::default());
+    let judge = |shown: &str| {
+        unit::judge_unit(
+            "web",
+            &super::super::systemd::UnitProperties::of(shown),
+            &EarlierResources::default(),
+        )
+    };
     let start = |path: &str| format!("ExecStart={{ path={path} ; argv[]=x ; ignore_errors=no }}\n");
     let well = format!("Id=web.service\nLoadState=loaded\n{}User=\n", start("/bin/sh"));
     let dynamic = "User=no-such-user\nDynamicUser=yes\n";

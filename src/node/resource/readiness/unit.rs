@@ -1,14 +1,12 @@
 //! Readiness of systemd units, by what `systemctl show` prints.
-use super::super::script::LOOK_UP;
+use super::super::systemd::{UnitProperties, show};
 use super::programs::{file, interpreter};
 use super::storage::installed;
 use super::{EarlierResources, Readiness};
 use latido_messages::msg;
 use latido_platform::permissions::is_interpreter;
-use latido_platform::process::printed_by;
 use latido_platform::user::User;
 use std::path::Path;
-use std::process::Command;
 
 const PROPERTIES: &str = "Id,LoadState,Requires,ExecStartPre,ExecStart,ExecStartPost,User,Group,\
                           SupplementaryGroups,DynamicUser,RootDirectory,RootImage,BindPaths,\
@@ -16,32 +14,25 @@ const PROPERTIES: &str = "Id,LoadState,Requires,ExecStartPre,ExecStart,ExecStart
                           StateDirectory,CacheDirectory,LogsDirectory";
 
 pub(super) fn unit(name: &str, earlier: &EarlierResources) -> Readiness {
-    let shown = show(PROPERTIES, &[name]);
+    // A service manager that does not answer says nothing about a unit.
+    let shown = show(PROPERTIES, &[name]).pop().unwrap_or_default();
     judge_unit(name, &shown, earlier)?;
-    let required: Vec<&str> = values(&shown, "Requires").flat_map(str::split_whitespace).collect();
+    let required: Vec<&str> = shown.words("Requires").collect();
     if required.is_empty() {
         return Ok(());
     }
     // A masked mount or target that is active satisfies the requirement.
     let units = show("Id,LoadState,ActiveState", &required);
-    let inactive = |shown: &&str| values(shown, "ActiveState").eq(["inactive"]);
-    units.split("\n\n").filter(inactive).try_for_each(|shown| judge_unit(name, shown, earlier))
+    let mut inactive = units.iter().filter(|shown| shown.value("ActiveState") == "inactive");
+    inactive.try_for_each(|shown| judge_unit(name, shown, earlier))
 }
 
-/// A service manager that does not answer says nothing about a unit.
-fn show(properties: &str, units: &[&str]) -> String {
-    let mut command = Command::new("systemctl");
-    command.args(["show", &format!("--property={properties}"), "--"]).args(units);
-    printed_by(command, LOOK_UP).unwrap_or_default()
-}
-
-fn values<'a>(shown: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
-    let values = shown.lines().filter_map(move |line| line.strip_prefix(key)?.strip_prefix('='));
-    values.filter(|value| !value.is_empty())
-}
-
-pub(super) fn judge_unit(name: &str, shown: &str, earlier: &EarlierResources) -> Readiness {
-    let value = |key| values(shown, key).next();
+pub(super) fn judge_unit(
+    name: &str,
+    shown: &UnitProperties,
+    earlier: &EarlierResources,
+) -> Readiness {
+    let value = |key| shown.values(key).next();
     let unit = value("Id").unwrap_or(name);
     match value("LoadState") {
         Some("not-found") => return Err(msg!(standby_no_unit, unit)),
@@ -69,13 +60,13 @@ pub(super) fn judge_unit(name: &str, shown: &str, earlier: &EarlierResources) ->
 }
 
 /// The programs, files and directory that a unit names.
-fn paths(unit: &str, shown: &str, earlier: &EarlierResources) -> Readiness {
-    let value = |key| values(shown, key).next();
+fn paths(unit: &str, shown: &UnitProperties, earlier: &EarlierResources) -> Readiness {
+    let value = |key| shown.values(key).next();
     let starts = ["ExecStartPre", "ExecStart", "ExecStartPost"].into_iter().filter_map(value);
     for line in starts.filter(|line| !line.contains("ignore_errors=yes")) {
         command(unit, line, value("ExecSearchPath").is_some(), earlier)?;
     }
-    let files = values(shown, "EnvironmentFiles").filter(|line| !line.contains(['*', '?', '[']));
+    let files = shown.values("EnvironmentFiles").filter(|line| !line.contains(['*', '?', '[']));
     let files = files.filter_map(|line| line.strip_suffix(" (ignore_errors=no)"));
     let makes_one = ["StateDirectory", "CacheDirectory", "LogsDirectory"].map(value) != [None; 3];
     let directory = value("WorkingDirectory").filter(|_| !makes_one);

@@ -135,9 +135,8 @@ fn a_failing_stop_is_judged_by_its_status() {
     let stuck = "case $action in stop) exit 1;; status) echo running;; esac";
     let stuck = lab.script("stuck", stuck, Duration::from_secs(4));
     lab.run(vec![lab.good("first"), picky.clone()]);
-    let begin = Instant::now();
     assert_eq!(lab.stop(), Outcome::Stopped);
-    assert!(begin.elapsed() < Duration::from_secs(2));
+    assert_eq!(lab.calls().iter().filter(|call| *call == "picky stop").count(), 1, "not repeated");
     std::fs::remove_file(lab.dir.join("calls")).expect("there");
     lab.run(vec![lab.good("first"), stuck, picky]);
     let begin = Instant::now();

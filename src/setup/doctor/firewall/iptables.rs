@@ -1,7 +1,7 @@
 //! Rules as `iptables-save` and `ip6tables-save` print them (iptables-extensions(8)).
 use super::rules::{Chain, FirewallRule, FirewallTable, PacketCast, RuleCondition, RuleTarget};
 
-/// The tables that can drop a packet, each named as its command begins.
+/// The tables that can drop or redirect a packet, each named as its command begins.
 pub(super) fn read(text: &str, v6: bool) -> Vec<FirewallTable> {
     let program = if v6 { "ip6tables" } else { "iptables" };
     let table = |name: &str| {
@@ -11,7 +11,7 @@ pub(super) fn read(text: &str, v6: bool) -> Vec<FirewallTable> {
         };
         table(text, name, command, v6)
     };
-    ["raw", "mangle", "filter"].into_iter().filter_map(table).collect()
+    ["raw", "mangle", "filter", "nat"].into_iter().filter_map(table).collect()
 }
 
 /// One table; none if there is none.
@@ -133,6 +133,7 @@ fn target(name: &str, goes: bool) -> Option<RuleTarget> {
         // What another program decides may pass.
         "ACCEPT" | "NFQUEUE" => RuleTarget::Accept,
         "DROP" | "REJECT" => RuleTarget::Drop,
+        "DNAT" | "REDIRECT" => RuleTarget::Redirect,
         "RETURN" => RuleTarget::Return,
         // Targets that count, mark or log: their names are large letters, as are no chain's of
         // somebody's own that matters here.

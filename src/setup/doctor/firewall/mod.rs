@@ -1,5 +1,5 @@
 //! Firewall diagnosis: finds rules on this machine that drop heartbeats, traffic between the nodes'
-//! pages, or file sync, and names the missing rule.
+//! companions, or clients of the groups' services, and names the missing rule.
 //!
 //! Only definite drops are reported, since a false alarm would make the administrator open a
 //! correct firewall. IP rules do not apply to raw Ethernet or serial links.
@@ -11,7 +11,7 @@ mod rules;
 mod tests;
 
 use super::{Diagnosis, FindingLevel};
-use latido_config::{Link, Medium, NodeConfig, PAGE_PORT, SYNC_PORT};
+use latido_config::{Link, Medium, NodeConfig, PAGE_PORT, SYNC_PORT, ServicePort};
 use rules::{FirewallTable, Packet, PacketCast};
 use std::net::IpAddr;
 use std::process::{Command, Stdio};
@@ -54,9 +54,8 @@ pub(super) fn look(patient: &mut Diagnosis<'_>) {
         _ => "rules are loaded",
     };
     match patient.config {
-        Some(_) if !found => {
-            patient.good("firewall", format!("{who}; no rule is known to drop heartbeats"))
-        }
+        Some(_) if !found => patient
+            .good("firewall", format!("{who}; no rule is known to drop heartbeats or clients")),
         None if manager.is_some() => {
             let cure = "heartbeats need UDP port 694 between the nodes";
             patient.say("firewall", FindingLevel::Note, who, cure);
@@ -147,7 +146,72 @@ fn complaints(
         ));
     }
     found.extend(references(config, tables));
+    for group in &config.groups {
+        for (port, floating) in group.public_ports() {
+            let packet = client_packet(port, (floating.address, floating.interface.as_deref()));
+            found.extend(dropping_chain(tables, &packet).map(|(table, chain)| {
+                let what = format!(
+                    "clients cannot reach {} on this node: no rule allows {port} (chain {chain} \
+                     of {table}). If the port is internal, add `outside = false` to its check",
+                    group.name
+                );
+                (what, cure(manager, table, chain, &packet))
+            }));
+        }
+    }
+    // A port may be checked on an IPv4 and an IPv6 address.
+    found.dedup();
     found
+}
+
+/// How it is known that a port is blocked.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Certainty {
+    /// It is not: only rules that drop it for every sender count.
+    ByRules,
+    /// Packets did not arrive.
+    Observed,
+}
+
+/// The command that opens a port of this address and interface in this machine's firewall.
+pub(crate) fn opening_command(
+    port: ServicePort,
+    place: (IpAddr, Option<&str>),
+    certainty: Certainty,
+) -> Option<String> {
+    let (tables, packet) = (read(), client_packet(port, place));
+    let likely = || {
+        let chains = tables.iter().filter(|table| table.applies_to(&packet));
+        let chains = chains.flat_map(|table| table.chains.iter().map(move |chain| (table, chain)));
+        let inputs = chains.filter(|(_, chain)| chain.hook == Some(true) && chain.may_drop());
+        let (table, chain) = inputs.min_by_key(|(_, chain)| !chain.drops)?;
+        (certainty == Certainty::Observed).then_some((table.name.as_str(), chain.name.as_str()))
+    };
+    let (table, chain) = dropping_chain(&tables, &packet).or_else(likely)?;
+    Some(cure(manager(&tables), table, chain, &packet))
+}
+
+fn client_packet(port: ServicePort, (address, interface): (IpAddr, Option<&str>)) -> Packet {
+    Packet {
+        v6: address.is_ipv6(),
+        input: true,
+        interface: interface.unwrap_or_default().to_owned(),
+        protocol: port.transport.word(),
+        port: port.number,
+        cast: PacketCast::One,
+        answer: false,
+        from_client: true,
+    }
+}
+
+/// The names of the table and the chain that certainly drop a packet.
+fn dropping_chain<'a>(tables: &'a [FirewallTable], packet: &Packet) -> Option<(&'a str, &'a str)> {
+    if packet.from_client && tables.iter().any(|table| table.may_redirect(packet)) {
+        return None;
+    }
+    tables
+        .iter()
+        .find_map(|table| Some((table.name.as_str(), table.dropped(packet)?.name.as_str())))
 }
 
 /// Reports the consequence and the fix if a TCP port is blocked between the nodes.
@@ -160,11 +224,9 @@ fn connections(
     let packet = |packet| Packet { protocol: "tcp", port, cast: PacketCast::One, ..packet };
     let mut packets = config.links.iter().flat_map(packets).map(packet);
     packets.find_map(|packet| {
-        let dropped = |table: &'_ FirewallTable| Some(table.dropped(&packet)?.name.clone());
-        let (table, chain) = tables.iter().find_map(|table| Some((table, dropped(table)?)))?;
-        let what =
-            format!("{follows}: no rule allows TCP port {port} (chain {chain} of {})", table.name);
-        Some((what, cure(manager, &table.name, &chain, &packet)))
+        let (table, chain) = dropping_chain(tables, &packet)?;
+        let what = format!("{follows}: no rule allows TCP port {port} (chain {chain} of {table})");
+        Some((what, cure(manager, table, chain, &packet)))
     })
 }
 
@@ -189,6 +251,7 @@ fn packets(link: &Link) -> Vec<Packet> {
         port: *port,
         cast,
         answer: false,
+        from_client: false,
     };
     vec![packet(true), packet(false)]
 }
@@ -212,12 +275,18 @@ fn cure(manager: Option<FirewallManager>, table: &str, chain: &str, packet: &Pac
     match manager.filter(its_own).unwrap_or(by) {
         FirewallManager::Ufw => {
             let way = if *input { "in" } else { "out" };
-            format!("ufw allow {way} on {interface} to any port {port} proto {protocol}")
+            let on = if interface.is_empty() { String::new() } else { format!(" on {interface}") };
+            format!("ufw allow {way}{on} to any port {port} proto {protocol}")
         }
-        FirewallManager::Firewalld => format!(
-            "firewall-cmd --permanent --add-port={port}/{protocol} && firewall-cmd --reload (with \
-             --zone=… if {interface} is not in the default zone)"
-        ),
+        FirewallManager::Firewalld => {
+            // Without a zone of its own, the interface is in the default zone.
+            let zone = output("firewall-cmd", &[&format!("--get-zone-of-interface={interface}")]);
+            let zone = zone.split_whitespace().next().map(|zone| format!(" --zone={zone}"));
+            format!(
+                "firewall-cmd --permanent{} --add-port={port}/{protocol} && firewall-cmd --reload",
+                zone.unwrap_or_default()
+            )
+        }
         // The file needs the rule without the command. Otherwise it fails to load, and the machine
         // boots with no firewall.
         FirewallManager::Nft => format!(
@@ -245,6 +314,7 @@ fn references(config: &NodeConfig, tables: &[FirewallTable]) -> Option<(String, 
         port: 0,
         cast: PacketCast::One,
         answer: input,
+        from_client: false,
     };
     let dropped = |packet: Packet| tables.iter().any(|table| table.dropped(&packet).is_some());
     [true, false].into_iter().any(|input| dropped(packet(input))).then(|| {

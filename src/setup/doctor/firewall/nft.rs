@@ -89,6 +89,7 @@ fn verdict(kind: &str, value: &Value) -> Option<RuleTarget> {
         // What another program decides may pass.
         "accept" | "queue" => RuleTarget::Accept,
         "drop" | "reject" => RuleTarget::Drop,
+        "dnat" | "redirect" => RuleTarget::Redirect,
         "return" => RuleTarget::Return,
         "jump" => RuleTarget::Jump(word(&value["target"])),
         "goto" => RuleTarget::Goto(word(&value["target"])),
@@ -164,6 +165,7 @@ fn compare(left: &Value, right: &Value) -> RuleCondition {
     let both = |one, other| RuleCondition::All(vec![one, other]);
     match payload["protocol"].as_str() {
         Some("udp") if matches!(field, "dport" | "sport") => both(protocol("udp"), port(right)),
+        Some("tcp") if field == "dport" => both(protocol("tcp"), port(right)),
         Some("th") if matches!(field, "dport" | "sport") => port(right),
         Some("ip") if field == "protocol" => both(RuleCondition::V6(false), protocol(&text)),
         Some("ip6") if field == "nexthdr" => both(RuleCondition::V6(true), protocol(&text)),
@@ -176,6 +178,7 @@ fn compare(left: &Value, right: &Value) -> RuleCondition {
 fn protocol(text: &str) -> RuleCondition {
     let name = match text {
         "1" => "icmp",
+        "6" => "tcp",
         "17" => "udp",
         "58" | "icmpv6" => "ipv6-icmp",
         other => other,

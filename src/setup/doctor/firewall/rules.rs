@@ -29,6 +29,8 @@ pub(super) struct Packet {
     pub(super) cast: PacketCast,
     /// It answers something that this machine has sent.
     pub(super) answer: bool,
+    /// It comes from a client, to which this machine has sent nothing.
+    pub(super) from_client: bool,
 }
 
 /// Whether a condition holds.
@@ -71,6 +73,8 @@ pub(super) enum RuleCondition {
 pub(super) enum RuleTarget {
     Accept,
     Drop,
+    /// It gets another destination address or port.
+    Redirect,
     Return,
     Jump(String),
     Goto(String),
@@ -155,7 +159,9 @@ impl RuleCondition {
             {
                 ("established", _) if packet.answer => RuleMatch::Yes,
                 // A connection that begins.
-                (state, _) if packet.protocol == "tcp" => (state == "new").into(),
+                (state, _) if packet.protocol == "tcp" || packet.from_client => {
+                    (state == "new").into()
+                }
                 // Both nodes send: what one has sent makes an answer of the other's.
                 ("established", PacketCast::One) => RuleMatch::Maybe,
                 ("new", PacketCast::One) if !packet.answer => RuleMatch::Maybe,
@@ -169,10 +175,36 @@ impl RuleCondition {
     }
 }
 
+impl FirewallRule {
+    fn fits(&self, packet: &Packet) -> RuleMatch {
+        self.conditions.iter().map(|one| one.fits(packet)).min().unwrap_or(RuleMatch::Yes)
+    }
+}
+
+impl Chain {
+    /// Whether it drops anything at all.
+    pub(super) fn may_drop(&self) -> bool {
+        self.drops || self.rules.iter().any(|rule| rule.verdict == RuleTarget::Drop)
+    }
+}
+
 impl FirewallTable {
+    pub(super) fn applies_to(&self, packet: &Packet) -> bool {
+        self.v6.is_none_or(|v6| v6 == packet.v6)
+    }
+
+    /// Whether NAT may send a packet elsewhere, as Docker does with a published port. The rules for
+    /// its original destination then do not apply.
+    pub(super) fn may_redirect(&self, packet: &Packet) -> bool {
+        let redirects = |rule: &FirewallRule| {
+            rule.verdict == RuleTarget::Redirect && rule.fits(packet) != RuleMatch::No
+        };
+        self.applies_to(packet) && self.chains.iter().flat_map(|chain| &chain.rules).any(redirects)
+    }
+
     /// The chain in which a packet surely ends.
     pub(super) fn dropped(&self, packet: &Packet) -> Option<&Chain> {
-        if self.v6.is_some_and(|v6| v6 != packet.v6) {
+        if !self.applies_to(packet) {
             return None;
         }
         let there =
@@ -190,14 +222,13 @@ impl FirewallTable {
         // Whether it may have left the chain before.
         let mut gone = false;
         for rule in &chain.rules {
-            let fits =
-                rule.conditions.iter().map(|one| one.fits(packet)).min().unwrap_or(RuleMatch::Yes);
+            let fits = rule.fits(packet);
             if fits == RuleMatch::No {
                 continue;
             }
             let sure = fits == RuleMatch::Yes && !gone;
             match &rule.verdict {
-                RuleTarget::Accept => return ChainResult::Accepted,
+                RuleTarget::Accept | RuleTarget::Redirect => return ChainResult::Accepted,
                 RuleTarget::Drop if sure => return ChainResult::Dropped,
                 RuleTarget::Drop => {}
                 RuleTarget::Return if fits == RuleMatch::Yes => return ChainResult::Undecided,

@@ -52,6 +52,17 @@ fn udp(right: &str) -> String {
 }
 
 #[test]
+fn a_rule_for_ssh_opens_no_other_port_to_clients() {
+    let tables = ruleset("drop", &[LO, KNOWN, PING, SSH]);
+    let is_dropped = |transport, number| {
+        let place = (IpAddr::from([192, 168, 0, 20]), Some("eth0"));
+        dropping_chain(&tables, &client_packet(ServicePort { transport, number }, place)).is_some()
+    };
+    use latido_config::Transport::{Tcp, Udp};
+    assert!(is_dropped(Tcp, 80) && is_dropped(Udp, 53) && !is_dropped(Tcp, 22));
+}
+
+#[test]
 fn a_policy_that_drops_and_no_rule_for_the_port() {
     for states in [KNOWN, STATES] {
         let shut = ruleset("drop", &[LO, states, PING, SSH]);
@@ -239,4 +250,27 @@ fn the_line_for_the_file_is_no_command() {
     let line = "add `udp dport 694 accept` to /etc/nftables.conf on its own line in `table inet \
          filter`, `chain input`";
     assert!(cure.contains(line), "{cure}");
+}
+
+/// Docker's published ports do not pass through INPUT, so ufw does not close them.
+#[test]
+fn a_redirected_port_is_not_reported_as_closed() {
+    let is_closed = |tables: &[FirewallTable], number| {
+        let port = ServicePort { transport: latido_config::Transport::Tcp, number };
+        let packet = client_packet(port, (IpAddr::from([10, 0, 0, 9]), Some("eth0")));
+        dropping_chain(tables, &packet).is_some()
+    };
+    let docker = "*nat
+:PREROUTING ACCEPT [0:0]
+:DOCKER - [0:0]
+-A PREROUTING -m addrtype --dst-type LOCAL -j DOCKER
+-A DOCKER ! -i docker0 -p tcp -m tcp --dport 80 -j DNAT --to-destination 172.17.0.2:80
+";
+    let to_8080 = r#"{"match":{"op":"==","left":{"payload":{"protocol":"tcp","field":"dport"}},
+    "right":80}},{"redirect":{"port":8080}}"#;
+    let mut nftables = ruleset("drop", &[]);
+    nftables.extend(ruleset("accept", &[to_8080]));
+    for tables in [iptables::read(&UFW.replace("*nat\n", docker), false), nftables] {
+        assert_eq!([80, 443].map(|port| is_closed(&tables, port)), [false, true]);
+    }
 }

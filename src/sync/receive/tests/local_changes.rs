@@ -1,14 +1,33 @@
 //! Tests that a node that takes over knows whether its files are still those that it has received.
 use super::super::super::protocol::ChangeEntry;
 use super::super::Receiver;
-use super::rig::{Rig, until};
+use super::rig::{Rig, text, until};
 use latido_testing::on_own_disk;
 use std::fs;
 use std::os::unix::fs::symlink;
 
-/// Whether they are after this has happened to a receiver that has everything.
+/// What a receiver leaves to the takeover.
+struct ReceivedCopy {
+    /// Its verdict: the files are those that it has received.
+    is_untouched: bool,
+    /// The contents of `site/deep/page`.
+    page: Option<String>,
+}
+
+impl ReceivedCopy {
+    /// Whether damage to the page is neither reported nor repaired. Either may come first.
+    fn hides_damage(&self) -> bool {
+        self.is_untouched && self.page.as_deref() != Some("text")
+    }
+}
+
 fn is_untouched_after(happens: impl FnOnce(&Rig, &Receiver) + Send) -> bool {
-    let mut untouched = None;
+    copy_after(happens).is_untouched
+}
+
+/// Lets this happen to a receiver that has everything, and then takes over.
+fn copy_after(happens: impl FnOnce(&Rig, &Receiver) + Send) -> ReceivedCopy {
+    let mut copy = None;
     on_own_disk(|| {
         let rig = Rig::new();
         for name in ["site/deep", "old", "current"] {
@@ -19,9 +38,10 @@ fn is_untouched_after(happens: impl FnOnce(&Rig, &Receiver) + Send) -> bool {
         let receiver = rig.receive();
         until("all is compared", || rig.reports().iter().any(|report| report.compared));
         happens(&rig, &receiver);
-        untouched = Some(receiver.hand_over().0);
+        let is_untouched = receiver.hand_over().0;
+        copy = Some(ReceivedCopy { is_untouched, page: text(&rig.here.join("site/deep/page")) });
     });
-    untouched.expect("it has run")
+    copy.expect("it has run")
 }
 
 #[test]
@@ -64,7 +84,7 @@ fn whatever_somebody_else_does_is() {
     ];
     for (number, deed) in deeds.into_iter().enumerate() {
         let name = format!("meddled-{number}");
-        assert!(!is_untouched_after(|rig, _| deed(rig).expect("done")), "{name}");
+        assert!(!copy_after(|rig, _| deed(rig).expect("done")).hides_damage(), "{name}");
     }
 }
 
@@ -77,7 +97,7 @@ fn news_of_other_files_hide_nothing_and_a_comparison_mends_it() {
         rig.send(vec![ChangeEntry { path, ..ChangeEntry::default() }]);
         until("it has arrived", || rig.reports().iter().any(|report| report.done == 1));
     };
-    assert!(!is_untouched_after(|rig, _| meddle(rig)));
+    assert!(!copy_after(|rig, _| meddle(rig)).hides_damage());
     assert!(is_untouched_after(|rig, receiver| {
         meddle(rig);
         receiver.compare_now();

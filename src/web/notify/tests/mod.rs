@@ -5,7 +5,7 @@ mod real_servers;
 use super::super::http::HttpError;
 use super::channels::NotifyChannel;
 use super::ledger::IncidentLog;
-use super::message::{self, Importance, MessageOrigin, Notification, write};
+use super::message::{Importance, MessageOrigin, Notification, write};
 use super::pending::news;
 use super::sender_election::{self, NotifyPeer};
 use super::snapshot::{GroupService, ServingSnapshot};
@@ -195,10 +195,7 @@ impl Pair {
             if desk.online {
                 desk.told.push((end, message));
                 let mut state = desk.notices.state.lock().expect("free");
-                for part in &parts {
-                    let (subject, began) = (&part.incident.subject, part.incident.began);
-                    state.book.know(&way.id, subject, began, &message::learnt(part, now));
-                }
+                parts.iter().for_each(|part| state.book.delivered(&way.id, &part.incident, now));
             }
             desk.notices.done(&way);
             desk.notices.judge(&way, outcome, now);

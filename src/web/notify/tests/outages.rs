@@ -123,3 +123,44 @@ fn an_all_clear_of_another_desk_does_not_cover_an_outage_that_began_after_it() {
     book.know(&way.id, "group:web", 103.0, &told(true, 105.0));
     assert!(!book.incidents[0].said[&way.id].over);
 }
+
+#[test]
+fn two_interruptions_in_a_row_get_their_all_clear_from_desks_that_were_apart() {
+    let mut pair = Pair::new(&notify());
+    let unplugged = |pair: &mut Pair, node: &str| {
+        pair.outage(web(node, Failing), ("unreachable", msg!(health_unreachable, node)), 0.0);
+    };
+    pair.desks.iter_mut().for_each(|desk| desk.heard = false);
+    unplugged(&mut pair, "laptop");
+    pair.now += 0.004;
+    pair.served("pi");
+    pair.now += 0.06;
+    unplugged(&mut pair, "pi");
+    pair.pass(14.0);
+    assert!(
+        pair.desks[0].told[0].1.text.contains("Check the cable of pi"),
+        "{:?}",
+        pair.desks[0].told
+    );
+    pair.desks.iter_mut().for_each(|desk| desk.heard = true);
+    pair.served("pi");
+    pair.pass(600.0);
+    let down = "web is down: no network connection on pi";
+    let back = "web is back on pi after 14 s (cause: no network connection on laptop)";
+    assert_eq!(pair.titles(), [down, down, back]);
+}
+
+#[test]
+fn a_group_that_is_removed_while_it_is_down_gets_a_last_message() {
+    let mut pair = Pair::new(&notify());
+    pair.check_fails(0.0);
+    pair.pass(60.0);
+    let without_groups = latido_api::report::Report::default();
+    for desk in &pair.desks {
+        let mut state = desk.notices.state.lock().expect("free");
+        state.book.compare(&crate::notify::snapshot::StatusView(&without_groups), pair.now);
+    }
+    pair.groups.clear();
+    pair.pass(60.0);
+    assert_eq!(pair.titles()[1..], ["web is no longer configured"]);
+}

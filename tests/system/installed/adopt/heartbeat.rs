@@ -24,3 +24,20 @@ fn a_group_that_was_moved_by_hand_stays_and_its_service_keeps_running() {
     assert!(site.service(0).ends_with("running\n") && site.service(1).ends_with("stopped\n"));
     site.undo(0);
 }
+
+/// haresources names no interface. If the owner doubts its network even for a moment, a busy
+/// machine restarts the service. The flight record shows that moment on an idle one too.
+#[test]
+fn the_owner_can_serve_from_its_first_moment() {
+    let site = OldSite::heartbeat(0);
+    let [laptop, pi] = &site.nodes;
+    site.until_in_charge("heartbeat", 0);
+    site.adopt(0);
+    laptop.until_all_is_well();
+    laptop.does("latido switchover");
+    pi.does("systemctl kill --signal=STOP latido");
+    laptop.until("a record of the takeover", || laptop.run("latido explain 1").code == Some(0));
+    let record = laptop.does("latido explain 1 --all");
+    assert!(record.contains("found running here and kept"), "{record}");
+    assert!(!record.contains("cannot be served from here"), "{record}");
+}

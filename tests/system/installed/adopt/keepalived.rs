@@ -139,6 +139,10 @@ fn a_router_keeps_its_virtual_mac_its_routes_and_conntrackd() {
     laptop.does("latido switchover");
     site.until_in_charge("latido", 1);
     until_only_on(1);
+    for name in ["latido5e000114", "latido5e000206"] {
+        let state = pi.does(&format!("nmcli --get-values GENERAL.STATE device show {name}"));
+        assert!(state.contains("unmanaged"), "{name}: {state}");
+    }
     let ping = || std::process::Command::new("ping").args(["-c1", "-W1", "fe80::1%eth0"]).output();
     pi.until("an answer by IPv6", || site.outside.run(ping).expect("ping").status.success());
     pi.until("the committed connection", || lists("-i"));

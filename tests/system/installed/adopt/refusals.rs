@@ -1,6 +1,6 @@
 //! The refusals of `adopt`, `doctor` and the daemon, and the way back after a failed step.
 use super::site::{ADOPT, CONF, OldSite, UNDO, install_package, instance};
-use crate::installed::lan::{ADDRESS, FILE, LAPTOP, Lan, Model};
+use crate::installed::lan::{ADDRESS, FILE, LAPTOP, Lan, Model, PAIR};
 
 #[test]
 fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
@@ -13,6 +13,7 @@ fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
     site.until_in_charge("keepalived", 0);
     site.unnoticed(0, || {
         laptop.fails(&format!("{UNDO} ana@pi"), "nothing to undo");
+        laptop.fails(PAIR, "run `latido adopt` instead");
         pi.block("udp dport 694");
         laptop.fails(&format!("{ADOPT} --force"), "would not hear each other");
         pi.does("nft flush ruleset");

@@ -13,7 +13,8 @@ use std::time::{Duration, Instant};
 pub(super) const ADOPT: &str = "latido adopt ana@pi";
 pub(super) const UNDO: &str = "latido adopt --undo";
 pub(super) const CONF: &str = "/etc/keepalived/keepalived.conf";
-pub(super) const MODELS: [Model; 2] = [LAPTOP, PI];
+/// Both old daemons would wait two minutes for an unused port.
+pub(super) const MODELS: [Model; 2] = [Model { unused_port: false, ..LAPTOP }, PI];
 /// A service in the background, as a notify script or a Heartbeat resource. It logs what it does.
 const SERVICE: &str = "#!/bin/sh
 runs() { kill -0 $(cat /run/app.pid) 2>/dev/null; }
@@ -65,6 +66,8 @@ impl OldSite {
         let lan = Lan::new();
         let nodes = MODELS.map(|it| lan.install(it));
         for (index, node) in nodes.iter().enumerate() {
+            // The old daemon's first start would wait a minute for a lease on the direct cable.
+            node.does("systemctl mask --no-reload NetworkManager-wait-online");
             install_package(node, old);
             node.write("/etc/init.d/app", SERVICE);
             node.does(&format!(

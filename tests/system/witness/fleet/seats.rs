@@ -127,3 +127,45 @@ fn a_holder_that_hears_no_site_is_replaced() {
     assert_eq!(chain.report("w2")["clusters_heard"], 2);
     chain.take_over();
 }
+
+#[test]
+fn a_stopped_holder_hands_its_votes_to_the_next_one() {
+    let chain = Chain::new(QUICK);
+    let etcd = Etcd::new(&chain, EtcdAccess::Password);
+    start_candidates(&chain, &etcd);
+    // Both sites depend on the witness's vote from here on.
+    chain.take_over();
+    let stop = |witness| {
+        // As systemd does.
+        for argument in ["etcd", "--config"] {
+            chain.node(witness).signal(chain.pid(witness, argument), Signal::TERM).unwrap();
+        }
+        chain.wait("its end", || chain.node(witness).processes().is_empty().then_some(()));
+    };
+    let has_votes = |witness| {
+        chain.report_when(witness, "the votes", |report| {
+            super::PAIRS.iter().all(|it| super::site(report, it.0)["state"] == "node-missing")
+        })
+    };
+    stop("w1");
+    has_votes("w2");
+    // The only candidate is restarted. That has to fit into `dead`, so etcd is asked first.
+    let table = etcd.table(etcd.leader());
+    stop("w2");
+    chain.start_witness("w2", &table);
+    has_votes("w2");
+    chain.repair();
+    chain.take_over();
+}
+
+#[test]
+fn a_holder_whose_answers_are_lost_is_replaced() {
+    let chain = Chain::new(QUICK);
+    let etcd = Etcd::new(&chain, EtcdAccess::Certificate);
+    start_candidates(&chain, &etcd);
+    let chain_out = "add table test; add chain test out { type filter hook output priority 0; }";
+    chain.sh("w1", &format!("nft '{chain_out}; add rule test out udp sport 694 drop'"));
+    chain.voting(&["w2"]);
+    assert_eq!(chain.report("w1")["active"], false);
+    chain.take_over();
+}

@@ -156,7 +156,7 @@ fn a_clone_a_firewall_and_a_partition_are_reported_and_overcome() {
 }
 
 #[test]
-fn nodes_explain_a_silent_witness_and_a_pending_takeover() {
+fn nodes_explain_a_silent_witness_and_a_cancelled_takeover() {
     let chain = Chain::new(QUICK);
     chain.start_witness("w1", "");
     chain.voting(&["w1"]);
@@ -168,7 +168,7 @@ fn nodes_explain_a_silent_witness_and_a_pending_takeover() {
     chain.block("west", "ip saddr 10.77.0.3");
     chain.logged("west", 0, &["node east is dead"]);
     let (code, text) = chain.latido("west", &["takeover"]);
-    assert!(code == 1 && text.contains("stays active for two minutes"), "{text}");
+    assert!(code == 1 && text.contains("The order was cancelled"), "{text}");
 
     std::fs::remove_file(chain.key_path("shop")).unwrap();
     chain.done("w1", &["witness", "reload"]);

@@ -161,6 +161,50 @@ fn a_broadcast_that_was_made_a_unicast_below_ip_stays_a_broadcast() {
 }
 
 #[test]
+fn a_unicast_link_works_if_the_peer_has_learned_another_card() {
+    // `one` is the peer, and then the router to it.
+    for peer in ["10.77.0.1", "10.78.0.1"] {
+        let (one, two) = pair();
+        // `two` knows its peer, so its kernel sends no ARP request that would correct the entry.
+        one.ip("link set eth0 address 02:00:00:00:00:01");
+        two.ip("neigh replace 10.77.0.1 lladdr 02:00:00:00:00:01 dev eth0 nud permanent");
+        one.ip("addr add 10.78.0.1/32 dev lo");
+        two.ip("route add default via 10.77.0.1");
+        // Nor does `one` ever verify it.
+        one.ip("ntable change name arp_cache dev eth0 base_reachable 3600000");
+        let sender = one.run(|| UdpSocket::bind("10.77.0.1:0")).expect("a socket");
+        one.ip("neigh replace 10.77.0.2 lladdr 02:00:00:00:01:02 dev eth0 nud reachable");
+        let mut port = two.open(&unicast(&[peer]));
+        latido_testing::wait_for(PATIENCE, "a frame", || {
+            sender.send_to(&frame(1, 100), ("10.77.0.2", PORT)).expect("sent");
+            drain(&mut port).pop()
+        });
+    }
+}
+
+#[test]
+fn opening_a_unicast_link_does_not_learn_the_other_card_of_a_peer() {
+    let (one, two) = pair();
+    two.ip("link add wlan0 link eth0 up type macvlan");
+    two.ip("addr add 10.77.0.3/32 dev wlan0");
+    // Only that card's ARP replies arrive, as if it won every race.
+    let rules = "table arp t { chain c { type filter hook output priority 0; oif eth0 drop; }; }";
+    assert!(two.run(move || Command::new("nft").arg(rules).status()).expect("nft").success());
+    one.ip("ntable change name arp_cache dev eth0 locktime 0");
+    two.ip("neigh replace 10.77.0.1 lladdr 02:00:00:00:01:01 dev eth0 nud reachable");
+    let there = two.run(|| UdpSocket::bind(("10.77.0.2", PORT))).expect("a socket");
+    socket2::SockRef::from(&there).bind_device(Some(b"eth0")).expect("bound");
+    there.set_read_timeout(Some(PATIENCE)).expect("a timeout");
+    let mut here = one.open(&unicast(&["10.77.0.2"]));
+    latido_testing::wait_for(PATIENCE, "a frame", || {
+        there.send_to(&frame(1, 100), ("10.77.0.1", PORT)).expect("sent");
+        drain(&mut here).pop()
+    });
+    assert_eq!(here.send(&frame(2, 100)), Sent::Done);
+    assert_eq!(there.recv(&mut [0; 200]).expect("it arrives on eth0"), 100);
+}
+
+#[test]
 fn sockets_are_prepared_for_a_busy_machine_and_for_scripts() {
     let (one, _two) = pair();
     let links = [broadcast(), multicast("225.0.0.1"), multicast("ff02::1"), unicast(&["fd77::2"])];

@@ -1,0 +1,215 @@
+//! The checks that a standby repeats against the floating addresses, as a client would. Each group
+//! has a thread.
+use crate::connect::TimedStream;
+use crate::{CheckError, CheckLimit, RiseFall};
+use latido_api::checks::OutsideTask;
+use latido_api::health::HealthState;
+use latido_api::report::Report;
+use latido_api::{Client, ControlRequest, Order};
+use latido_config::{Check, ServicePort, Transport};
+use latido_messages::Message;
+use latido_platform::netlink::NetlinkSocket;
+use latido_platform::thread::{self, lock};
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+const STACK: usize = 256 << 10;
+/// Between two readings of the status, and between two runs of a check that has just failed.
+const LOOK: Duration = Duration::from_secs(2);
+/// How long a host in the LAN may take to answer a packet. That allows for one retransmission.
+const LAN_REPLY: Duration = Duration::from_millis(1_500);
+
+/// The daemon's status, shared by the threads.
+pub(super) struct SharedStatus {
+    client: Arc<Mutex<Client>>,
+    last: Mutex<Option<(Instant, Arc<Report>)>>,
+}
+
+impl SharedStatus {
+    pub(super) fn new(client: Arc<Mutex<Client>>) -> Arc<SharedStatus> {
+        Arc::new(SharedStatus { client, last: Mutex::new(None) })
+    }
+
+    /// The status, at most `age` old. The main thread notices a lost connection.
+    fn get(&self, age: Duration) -> Option<Arc<Report>> {
+        let mut last = lock(&self.last);
+        if last.as_ref().is_none_or(|(at, _)| at.elapsed() >= age) {
+            *last = lock(&self.client).status().ok().map(|it| (Instant::now(), Arc::new(it)));
+        }
+        last.as_ref().map(|(_, report)| Arc::clone(report))
+    }
+}
+
+/// A term: its count and its node.
+type OwnerTerm = (u32, String);
+
+/// One check, during one ownership.
+#[derive(Default)]
+struct CheckProgress {
+    count: RiseFall,
+    next: Option<Instant>,
+    /// Its port has been probed.
+    is_probed: bool,
+    /// The engine was last told that it fails, or that its port is closed.
+    is_reported: bool,
+    /// The engine has been told that it passes.
+    has_passed: bool,
+}
+
+struct OutsideLoop {
+    task: OutsideTask,
+    status: Arc<SharedStatus>,
+    term: Option<OwnerTerm>,
+    progress: Vec<CheckProgress>,
+}
+
+/// Repeats a group's checks until the process ends.
+pub(super) fn start(task: OutsideTask, status: Arc<SharedStatus>) -> std::io::Result<()> {
+    let progress = task.checks.iter().map(|_| CheckProgress::default()).collect();
+    let mut round = OutsideLoop { task, status, term: None, progress };
+    let run = move || {
+        loop {
+            round.turn();
+            std::thread::sleep(LOOK);
+        }
+    };
+    thread::start("outside", STACK, run).map(drop)
+}
+
+impl OutsideLoop {
+    /// The term by which another node has the group, if by its own checks it is serving.
+    fn owner_term(&self, report: &Report) -> Option<OwnerTerm> {
+        let group = report.groups.iter().find(|group| group.name == self.task.group)?;
+        let is_elsewhere = group.owner.as_ref().is_some_and(|owner| *owner != report.node);
+        let serves = group.health.state == HealthState::Serving || group.health.reason == "outside";
+        (is_elsewhere && serves && group.able).then(|| (group.term.count, group.term.node.clone()))
+    }
+
+    fn turn(&mut self) {
+        let term = self.status.get(LOOK / 2).and_then(|report| self.owner_term(&report));
+        if std::mem::replace(&mut self.term, term) != self.term {
+            (0..self.progress.len()).for_each(|index| self.reset(index));
+        }
+        for index in 0..self.progress.len() {
+            if self.term.is_some()
+                && self.progress[index].next.is_none_or(|at| Instant::now() >= at)
+            {
+                self.run(index);
+            }
+        }
+    }
+
+    fn run(&mut self, index: usize) {
+        let (check, begun) = (self.task.checks[index].1.clone(), Instant::now());
+        let target = self.target(&check);
+        if let Some(target) = target
+            && !std::mem::replace(&mut self.progress[index].is_probed, true)
+            && let Err(CheckError::Bad(answer)) = probe(&check, target)
+            && self.counts(target)
+        {
+            self.progress[index].is_reported = true;
+            self.report(index, "closed", &answer);
+        }
+        let result = target.map(|target| (target, crate::ask(&check, None)));
+        let answer = match result {
+            Some((_, Ok(_))) => None,
+            Some((target, Err(CheckError::Bad(answer)))) if self.counts(target) => Some(answer),
+            _ => {
+                self.reset(index);
+                self.progress[index].next = Some(begun + check.every);
+                return;
+            }
+        };
+        let progress = &mut self.progress[index];
+        progress.count.count(answer.is_none(), (check.rise, check.fall), false);
+        // The first success ends an outage.
+        let is_urgent = progress.count.failed
+            && self.status.get(LOOK).is_some_and(|report| {
+                report.groups.iter().any(|it| it.name == self.task.group && it.health.is_outage())
+            });
+        progress.next = (!is_urgent).then(|| begun + check.every);
+        match answer {
+            Some(answer) if progress.count.failed => {
+                progress.is_reported = true;
+                self.report(index, "bad", &answer);
+            }
+            None if !progress.count.failed && (progress.is_reported || !progress.has_passed) => {
+                (progress.is_reported, progress.has_passed) = (false, true);
+                self.report(index, "good", &Message::default());
+            }
+            // If more bad answers follow, the outage counts from this one.
+            Some(_) if std::mem::take(&mut progress.has_passed) => {
+                self.report(index, "unknown", &Message::default());
+            }
+            _ => {}
+        }
+    }
+
+    /// Discards what a check has found, because it says nothing about the present owner.
+    fn reset(&mut self, index: usize) {
+        let progress = std::mem::take(&mut self.progress[index]);
+        if progress.is_reported || progress.has_passed {
+            self.report(index, "unknown", &Message::default());
+        }
+    }
+
+    fn report(&self, index: usize, state: &str, answer: &Message) {
+        let mut request = ControlRequest::of(Order::Tracked);
+        request.name = Some(self.task.checks[index].0.clone());
+        (request.state, request.why) = (Some(state.into()), Some(request.messages.add(answer)));
+        let _ = lock(&self.status.client).send(&request);
+    }
+
+    /// The floating address that a check goes to. `None`: it goes elsewhere, or to this machine,
+    /// which has the address as a real server.
+    fn target(&self, check: &Check) -> Option<IpAddr> {
+        let found =
+            crate::connect::find(check.question.host()?, 0, CheckLimit::within(check.timeout));
+        let address =
+            found.ok()?.first().map(|it| it.ip()).filter(|it| self.task.addresses.contains(it))?;
+        let route = NetlinkSocket::open().ok()?.route_to(address, None).ok()??;
+        (!route.local).then_some(address)
+    }
+
+    /// Whether a failure is the owner's: it still has the group, and this node reaches the LAN.
+    fn counts(&self, target: IpAddr) -> bool {
+        let Some(report) = self.status.get(Duration::ZERO) else { return false };
+        self.owner_term(&report) == self.term && self.reaches_lan(target, &report)
+    }
+
+    /// Whether a peer, a router or a reference host answers on the interface towards `target`.
+    fn reaches_lan(&self, target: IpAddr, report: &Report) -> bool {
+        let mut links = report.nodes.iter().chain(&report.witnesses).flat_map(|node| &node.links);
+        if links.any(|link| link.state.as_str() == "up" && self.task.lan_links.contains(&link.name))
+        {
+            return true;
+        }
+        let Ok(mut netlink) = NetlinkSocket::open() else { return false };
+        let references = report.references.iter().filter(|it| it.reached == Some(true) && !it.node);
+        let mut hosts = netlink.gateways();
+        hosts.extend(references.filter_map(|it| it.name.parse::<IpAddr>().ok()));
+        hosts.extend(
+            report.nodes.iter().filter_map(|it| it.address.as_ref()?.parse::<IpAddr>().ok()),
+        );
+        let mut interface = |host| Some(netlink.route_to(host, None).ok()??.index);
+        let lan = interface(target);
+        hosts.retain(|host| interface(*host) == lan);
+        hosts
+            .iter()
+            .any(|host| crate::echo::ask(&host.to_string(), CheckLimit::within(LAN_REPLY)).is_ok())
+    }
+}
+
+/// Whether a check's port answers at all. Behind a firewall that drops packets, the check itself
+/// fails only after `fall` timeouts.
+fn probe(check: &Check, target: IpAddr) -> Result<(), CheckError> {
+    match check.question.port() {
+        // The kernel accepts a connection even if the server is slow.
+        Some(ServicePort { transport: Transport::Tcp, number }) => {
+            TimedStream::open(&target.to_string(), number, CheckLimit::within(LAN_REPLY)).map(drop)
+        }
+        _ => crate::ask(&Check { timeout: check.timeout.min(LAN_REPLY), ..check.clone() }, None)
+            .map(drop),
+    }
+}

@@ -1,0 +1,155 @@
+//! The checks of a group that can be made from another machine, as its clients would.
+use super::{AddressConfig, Check, GroupConfig, Protocol, Question, Resource, UrlParts};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::net::IpAddr;
+
+/// A standby repeats at most this many checks of a group.
+const CHECKS_MAX: usize = 8;
+
+/// A transport protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Transport {
+    /// TCP.
+    Tcp,
+    /// UDP.
+    Udp,
+}
+
+impl Transport {
+    /// Its name in firewall rules.
+    pub fn word(self) -> &'static str {
+        match self {
+            Transport::Tcp => "tcp",
+            Transport::Udp => "udp",
+        }
+    }
+}
+
+/// A port that clients connect to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ServicePort {
+    /// Its protocol.
+    pub transport: Transport,
+    /// Its number.
+    pub number: u16,
+}
+
+impl fmt::Display for ServicePort {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} port {}", self.transport.word().to_uppercase(), self.number)
+    }
+}
+
+/// A resource's check, directed at a floating address or at a name.
+#[derive(Clone, Debug)]
+pub struct OutsideCheck {
+    /// The check to run.
+    pub check: Check,
+    /// The original goes to `localhost`, so the service may not be meant for other machines.
+    pub from_loopback: bool,
+}
+
+impl Question {
+    /// The address or name that a network check goes to.
+    pub fn host(&self) -> Option<&str> {
+        match self {
+            Question::Service { host, .. } | Question::Dns { host, .. } => Some(host),
+            Question::Icmp { host } => Some(host),
+            Question::Http { url, .. } => Some(UrlParts::of(url).host_and_port()?.0),
+            _ => None,
+        }
+    }
+
+    /// The port that it goes to.
+    pub fn port(&self) -> Option<ServicePort> {
+        let (transport, number) = match self {
+            Question::Service { protocol: Protocol::Ntp, port, .. }
+            | Question::Dns { port, .. } => (Transport::Udp, *port),
+            Question::Service { port, .. } => (Transport::Tcp, *port),
+            Question::Http { url, .. } => (Transport::Tcp, UrlParts::of(url).host_and_port()?.1),
+            _ => return None,
+        };
+        Some(ServicePort { transport, number })
+    }
+}
+
+impl GroupConfig {
+    /// The checks that a standby repeats. One with a host name counts only while that name resolves
+    /// to a floating address of the group.
+    pub fn outside_checks(&self) -> Vec<OutsideCheck> {
+        let floating: Vec<IpAddr> =
+            self.resources.iter().filter_map(Resource::address).map(|it| it.address).collect();
+        let checks = self.resources.iter().flat_map(|resource| &resource.checks);
+        let checks = checks.filter(|check| !check.options.owner_only);
+        checks.filter_map(|check| from_outside(check, &floating)).take(CHECKS_MAX).collect()
+    }
+
+    /// The ports that its checks use on its floating addresses. Clients must reach them.
+    pub fn public_ports(&self) -> Vec<(ServicePort, &AddressConfig)> {
+        let mut ports = Vec::new();
+        for OutsideCheck { check, .. } in
+            self.outside_checks().iter().filter(|it| !it.from_loopback)
+        {
+            let host = check.question.host().and_then(|host| host.parse::<IpAddr>().ok());
+            let mut addresses = self.resources.iter().filter_map(Resource::address);
+            let found = check.question.port().zip(addresses.find(|it| Some(it.address) == host));
+            ports.extend(found.filter(|found| !ports.contains(found)));
+        }
+        ports
+    }
+}
+
+fn from_outside(check: &Check, floating: &[IpAddr]) -> Option<OutsideCheck> {
+    let (host, first) = (check.question.host()?, *floating.first()?);
+    let address = host.parse::<IpAddr>().ok();
+    if host == "localhost" || address.is_some_and(|address| address.is_loopback()) {
+        return Some(OutsideCheck { check: redirected(check, first)?, from_loopback: true });
+    }
+    let may_float = address.is_none_or(|address| floating.contains(&address));
+    may_float.then(|| OutsideCheck { check: check.clone(), from_loopback: false })
+}
+
+/// The same check against another address.
+fn redirected(check: &Check, to: IpAddr) -> Option<Check> {
+    let mut check = check.clone();
+    let port = check.question.port();
+    match &mut check.question {
+        Question::Service { host, .. } | Question::Dns { host, .. } | Question::Icmp { host } => {
+            *host = to.to_string();
+        }
+        Question::Http { url, .. } => {
+            let UrlParts { scheme, login, server, path, query, .. } = UrlParts::of(url);
+            check.options.host.get_or_insert_with(|| server.to_owned());
+            let login = login.map_or(String::new(), |login| format!("{login}@"));
+            let query = query.map_or(String::new(), |query| format!("?{query}"));
+            let server = std::net::SocketAddr::new(to, port?.number);
+            *url = format!("{scheme}://{login}{server}{path}{query}");
+        }
+        _ => return None,
+    }
+    Some(check)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn outside(url: &str) -> Option<(String, bool)> {
+        let url = url.to_owned();
+        let check = Check::new(Question::Http { url, status: None, contains: None, verify: true });
+        let found = from_outside(&check, &[IpAddr::from([192, 168, 0, 20])])?;
+        Some((found.check.question.text(), found.from_loopback))
+    }
+
+    #[test]
+    fn only_checks_that_may_go_to_a_floating_address_are_repeated() {
+        for same in ["http://192.168.0.20/", "https://www.example.org/a"] {
+            assert_eq!(outside(same), Some((same.into(), false)));
+        }
+        assert_eq!(outside("http://192.168.0.7/"), None);
+        assert_eq!(outside("http://localhost/"), Some(("http://192.168.0.20:80/".into(), true)));
+        let moved = "https://a:b@192.168.0.20:8443/up?x=1";
+        assert_eq!(outside("https://a:b@[::1]:8443/up?x=1"), Some((moved.into(), true)));
+    }
+}

@@ -1,0 +1,161 @@
+//! The memory of a group's failures (rule 15): those on this node, and those of a node that keeps
+//! losing it.
+use super::handicap::{Handicap, Handicaps};
+use super::id::NodeId;
+use super::time::{Duration, Instant};
+use serde::{Deserialize, Serialize};
+
+/// How long a failure counts for which no `failure_timeout` is known.
+pub(super) const REMEMBERED: Duration = Duration::from_millis(300_000);
+/// The first pause after a failed start. It doubles with each failure.
+const FIRST_PAUSE: Duration = Duration::from_millis(5_000);
+/// The longest pause, and for how many attempts: about an hour. Then it is [`REMEMBERED`], or the
+/// attempts would fill the history.
+const QUICK_TRIES: (Duration, u32) = (Duration::from_millis(40_000), 90);
+/// A node waits for its next turn so many times as long as the outage has lasted; at least the
+/// failure's timeout, and at most so many of them.
+const TURN_FACTORS: (u64, u64) = (9, 12);
+/// The least time that is doubled for a flapping node, and how often it is doubled at most.
+const DAMPING: (Duration, u8) = (Duration::from_millis(2_000), 6);
+
+/// How a group has failed on this node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum FailureKind {
+    /// It would fail again, so this is remembered for as long as another node owns the group.
+    #[default]
+    Lasting,
+    /// A resource has failed while it ran. That is forgotten in time.
+    Resource,
+    /// Its start has failed while a condition was bad. That is forgotten when all are good.
+    Condition,
+}
+
+/// A group's last failure on this node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct FailureRecord {
+    /// When it may be forgotten; `None`: there is none.
+    until: Option<Instant>,
+    kind: FailureKind,
+    /// The failed starts in a row, and when the next one may follow.
+    starts: u32,
+    retry_at: Instant,
+    /// When this node gets its next turn in the present outage.
+    turn_at: Instant,
+}
+
+impl FailureRecord {
+    pub(super) fn is_remembered(&self) -> bool {
+        self.until.is_some()
+    }
+
+    /// Notes a failure, in an outage that has lasted so long.
+    pub(super) fn note(
+        &mut self,
+        now: Instant,
+        kind: FailureKind,
+        [timeout, outage]: [Duration; 2],
+    ) {
+        let pause = outage.times(TURN_FACTORS.0).min(timeout.times(TURN_FACTORS.1)).max(timeout);
+        (self.until, self.kind, self.turn_at) = (Some(now + timeout), kind, now + pause);
+    }
+
+    /// Delays the next start, after one that has failed.
+    pub(super) fn pause(&mut self, now: Instant) {
+        let quick = FIRST_PAUSE.times(1 << self.starts.min(6)).min(QUICK_TRIES.0);
+        self.retry_at = now + if self.starts < QUICK_TRIES.1 { quick } else { REMEMBERED };
+        self.starts = self.starts.saturating_add(1);
+    }
+
+    /// The next start need not wait.
+    pub(super) fn end_pause(&mut self) {
+        (self.retry_at, self.starts) = Default::default();
+    }
+
+    /// The group is served, so the next outage is a new one.
+    pub(super) fn end_outage(&mut self) {
+        self.turn_at = Instant::default();
+    }
+
+    /// All conditions are good.
+    pub(super) fn conditions_are_good(&mut self) {
+        if self.kind == FailureKind::Condition {
+            *self = FailureRecord::default();
+        }
+    }
+
+    /// Forgets a failure that is old enough. `is_owned`: by another node.
+    pub(super) fn expire(&mut self, now: Instant, is_owned: bool) {
+        if !is_owned || self.kind == FailureKind::Resource && now >= self.turn_at {
+            self.until.take_if(|until| now >= *until);
+        }
+    }
+
+    pub(super) fn handicaps(&self, now: Instant) -> Handicaps {
+        let failed = self.is_remembered();
+        Handicaps::NONE
+            .with(Handicap::Failed, failed)
+            .with(Handicap::HadTurn, failed && now < self.turn_at)
+            .with(Handicap::RetryPause, failed && now < self.retry_at)
+    }
+
+    /// When its handicaps change next.
+    pub(super) fn deadline(&self, now: Instant) -> Option<Instant> {
+        [self.until?, self.retry_at, self.turn_at].into_iter().filter(|at| *at > now).min()
+    }
+}
+
+/// The damping of returns to a node that loses the group again and again. The node that takes the
+/// group over keeps it, because the other one may have rebooted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Damping {
+    /// To which node this one last gave the group without an order, and when.
+    given: Option<(NodeId, Instant)>,
+    /// How often in a row that did not last.
+    count: u8,
+    /// The flapping node, and since when it has been healthy.
+    node: Option<(NodeId, Instant)>,
+}
+
+impl Damping {
+    /// This node gives the group away without an order.
+    pub(super) fn given(&mut self, now: Instant, to: NodeId) {
+        (self.given, self.node) = (Some((to, now)), None);
+    }
+
+    /// The target of that move.
+    pub(super) fn given_to(&self) -> Option<NodeId> {
+        self.given.map(|(node, _)| node)
+    }
+
+    /// This node takes the group. `lost_by`: the node that has lost it by a failure.
+    pub(super) fn taken(&mut self, now: Instant, lost_by: Option<NodeId>, failback: Duration) {
+        let Some((_, given_at)) = self.given.take() else { return };
+        let is_soon = now.since(given_at) < failback.times(10).max(REMEMBERED);
+        self.node = lost_by.filter(|_| is_soon).map(|node| (node, now));
+        self.count = if self.node.is_some() { (self.count + 1).min(DAMPING.1) } else { 0 };
+    }
+
+    pub(super) fn flapping(&self) -> Option<NodeId> {
+        self.node.map(|(node, _)| node)
+    }
+
+    /// The flapping node has the group again, by an order or as the last resort.
+    pub(super) fn end(&mut self) {
+        self.node = None;
+    }
+
+    /// Takes the present state of the flapping node.
+    pub(super) fn observe(&mut self, now: Instant, is_healthy: bool, failback: Duration) {
+        if !is_healthy {
+            self.node = self.flapping().map(|node| (node, now));
+        } else if self.deadline(failback).is_some_and(|end| now >= end) {
+            self.node = None;
+        }
+    }
+
+    /// When the damping ends, if the node stays healthy.
+    pub(super) fn deadline(&self, failback: Duration) -> Option<Instant> {
+        let factor = 1 << self.count.min(DAMPING.1);
+        self.node.map(|(_, since)| since + failback.max(DAMPING.0).times(factor))
+    }
+}

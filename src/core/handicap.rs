@@ -1,0 +1,188 @@
+//! The reasons against running a group on a node, in the order of their weight (rule 15).
+use serde::{Deserialize, Serialize};
+
+macro_rules! handicaps {
+    ($($(#[$doc:meta])* $name:ident = $code:literal,)*) => {
+        /// A reason against running a group on a node. Each outweighs all that follow it.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+        #[cfg_attr(feature = "defmt", derive(defmt::Format))]
+        pub enum Handicap {
+            $($(#[$doc])* $name,)*
+        }
+
+        impl Handicap {
+            /// All of them, the heaviest first.
+            pub const ALL: &[Handicap] = &[$(Handicap::$name,)*];
+
+            /// Its number in frames, which stays the same if its weight changes.
+            pub(super) const fn code(self) -> u8 {
+                match self {
+                    $(Handicap::$name => $code,)*
+                }
+            }
+        }
+    };
+}
+
+handicaps! {
+    // 1. The node may not start the group.
+    /// The node is not heard, or does not hear this one.
+    Absent = 0,
+    /// Its daemon is shutting down.
+    ShuttingDown = 1,
+    /// Its configuration does not list it for the group.
+    NotListed = 2,
+    /// It has another list of voters.
+    OtherVoters = 3,
+    /// A resource could not be stopped, there or on a third node.
+    Blocked = 4,
+    /// It hears too few voters.
+    NoQuorum = 5,
+    /// Its copy of the group's files or disk is out of date.
+    OldData = 6,
+    /// It has no carrier, or lacks an interface or a kernel module.
+    NoNetwork = 7,
+    /// A required check fails there.
+    RequiredCheck = 8,
+    /// A start has just failed there, and the pause before the next one is not over.
+    RetryPause = 9,
+    /// It runs an earlier release, which reports no reason.
+    Unavailable = 10,
+
+    /// An administrator has ordered a move to another node.
+    NotOrdered = 11,
+
+    // 2. It would not serve the group.
+    /// The group has failed there in the present outage.
+    HadTurn = 12,
+    /// It runs the group without serving its clients, and a restart has not helped or would not.
+    NotServing = 13,
+    /// It reaches no reference host, and another node does.
+    Isolated = 14,
+    /// A tracked check fails there.
+    TrackedCheck = 15,
+    /// The group has failed there, and that is still remembered.
+    Failed = 16,
+    /// It runs the group, and has to restart a resource again and again.
+    Restarting = 17,
+    /// A start would wait or fail there.
+    NotReady = 18,
+    /// A condition that the group needs is bad there.
+    Condition = 19,
+    /// It has lost the group repeatedly, and has not been healthy for long enough since.
+    Flapping = 20,
+
+    // 3. Standing orders.
+    /// It is in standby.
+    Standby = 21,
+    /// It is in maintenance.
+    Maintenance = 22,
+
+    // 4. Warnings.
+    /// Its hardware has a warning, such as a weak power supply.
+    Warning = 23,
+    /// It reaches fewer reference hosts than another node.
+    FewerReferences = 24,
+
+    // 5. Wishes.
+    /// It has replaced a dead node, and has not run the group yet.
+    Replacement = 25,
+    /// The last switchover went to another node.
+    NotWished = 26,
+
+    // These delay a move to the node, and do not change its rank.
+    /// It cannot claim the group yet: its daemon has just started, or a check has no result.
+    Starting = 27,
+    /// Its heartbeat is late.
+    Late = 28,
+}
+
+impl Handicap {
+    /// Whether something is wrong with the node, unlike an order or a wish.
+    pub const fn is_fault(self) -> bool {
+        let all = Handicaps::VETOES.or(Handicaps::FAULTS).or(Handicaps::TOLERABLE);
+        all.has(self) && !matches!(self, Handicap::ShuttingDown | Handicap::NotListed)
+    }
+
+    const fn bit(self) -> u32 {
+        1 << 31 >> self as u32 // cast: its place in the list
+    }
+}
+
+/// A set of handicaps. Of two sets, the greater has the heaviest handicap in which they differ.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub struct Handicaps(u32);
+
+impl Handicaps {
+    /// The empty set.
+    pub const NONE: Handicaps = Handicaps(0);
+    /// Those with which a node may not start a group.
+    pub const VETOES: Handicaps = Handicaps::range(Handicap::Absent, Handicap::Unavailable);
+    /// Those with which it would not serve the group.
+    pub const FAULTS: Handicaps = Handicaps::range(Handicap::HadTurn, Handicap::Condition);
+    /// Those that only delay a move.
+    pub const DELAYS: Handicaps = Handicaps::range(Handicap::Starting, Handicap::Late);
+    /// Those despite which an administrator may send a group to a node.
+    pub const TOLERABLE: Handicaps =
+        Handicaps::of(&[Handicap::Condition, Handicap::Warning, Handicap::FewerReferences]);
+
+    const fn range(first: Handicap, last: Handicap) -> Handicaps {
+        Handicaps(first.bit() | (first.bit() - last.bit()))
+    }
+
+    /// The set of these.
+    pub const fn of(mut handicaps: &[Handicap]) -> Handicaps {
+        let mut bits = 0;
+        while let [first, rest @ ..] = handicaps {
+            bits |= first.bit();
+            handicaps = rest;
+        }
+        Handicaps(bits)
+    }
+
+    /// Whether this one is in it.
+    pub const fn has(self, handicap: Handicap) -> bool {
+        self.0 & handicap.bit() != 0
+    }
+
+    /// Whether any of these is in it.
+    pub const fn has_any(self, handicaps: Handicaps) -> bool {
+        self.0 & handicaps.0 != 0
+    }
+
+    /// The set with this one added, if it `holds`.
+    #[must_use]
+    pub const fn with(self, handicap: Handicap, holds: bool) -> Handicaps {
+        if holds { Handicaps(self.0 | handicap.bit()) } else { self }
+    }
+
+    /// Those that are in either set.
+    #[must_use]
+    pub const fn or(self, other: Handicaps) -> Handicaps {
+        Handicaps(self.0 | other.0)
+    }
+
+    /// Those that are in both sets.
+    #[must_use]
+    pub const fn and(self, other: Handicaps) -> Handicaps {
+        Handicaps(self.0 & other.0)
+    }
+
+    /// Those that are not in the other set.
+    #[must_use]
+    pub const fn without(self, other: Handicaps) -> Handicaps {
+        Handicaps(self.0 & !other.0)
+    }
+
+    /// Its members, the heaviest first.
+    pub fn iter(self) -> impl Iterator<Item = Handicap> {
+        Handicap::ALL.iter().copied().filter(move |handicap| self.has(*handicap))
+    }
+
+    /// Its heaviest member.
+    pub fn heaviest(self) -> Option<Handicap> {
+        Handicap::ALL.get(self.0.leading_zeros() as usize).copied() // lossless: at most 32
+    }
+}

@@ -1,0 +1,50 @@
+//! An administrator's order to move a group, and the wish that remains when it has arrived.
+use super::handicap::Handicaps;
+use super::id::NodeId;
+use super::time::Instant;
+use serde::{Deserialize, Serialize};
+
+/// An order that was given on this node and is not complete. It does not outlive the engine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct MoveOrder {
+    pub(super) to: NodeId,
+    /// The group is to stay there. A failback or a standby leaves that to `prefer`.
+    pub(super) stays: bool,
+    /// The handicaps that the target has, and the owner has not.
+    pub(super) tolerated: Handicaps,
+    /// It is dropped then, unless the move is under way.
+    pub(super) until: Instant,
+}
+
+/// The target of a group's last switchover. All nodes store it, and the greatest value wins.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub(super) struct GroupWish {
+    /// Counts its changes.
+    serial: u32,
+    pub(super) target: Option<NodeId>,
+    /// The handicaps that do not count while the target owns the group.
+    pub(super) tolerated: Handicaps,
+}
+
+impl GroupWish {
+    /// The wish that follows this one.
+    #[must_use]
+    pub(super) fn changed(self, target: Option<NodeId>, tolerated: Handicaps) -> GroupWish {
+        let is_same = (self.target, self.tolerated) == (target, tolerated);
+        GroupWish { serial: self.serial.saturating_add(u32::from(!is_same)), target, tolerated }
+    }
+
+    /// The wish after an order has been carried out.
+    #[must_use]
+    pub(super) fn after(self, order: MoveOrder) -> GroupWish {
+        let is_needed = order.stays || order.tolerated != Handicaps::NONE;
+        self.changed(is_needed.then_some(order.to), order.tolerated)
+    }
+
+    #[must_use]
+    pub(super) fn ended(self) -> GroupWish {
+        self.changed(None, Handicaps::NONE)
+    }
+}

@@ -1,0 +1,201 @@
+//! The orders about groups that this daemon is carrying out. Each is checked against a fresh
+//! report, given to the core, and followed until its groups are served, whoever has given it.
+use super::facts::Facts;
+use latido_api::orders::{OrderState, PendingOrder, forecast};
+use latido_api::protocol::{self, ControlReply, ControlRequest, Order};
+use latido_api::report::Report;
+use latido_core::io::{Command, Reply};
+use latido_core::time::{Duration, Instant};
+use latido_platform::clock;
+
+/// The intervals between two reports: while a client waits for a result, and otherwise.
+const POLL: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(100)];
+/// `force` holds for an order that is given within this time, as in the core.
+const FORCED: Duration = Duration::from_millis(10_000);
+
+/// What the server is to do for an order.
+pub(super) enum OrderAction {
+    /// Give the core this command, under this id.
+    Send(u32, Command),
+    /// Answer the client that waits under this id.
+    Answer(u32, ControlReply),
+    /// An order has failed: log that, since its client may have gone.
+    Log(String),
+}
+
+enum OrderStage {
+    /// It waits for a report.
+    Unchecked(Command),
+    /// It waits for the core's reply. This is the report that it was checked against.
+    Sent(Box<Report>),
+    /// It was accepted at that time.
+    Accepted(PendingOrder, Instant),
+}
+
+struct OpenOrder {
+    id: u32,
+    request: ControlRequest,
+    stage: OrderStage,
+}
+
+/// All orders that are not complete.
+#[derive(Default)]
+pub(super) struct OpenOrders {
+    open: Vec<OpenOrder>,
+    /// The groups of the last `force` (none: all), and until when it holds.
+    forced: Option<(Vec<String>, Instant)>,
+    /// When a report was last requested.
+    polled: Instant,
+}
+
+impl OpenOrders {
+    /// Takes a request for the core. False: it is no order about groups, so send it as it is.
+    pub(super) fn begin(&mut self, id: u32, request: &ControlRequest, command: Command) -> bool {
+        if request.command == Order::Force {
+            self.forced = Some((request.groups.clone(), clock::now() + FORCED));
+        }
+        let is_followed = PendingOrder::applies_to(request.command);
+        if is_followed {
+            self.open.push(OpenOrder {
+                id,
+                request: request.clone(),
+                stage: OrderStage::Unchecked(command),
+            });
+            self.polled = Instant::default();
+        }
+        is_followed
+    }
+
+    /// Drops an order that has not reached the core, because its client was told that it failed.
+    pub(super) fn withdraw(&mut self, id: u32) {
+        self.open.retain(|it| it.id != id || !matches!(it.stage, OrderStage::Unchecked(_)));
+    }
+
+    /// Drops an order that could not be sent.
+    pub(super) fn forget(&mut self, id: u32) {
+        self.open.retain(|order| order.id != id);
+    }
+
+    pub(super) fn has(&self, id: u32) -> bool {
+        self.open.iter().any(|order| order.id == id)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.open.is_empty()
+    }
+
+    /// The time until the next report is needed; `None`: there is no order.
+    pub(super) fn next_poll(&self) -> Option<std::time::Duration> {
+        let interval = self.open.iter().map(|it| POLL[usize::from(!it.request.follow)]).min()?;
+        Some(std::time::Duration::from_micros(
+            (self.polled + interval).since(clock::now()).micros(),
+        ))
+    }
+
+    /// Whether a report is to be requested now.
+    pub(super) fn take_poll(&mut self) -> bool {
+        let is_due = self.next_poll().is_some_and(|wait| wait.is_zero());
+        if is_due {
+            self.polled = clock::now();
+        }
+        is_due
+    }
+
+    /// Takes the core's reply to a command.
+    pub(super) fn replied(&mut self, id: u32, reply: Reply, facts: &Facts) -> Vec<OrderAction> {
+        let sent = self.open.extract_if(.., |order| order.id == id).next();
+        let (request, before) = match (sent, reply) {
+            (Some(OpenOrder { request, stage: OrderStage::Sent(before), .. }), Ok(())) => {
+                (request, before)
+            }
+            (Some(OpenOrder { stage: OrderStage::Sent(before), .. }), Err(why)) => {
+                let refusal = forecast::explain_refusal(why, &before, &facts.names);
+                return vec![OrderAction::Answer(id, refusal)];
+            }
+            (_, Ok(())) => return vec![OrderAction::Answer(id, ControlReply::done(None))],
+            (_, Err(why)) => {
+                return vec![OrderAction::Answer(id, protocol::refusal(why, &facts.names))];
+            }
+        };
+        let pending = PendingOrder::new(&request, &before);
+        let is_replaced = |old: &mut OpenOrder| match &old.stage {
+            OrderStage::Accepted(old, _) => old.overlaps(&pending),
+            OrderStage::Unchecked(_) | OrderStage::Sent(_) => false,
+        };
+        let replaced =
+            || failed(format!("replaced by a later `latido {}`", request.command.word()));
+        let mut actions: Vec<_> = self
+            .open
+            .extract_if(.., is_replaced)
+            .map(|old| OrderAction::Answer(old.id, replaced()))
+            .collect();
+        actions
+            .extend((!request.follow).then(|| OrderAction::Answer(id, ControlReply::done(None))));
+        if request.follow || PendingOrder::is_move(request.command) {
+            self.open.push(OpenOrder {
+                id,
+                request,
+                stage: OrderStage::Accepted(pending, clock::now()),
+            });
+            self.polled = Instant::default();
+        }
+        actions
+    }
+
+    /// Takes a report of the engine's state at that time.
+    pub(super) fn look(&mut self, report: &Report, at: Instant, facts: &Facts) -> Vec<OrderAction> {
+        let (mut actions, forced) = (Vec::new(), &mut self.forced);
+        self.open.retain_mut(|OpenOrder { id, request, stage }| match stage {
+            OrderStage::Unchecked(command) => {
+                let is_forced = forced.take().is_some_and(|it| it.0 == request.groups && at < it.1);
+                let balancer = facts.balancer.as_ref().filter(|_| !is_forced);
+                let services = balancer.map(|it| it.report().services).unwrap_or_default();
+                let order = (request.command, &request.groups[..]);
+                if let Some(refusal) = forecast::refuse_without_servers(order, report, &services) {
+                    actions.push(OrderAction::Answer(*id, refusal));
+                    return false;
+                }
+                actions.push(OrderAction::Send(*id, *command));
+                *stage = OrderStage::Sent(Box::new(report.clone()));
+                true
+            }
+            OrderStage::Accepted(pending, since) if at > *since => {
+                let state = pending
+                    .look(report, std::time::Duration::from_micros(at.since(*since).micros()));
+                let is_open = matches!(state, OrderState::Pending | OrderState::Overdue(_));
+                conclude((*id, request.command), state, facts, &mut actions);
+                is_open
+            }
+            OrderStage::Sent(_) | OrderStage::Accepted(..) => true,
+        });
+        actions
+    }
+}
+
+fn conclude(
+    (id, order): (u32, Order),
+    state: OrderState,
+    facts: &Facts,
+    to: &mut Vec<OrderAction>,
+) {
+    match state {
+        OrderState::Pending => {}
+        OrderState::Done(text) => to.push(OrderAction::Answer(id, ControlReply::done(Some(text)))),
+        OrderState::Overdue(why) => to.push(OrderAction::Answer(id, failed(why))),
+        OrderState::Failed(why, undo) => {
+            let commands = undo.iter().filter_map(|it| protocol::command(it, &facts.names).ok()?);
+            to.extend(commands.map(|command| OrderAction::Send(super::NOBODY, command)));
+            to.push(OrderAction::Log(format!(
+                "{} failed: {}",
+                order.word(),
+                why.replace('\n', ". ")
+            )));
+            to.push(OrderAction::Answer(id, failed(why)));
+        }
+    }
+}
+
+/// The reply for an order that was accepted and has failed. Unlike a refusal, it has no `cure`.
+fn failed(why: String) -> ControlReply {
+    ControlReply { why: Some(why), ..ControlReply::default() }
+}

@@ -1,0 +1,129 @@
+//! The observations of this node's threads about its groups: the reasons, for the status, and the
+//! bare facts, for the core.
+use crate::interfaces::SensorEvent;
+use crate::outside::OutsideChecks;
+use latido_core::id::GroupId;
+use latido_core::observations::Observation;
+use latido_messages::Message;
+use latido_platform::mailbox::Sender;
+use latido_platform::thread::lock;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, OnceLock};
+
+/// Who has made an observation. It holds while any of them has a reason for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Observer {
+    /// The inspection of the group's resources and programs.
+    Resources,
+    /// The monitoring of this machine's own addresses and routes.
+    Network,
+    /// The probe of a new owner's ports.
+    Probe,
+    /// The checks against another node.
+    Outside,
+}
+
+type Reasons = BTreeMap<(usize, Observation, Observer), Vec<Message>>;
+
+#[derive(Default)]
+struct ObservationsShared {
+    reasons: Mutex<Reasons>,
+    engine: OnceLock<Sender<SensorEvent>>,
+    outside: OnceLock<OutsideChecks>,
+    /// An administrator has said that a failed notify program is fixed.
+    notify_cleared: AtomicBool,
+    /// An administrator has said that the lost addresses and routes are intended.
+    losses_accepted: AtomicBool,
+    /// An administrator has asked for the next reload, whatever its trial would find.
+    reload_forced: AtomicBool,
+}
+
+/// The observations about all groups.
+#[derive(Clone, Default)]
+pub struct Observations(Arc<ObservationsShared>);
+
+impl fmt::Debug for Observations {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        lock(&self.0.reasons).fmt(f)
+    }
+}
+
+impl Observations {
+    /// From now on, changes go to the engine.
+    pub(crate) fn connect(&self, engine: Sender<SensorEvent>, outside: OutsideChecks) {
+        let _ = self.0.engine.set(engine);
+        self.0.outside.get_or_init(|| outside).announce(self);
+    }
+
+    /// The state of the checks from outside.
+    pub(crate) fn outside(&self) -> Option<&OutsideChecks> {
+        self.0.outside.get()
+    }
+
+    /// Sets or ends an observation that needs no reason.
+    pub(crate) fn set_bare(&self, group: usize, what: (Observation, Observer), holds: bool) {
+        self.set(group, what, Vec::from_iter(holds.then(Message::default)));
+    }
+
+    /// Replaces an observer's reasons, and returns the previous ones.
+    pub(crate) fn set(
+        &self,
+        group: usize,
+        (what, by): (Observation, Observer),
+        reasons: Vec<Message>,
+    ) -> Vec<Message> {
+        let mut all = lock(&self.0.reasons);
+        let holds = |all: &Reasons| of(all, group, what).next().is_some();
+        let held = holds(&all);
+        let before = all.insert((group, what, by), reasons).unwrap_or_default();
+        // The core ends these with the owner's term, so a repetition may be news to it.
+        let is_about_owner = Observation::OF_OWNER.contains(&what);
+        if let (Some(engine), Some(id)) = (self.0.engine.get(), GroupId::new(group))
+            && (held != holds(&all) || held && is_about_owner)
+        {
+            engine.put(SensorEvent::Observed(id, what, holds(&all)));
+        }
+        before
+    }
+
+    /// The reasons for an observation; none if it does not hold.
+    pub(crate) fn of(&self, group: usize, what: Observation) -> Vec<Message> {
+        of(&lock(&self.0.reasons), group, what).cloned().collect()
+    }
+
+    /// The reasons of one observer.
+    pub(crate) fn by(&self, group: usize, what: Observation, by: Observer) -> Vec<Message> {
+        lock(&self.0.reasons).get(&(group, what, by)).cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn clear_notify_failures(&self) {
+        self.0.notify_cleared.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn take_notify_cleared(&self) -> bool {
+        self.0.notify_cleared.swap(false, Ordering::Relaxed)
+    }
+
+    pub(crate) fn force_reload(&self, is_forced: bool) {
+        self.0.reload_forced.store(is_forced, Ordering::Relaxed);
+    }
+
+    pub(crate) fn take_reload_forced(&self) -> bool {
+        self.0.reload_forced.swap(false, Ordering::Relaxed)
+    }
+
+    pub(crate) fn accept_losses(&self) {
+        self.0.losses_accepted.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn take_losses_accepted(&self) -> bool {
+        self.0.losses_accepted.swap(false, Ordering::Relaxed)
+    }
+}
+
+fn of(all: &Reasons, group: usize, what: Observation) -> impl Iterator<Item = &Message> {
+    all.range((group, what, Observer::Resources)..=(group, what, Observer::Outside))
+        .flat_map(|(_, reasons)| reasons)
+}

@@ -1,0 +1,255 @@
+//! The results of the checks that a standby repeats against the owner.
+//!
+//! A failure counts against the owner only if the check has passed from here before, or if it has
+//! passed on another owner and this one's firewall drops its port for everybody. Otherwise the port
+//! may be closed on purpose. A closed port on a new owner is reported before its check has failed.
+use crate::observations::{Observations, Observer};
+use latido_api::checks::OutsideTask;
+use latido_api::health::{HealthReport, HealthState};
+use latido_api::protocol::{ControlReply, ControlRequest};
+use latido_api::{Client, Level};
+use latido_config::{Durability, GroupConfig, NodeConfig, OutsideCheck, Resource, StateFile};
+use latido_core::observations::Observation;
+use latido_messages::{Message, msg};
+use latido_node::logging::log_event;
+use latido_platform::process::printed_by;
+use latido_platform::thread::lock;
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::process::Command;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+/// A failure that the companion has not repeated in time is discarded, with this margin.
+const OVERDUE: Duration = Duration::from_secs(30);
+/// Between two readings of this node's firewall rules, and the time allowed for one.
+const FIREWALL: Duration = Duration::from_secs(10);
+/// Seconds in which a notify program may open the firewall for a group that has just started.
+const FIREWALL_GRACE_S: u64 = 3;
+
+/// One repeated check.
+struct RepeatedCheck {
+    group: usize,
+    /// Its group and what it asks. It identifies the check in results and in the state file.
+    name: String,
+    outside: OutsideCheck,
+}
+
+/// A check that fails now.
+struct OutsideFailure {
+    check: usize,
+    /// [`Observer::Probe`]: so far, only its port is known to be closed.
+    by: Observer,
+    answer: Message,
+    expires: Instant,
+}
+
+#[derive(Default)]
+struct OutsideResults {
+    /// The checks that have passed from this node.
+    confirmed: BTreeSet<String>,
+    /// The indices of those that pass for the present owner.
+    passing: BTreeSet<usize>,
+    failing: Vec<OutsideFailure>,
+    /// When the firewall was last read.
+    firewall_at: Option<Instant>,
+}
+
+/// The repeated checks of all groups.
+pub(crate) struct OutsideChecks {
+    checks: Vec<RepeatedCheck>,
+    groups: Vec<GroupConfig>,
+    tasks: Vec<OutsideTask>,
+    node: String,
+    file: StateFile<String>,
+    results: Mutex<OutsideResults>,
+}
+
+impl OutsideChecks {
+    pub(crate) fn new(config: &NodeConfig, me: usize, state_dir: &Path) -> OutsideChecks {
+        let (mut checks, mut tasks) = (Vec::new(), Vec::new());
+        for (index, group) in config.groups.iter().enumerate() {
+            let named = |outside: OutsideCheck| {
+                let name = format!("{} {}", group.name, outside.check.question.text());
+                RepeatedCheck { group: index, name, outside }
+            };
+            let own: Vec<RepeatedCheck> = group.outside_checks().into_iter().map(named).collect();
+            tasks.extend((!own.is_empty()).then(|| task(config, group, &own)));
+            checks.extend(own);
+        }
+        let node = config.nodes[me].clone();
+        let path = state_dir.join(format!("confirmed-{}-{node}", config.cluster.replace('/', "_")));
+        // A URL may contain a password. The control socket's thread must not wait for the disk.
+        let file = StateFile::text(path, 0o600, Durability::Process);
+        let saved = file.load().unwrap_or_default();
+        let confirmed = saved.lines().filter(|line| checks.iter().any(|it| it.name == *line));
+        let confirmed = confirmed.map(str::to_owned).collect();
+        let results = Mutex::new(OutsideResults { confirmed, ..OutsideResults::default() });
+        OutsideChecks { checks, groups: config.groups.clone(), tasks, node, file, results }
+    }
+
+    /// Tells the other nodes which groups this one checks.
+    pub(crate) fn announce(&self, to: &Observations) {
+        for check in &self.checks {
+            to.set_bare(check.group, (Observation::RepeatsChecks, Observer::Outside), true);
+        }
+    }
+
+    /// The checks, for the companion.
+    pub(crate) fn tasks(&self) -> Vec<OutsideTask> {
+        self.tasks.clone()
+    }
+
+    /// Takes a result from the companion: `good`, `bad`, `closed` if a new owner's port does not
+    /// answer, or `unknown` if there is no verdict. `None`: it is not about a repeated check.
+    pub(crate) fn take(&self, request: &ControlRequest, to: &Observations) -> Option<ControlReply> {
+        let name = request.name.as_ref()?;
+        let index = self.checks.iter().position(|it| it.name == *name)?;
+        let RepeatedCheck { group, outside, .. } = &self.checks[index];
+        let mut results = lock(&self.results);
+        results.failing.retain(|it| it.check != index);
+        results.passing.remove(&index);
+        results.passing.extend((request.state.as_deref() == Some("good")).then_some(index));
+        match request.state.as_deref() {
+            Some("good") if results.confirmed.insert(name.clone()) => {
+                // Without the file, the next engine waits for the check to pass once more.
+                let _ = self
+                    .file
+                    .write(&results.confirmed.iter().map(|it| format!("{it}\n")).collect());
+            }
+            Some(state @ ("bad" | "closed")) => {
+                let answer = request.messages.get(request.why.as_deref().unwrap_or_default());
+                let lasts = outside.check.every + 2 * outside.check.timeout + OVERDUE;
+                let by = if state == "bad" { Observer::Outside } else { Observer::Probe };
+                let expires = Instant::now() + lasts;
+                results.failing.push(OutsideFailure { check: index, by, answer, expires });
+            }
+            _ => {}
+        }
+        self.publish(*group, &results, to);
+        let own = self.checks.iter().enumerate().filter(|(_, it)| it.group == *group);
+        let confirmed = own.filter(|(_, it)| results.confirmed.contains(&it.name));
+        let passes =
+            confirmed.map(|(index, _)| results.passing.contains(&index)).min() == Some(true);
+        to.set_bare(*group, (Observation::PassesFromOutside, Observer::Outside), passes);
+        Some(ControlReply::done(None))
+    }
+
+    fn publish(&self, group: usize, results: &OutsideResults, to: &Observations) {
+        let (mut failing, mut closed, mut unconfirmed) = (Vec::new(), Vec::new(), Vec::new());
+        let (name, node) = (&self.groups[group].name, &self.node);
+        for OutsideFailure { check, by, answer, .. } in &results.failing {
+            let check = &self.checks[*check];
+            let question = check.outside.check.question.text();
+            let has_passed = results.confirmed.contains(&check.name);
+            if check.group != group {
+                continue;
+            } else if has_passed && *by == Observer::Probe {
+                closed.push(msg!(outside_no_answer, group = name, question, node, answer));
+            } else if has_passed {
+                failing.push(msg!(outside_fails, group = name, question, node, answer));
+            } else if !check.outside.from_loopback {
+                unconfirmed.push(msg!(outside_unconfirmed, group = name, question, node, answer));
+            }
+        }
+        let all = [
+            ((Observation::FailsFromOutside, Observer::Outside), failing),
+            ((Observation::Unconfirmed, Observer::Outside), unconfirmed),
+            ((Observation::Unconfirmed, Observer::Probe), closed),
+        ];
+        for (what, reasons) in all {
+            let first = reasons.first().cloned();
+            if to.set(group, what, reasons).is_empty() {
+                first.iter().for_each(|why| log_event(Level::Warning, name, why));
+            }
+        }
+    }
+
+    /// Whether this node, as a standby, has seen all of a group's public checks pass.
+    pub(crate) fn has_confirmed(&self, group: usize) -> bool {
+        let results = lock(&self.results);
+        let public = self.checks.iter().filter(|it| it.group == group && !it.outside.from_loopback);
+        public.map(|it| results.confirmed.contains(&it.name)).min() == Some(true)
+    }
+
+    /// Discards outdated failures. For each group that is `running` here and that no peer
+    /// confirms, looks for a closed port in this node's firewall.
+    pub(crate) fn inspect(&self, running: &[bool], runtime: &Path, to: &Observations) {
+        let (now, mut results) = (Instant::now(), lock(&self.results));
+        let is_outdated =
+            |it: &mut OutsideFailure| now >= it.expires || running[self.checks[it.check].group];
+        let outdated: Vec<_> = results.failing.extract_if(.., is_outdated).collect();
+        for failure in outdated {
+            self.publish(self.checks[failure.check].group, &results, to);
+        }
+        let what = (Observation::FailsFromOutside, Observer::Network);
+        for group in (0..running.len()).filter(|group| !running[*group]) {
+            to.set(group, what, Vec::new());
+        }
+        let is_due = results.firewall_at.is_none_or(|at| now >= at + FIREWALL);
+        drop(results);
+        if !is_due || !self.checks.iter().any(|it| running[it.group]) {
+            return;
+        }
+        let Ok(status) = Client::connect(runtime).and_then(|mut it| it.status()) else { return };
+        for (index, group) in status.groups.iter().enumerate().take(running.len()) {
+            let is_doubted = running[index] && is_in_doubt(&group.health);
+            let reasons = if is_doubted { self.closed_ports(index) } else { Vec::new() };
+            let first = reasons.first().cloned();
+            if to.set(index, what, reasons).is_empty() {
+                first.iter().for_each(|why| log_event(Level::Error, &group.name, why));
+            }
+        }
+    }
+
+    /// A problem for each port of a group that was open on another owner, and that this node's
+    /// firewall drops for every sender.
+    fn closed_ports(&self, index: usize) -> Vec<Message> {
+        let mut results = lock(&self.results);
+        results.firewall_at = Some(Instant::now());
+        let checks = self.checks.iter().filter(|it| it.group == index);
+        let confirmed = checks.filter(|it| results.confirmed.contains(&it.name));
+        let open: Vec<_> = confirmed.filter_map(|it| it.outside.check.question.port()).collect();
+        drop(results);
+        let group = &self.groups[index];
+        let closed =
+            |(port, address): (latido_config::ServicePort, &latido_config::AddressConfig)| {
+                let mut command = Command::new("/proc/self/exe");
+                command.args([
+                    "port-test",
+                    "rule",
+                    port.transport.word(),
+                    &port.number.to_string(),
+                ]);
+                command.args(["--", &address.address.to_string()]).args(&address.interface);
+                let fix = printed_by(command, FIREWALL).filter(|fix| !fix.trim().is_empty())?;
+                let (port, node, fix) = (port.to_string(), &self.node, fix.trim());
+                Some(msg!(outside_port_closed, group = group.name, port, node, fix))
+            };
+        let ports = group.public_ports().into_iter().filter(|(port, _)| open.contains(port));
+        let mut problems: Vec<Message> = ports.filter_map(closed).collect();
+        problems.dedup();
+        problems
+    }
+}
+
+/// Whether a standby gets no answer from a running group, or none is left to check it.
+fn is_in_doubt(health: &HealthReport) -> bool {
+    let is_settled = health.state == HealthState::Serving && health.since_s >= FIREWALL_GRACE_S;
+    let is_unchecked = health.checked_by.is_empty() && is_settled;
+    is_unchecked || !health.unconfirmed_by.is_empty() || health.reason == "outside"
+}
+
+fn task(config: &NodeConfig, group: &GroupConfig, checks: &[RepeatedCheck]) -> OutsideTask {
+    let addresses = || group.resources.iter().filter_map(Resource::address);
+    let is_lan = |link: &&latido_config::Link| {
+        let interface = link.medium.interface();
+        interface.is_some() && addresses().any(|it| it.interface.as_deref() == interface)
+    };
+    OutsideTask {
+        group: group.name.clone(),
+        addresses: addresses().map(|it| it.address).collect(),
+        lan_links: config.links.iter().filter(is_lan).map(|link| link.name.clone()).collect(),
+        checks: checks.iter().map(|it| (it.name.clone(), it.outside.check.clone())).collect(),
+    }
+}

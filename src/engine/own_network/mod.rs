@@ -1,0 +1,311 @@
+//! Monitoring of this machine's own addresses and default routes, on the interfaces of the floating
+//! addresses.
+//!
+//! What an interface has had once, it is expected to have. While its own address is missing,
+//! floating addresses wait for it. If the loss lasts, this node has a problem and is not ready.
+mod expectations;
+mod network_manager;
+mod other_cards;
+
+pub(super) use other_cards::restore as restore_arp_settings;
+
+use crate::control::facts::Facts;
+use crate::interfaces::SensorEvent;
+use crate::observations::Observer;
+use expectations::{Expectations, Learning, NetworkPart};
+use latido_config::{AddressConfig, NodeConfig, Resource};
+use latido_core::id::GroupId;
+use latido_core::observations::Observation;
+use latido_core::time::{Duration, Instant};
+use latido_messages::{Message, msg};
+use latido_node::resource::{ExpectedAddress, ExpectedAddresses, ResourceHealth};
+use latido_platform::mailbox::Sender;
+use latido_platform::netlink::{IfAddress, Interface, NetlinkMonitor, NetlinkSocket, TableRoute};
+use latido_platform::process::wait_readable;
+use latido_platform::{clock, thread};
+use other_cards::OtherCards;
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+/// The condition that is bad while something is lost. Every group with an address needs it.
+pub(crate) const CONDITION: &str = "network:own";
+/// How long a floating address waits for the own one, with a carrier. That is enough for DHCP.
+const ADDRESS_WAIT: Duration = Duration::from_millis(10_000);
+/// The same on an interface that has never been seen with a carrier: long enough for NetworkManager
+/// to begin with it.
+const GUESS: Duration = Duration::from_millis(2_000);
+/// A loss is a problem after this time with a carrier.
+const LOSS: Duration = Duration::from_millis(5_000);
+/// An owner keeps its group for this long without the address: enough to reapply a static profile.
+const OWNER_WAIT: Duration = Duration::from_millis(1_000);
+/// Between two inspections without an event: while something is lost, and otherwise.
+const POLL: [std::time::Duration; 2] =
+    [std::time::Duration::from_secs(1), std::time::Duration::from_secs(10)];
+const STACK: usize = 128 << 10;
+
+/// The machine's network at one moment.
+struct NetworkState {
+    links: Vec<Interface>,
+    addresses: Vec<IfAddress>,
+    default_routes: Vec<TableRoute>,
+}
+
+impl NetworkState {
+    fn link(&self, name: &str) -> Option<&Interface> {
+        self.links.iter().find(|link| link.name == name)
+    }
+}
+
+/// A floating address of a group that this node may run.
+struct FloatingAddress {
+    group: GroupId,
+    config: AddressConfig,
+    /// Its interface, once that is known.
+    home: Option<String>,
+}
+
+/// Something that an interface is expected to have, and lacks.
+#[derive(Clone, Copy)]
+struct NetworkLoss {
+    since: Instant,
+    /// Since when it has been lacking with a carrier.
+    with_carrier: Option<Instant>,
+}
+
+impl NetworkLoss {
+    fn has_lasted(self, span: Duration, now: Instant) -> bool {
+        self.with_carrier.is_some_and(|since| now.since(since) >= span)
+    }
+}
+
+struct NetworkWatcher {
+    floating: Vec<FloatingAddress>,
+    /// For each group: whether it runs programs, which may add addresses and routes.
+    has_programs: Vec<bool>,
+    /// `[[uplink]]` manages the default route, and reports its loss.
+    has_uplinks: bool,
+    expectations: Expectations,
+    losses: BTreeMap<(String, NetworkPart), NetworkLoss>,
+    other_cards: OtherCards,
+    waits: ExpectedAddresses,
+    /// The groups last reported as unable to run here.
+    unable: latido_core::id::GroupSet,
+    problem: Option<Message>,
+    facts: Facts,
+    netlink: NetlinkSocket,
+    sender: Sender<SensorEvent>,
+}
+
+/// Starts monitoring, if this node may run a floating address. The first report is made before this
+/// returns. `first`: no earlier engine has started groups here.
+///
+/// # Errors
+/// Cannot open a netlink socket or start a thread.
+pub(super) fn watch(
+    (config, me, first): (&NodeConfig, usize, bool),
+    (runtime, state_dir): (&Path, &Path),
+    (facts, waits): (&Facts, ExpectedAddresses),
+    sender: Sender<SensorEvent>,
+) -> io::Result<()> {
+    let mut floating = Vec::new();
+    for (group, known) in GroupId::all().zip(&config.groups).filter(|it| it.1.prefer.contains(&me))
+    {
+        let addresses = known.resources.iter().filter_map(Resource::address).filter(|it| !it.spare);
+        floating.extend(addresses.map(|it| FloatingAddress {
+            group,
+            config: it.clone(),
+            home: None,
+        }));
+    }
+    facts.conditions.forget(CONDITION);
+    if floating.is_empty() {
+        return Ok(());
+    }
+    let has_programs = |group: &latido_config::GroupConfig| {
+        !group.notify.is_empty() || !group.resources.iter().all(Resource::is_address)
+    };
+    let node = &config.nodes[me];
+    let file = state_dir.join(format!("network-{}-{node}", config.cluster.replace('/', "_")));
+    let mut watcher = NetworkWatcher {
+        floating,
+        has_programs: config.groups.iter().map(has_programs).collect(),
+        has_uplinks: crate::uplinks::ways_of(config, node).next().is_some(),
+        expectations: Expectations::load(file),
+        losses: BTreeMap::new(),
+        other_cards: OtherCards::new(runtime),
+        waits,
+        unable: Default::default(),
+        problem: None,
+        facts: facts.clone(),
+        netlink: NetlinkSocket::open()?,
+        sender,
+    };
+    let mut monitor = NetlinkMonitor::routing()?;
+    let mut is_excluded = watcher.floating.iter().all(|it| it.config.virtual_mac.is_none());
+    // After a reload, the start must not wait for it: addresses are in use.
+    is_excluded = is_excluded || first && network_manager::exclude_virtual_macs();
+    watcher.look(first);
+    let run = move || {
+        loop {
+            is_excluded = is_excluded || network_manager::exclude_virtual_macs();
+            let is_settled = watcher.losses.is_empty();
+            wait_readable(&[Some(monitor.fd())], Some(POLL[usize::from(is_settled)]));
+            // A takeover of hundreds of addresses is one change.
+            std::thread::sleep(std::time::Duration::from_millis(20));
+            while monitor.next().is_some() {}
+            watcher.look(false);
+        }
+    };
+    thread::start("network", STACK, run).map(drop)
+}
+
+impl NetworkWatcher {
+    fn read(&mut self) -> Option<NetworkState> {
+        let mut default_routes = self.netlink.routes(true).ok()?;
+        default_routes.extend(self.netlink.routes(false).unwrap_or_default());
+        default_routes.retain(|route| route.is_main_default() && !route.is_source_copy());
+        let (mut links, addresses) = (self.netlink.links().ok()?, self.netlink.addresses().ok()?);
+        // The configuration may use an alternative name.
+        for name in self.floating.iter().filter_map(|it| it.config.interface.as_ref()) {
+            if links.iter().all(|link| link.name != *name) {
+                let link = self.netlink.link(name).ok().flatten();
+                links.extend(link.map(|link| Interface { name: name.clone(), ..link }));
+            }
+        }
+        Some(NetworkState { links, addresses, default_routes })
+    }
+
+    /// `is_idle`: nothing of a group can be running yet.
+    fn look(&mut self, is_idle: bool) {
+        let Some(state) = self.read() else { return };
+        let now = clock::now();
+        self.find_homes(&state);
+        if self.facts.obstacles.take_losses_accepted() {
+            self.expectations.forget(self.losses.keys());
+        }
+        if self.floating.iter().all(|it| it.home.is_some()) {
+            self.expectations.keep_only(|name| self.floating.iter().any(|it| it.is_on(name)));
+        }
+        let only_leased = !is_idle && self.runs_programs();
+        self.expectations.learn(
+            &self.floating,
+            &state,
+            Learning { routes: !self.has_uplinks, only_leased },
+        );
+        if is_idle && network_manager::is_running() {
+            let homes = self.floating.iter().filter_map(|it| it.home.clone());
+            self.expectations
+                .guess(homes.filter(|name| state.link(name).is_none_or(|it| !it.carrier)));
+        }
+        self.expectations
+            .drop_guesses(|it| self.losses.get(it).is_some_and(|it| it.has_lasted(GUESS, now)));
+        self.note_losses(&state, now);
+        self.decide_waits(&state, now);
+        self.report_losses(now);
+        self.other_cards.silence(&self.floating, &state, &mut self.netlink);
+    }
+
+    fn find_homes(&mut self, state: &NetworkState) {
+        let orders = self.facts.orders.as_ref();
+        for FloatingAddress { group, config, home } in &mut self.floating {
+            let mut found = || {
+                let held = orders.and_then(|orders| orders.interface_of(*group, config.address));
+                let mut route = || self.netlink.route_to(config.address, None).ok()?;
+                let index =
+                    held.or_else(|| Some(route().filter(|it| !it.local && it.prefix > 0)?.index))?;
+                state.links.iter().find(|link| link.index == index).map(|link| link.name.clone())
+            };
+            *home = config.interface.clone().or_else(&mut found).or(home.take());
+        }
+    }
+
+    /// What a group's programs add would look like the machine's own, and be missed after a stop.
+    fn runs_programs(&self) -> bool {
+        let is_stopped = |group| {
+            let known = self.facts.resource_board.of(group);
+            !known.is_empty() && known.iter().all(|it| it.health == ResourceHealth::Stopped)
+        };
+        self.has_programs.iter().enumerate().any(|(group, has)| *has && !is_stopped(group))
+    }
+
+    fn note_losses(&mut self, state: &NetworkState, now: Instant) {
+        let before = std::mem::take(&mut self.losses);
+        for key in self.expectations.missing(state) {
+            let known = before.get(&key).copied();
+            let has_carrier = state.link(&key.0).is_some_and(|link| link.carrier);
+            let with_carrier =
+                has_carrier.then(|| known.and_then(|it| it.with_carrier).unwrap_or(now));
+            let since = known.map_or(now, |known| known.since);
+            self.losses.insert(key, NetworkLoss { since, with_carrier });
+        }
+    }
+
+    /// Decides on which interfaces floating addresses wait, and which groups cannot run for it.
+    fn decide_waits(&mut self, state: &NetworkState, now: Instant) {
+        let (mut waits, mut blocked) = (BTreeMap::new(), BTreeMap::new());
+        for (name, part) in self.expectations.first_addresses() {
+            let Some(link) = state.link(name) else { continue };
+            // The kernel's name, which an alternative one follows in the list.
+            let real = state.links.iter().find(|it| it.index == link.index).unwrap_or(link);
+            let loss = self.losses.get(&(name.to_owned(), part)).copied();
+            let is_waived = loss.is_some_and(|loss| loss.has_lasted(ADDRESS_WAIT, now))
+                && !network_manager::would_give_up(&real.name);
+            let ipv4 = part == NetworkPart::Ipv4Address;
+            waits.insert(
+                real.name.clone(),
+                ExpectedAddress { ipv4, waived_at: is_waived.then_some(now) },
+            );
+            blocked.extend(loss.filter(|_| !is_waived).map(|loss| (name, loss.since)));
+        }
+        self.waits.set(waits);
+        let mut unable = latido_core::id::GroupSet::EMPTY;
+        for FloatingAddress { group, config, home } in &self.floating {
+            let Some(since) = home.as_deref().and_then(|home| blocked.get(home)) else { continue };
+            let orders = self.facts.orders.as_ref();
+            let is_held =
+                orders.is_some_and(|it| it.interface_of(*group, config.address).is_some());
+            let is_there = state.addresses.iter().any(|it| it.address == config.address);
+            if !is_held || !is_there && now.since(*since) >= OWNER_WAIT {
+                unable = unable.with(*group);
+            }
+        }
+        let before = std::mem::replace(&mut self.unable, unable);
+        for group in GroupId::all().filter(|it| before.contains(*it) != unable.contains(*it)) {
+            self.sender.put(SensorEvent::OwnAddress(group, !unable.contains(group)));
+        }
+    }
+
+    fn report_losses(&mut self, now: Instant) {
+        let lasting = self.losses.iter().filter(|(_, loss)| loss.has_lasted(LOSS, now));
+        let lasting: Vec<&(String, NetworkPart)> = lasting.map(|(key, _)| key).collect();
+        // A route is lost with its address.
+        let explains = |name, part: NetworkPart| lasting.contains(&&(name, part.address()));
+        let each = lasting
+            .iter()
+            .filter(|(name, part)| part.is_address() || !explains(name.clone(), *part));
+        let each: Vec<Message> = each.map(|(name, part)| part.lost_on(name)).collect();
+        let problem =
+            (!each.is_empty()).then(|| msg!(network_lost, what = Message::join(each, "; ")));
+        if std::mem::replace(&mut self.problem, problem.clone()) == problem {
+            return;
+        }
+        let (level, text) = match &problem {
+            Some(problem) => (latido_api::Level::Warning, problem.clone()),
+            None => (latido_api::Level::Notice, msg!(network_back)),
+        };
+        latido_node::logging::log_event(level, &self.facts.node, &text);
+        // Cannot fail, unless hundreds of conditions are set.
+        let _ = self.facts.conditions.set(CONDITION, problem.is_some(), &text, None);
+        let what = (Observation::NotReady, Observer::Network);
+        for FloatingAddress { group, .. } in &self.floating {
+            self.facts.obstacles.set(group.index(), what, problem.iter().cloned().collect());
+        }
+    }
+}
+
+impl FloatingAddress {
+    fn is_on(&self, interface: &str) -> bool {
+        self.home.as_deref() == Some(interface)
+    }
+}

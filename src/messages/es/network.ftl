@@ -1,0 +1,52 @@
+### La red propia de la máquina, la preparación y las comprobaciones desde fuera.
+
+address-suspended = espera a que { $name } tenga { $carrier ->
+        [true] otra vez la dirección propia de la máquina
+       *[other] portadora
+    }
+network-part-lost = { $interface } ha perdido su { $address ->
+        [true] dirección { $family } propia
+       *[other] ruta { $family } por defecto
+    }
+network-lost = { $what }, así que los clientes al otro lado del router pueden quedar sin respuesta de este nodo:
+    revise el DHCP y el gestor de red; si es intencionado, ejecute allí `latido resource clear network:own`
+network-accepted = este nodo ya no espera las direcciones y rutas que ahora le faltan
+network-back = las direcciones y rutas propias de la máquina vuelven a estar completas
+standby-prerequisite-down = { $unit } esperaría a { $needed }, que no ha arrancado: consulte
+    `systemctl status { $needed }`
+standby-prerequisite-stopped = { $unit } esperaría a { $needed }, que se detuvo: ejecute
+    `systemctl start { $needed }`
+service-wait-ended = { $unit } deja de esperar a { $target }; `systemctl list-jobs` muestra qué retrasa ese
+    objetivo
+warning-not-ready = { $node } no está preparado y solo recibe { $group } si falla su dueño: consulte allí
+    `latido status`
+warning-replacement = { $node } es una máquina nueva: { $group } solo vuelve a ella con `latido failback`
+health-outside = no responde desde la red{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+health-notify = ha fallado un programa de notificación{ $node ->
+        [none] {""}
+       *[other] {" "}en { $node }
+    }
+outage-outside = no respondía desde la red
+outage-notify = falló un programa de notificación
+outside-fails = { $group } pasa sus comprobaciones en su dueño, pero { $question } ya no pasa desde { $node }
+    ({ $answer }). Revise el cortafuegos del dueño (`latido doctor`) y su puerto del conmutador, o ejecute allí
+    `latido switchover`. Si { $node } está excluido a propósito, añada `outside = false` a la comprobación
+outside-no-answer = { $group } pasa sus comprobaciones en su dueño, pero { $question } no ha pasado desde
+    { $node } tras arrancar allí ({ $answer }). Revise el cortafuegos del dueño (`latido doctor`) y su puerto
+    del conmutador
+outside-unconfirmed = { $group } no se puede confirmar desde fuera: { $question } nunca ha pasado desde
+    { $node } ({ $answer }). Ejecute `latido doctor` en el dueño. Si solo pueden conectarse otras máquinas,
+    añada `outside = false` a la comprobación
+outside-unconfirmed-by = { $group } no se puede confirmar desde fuera: consulte `latido status` en { $node }
+outside-differs = { $group } ha respondido desde fuera en otro nodo, pero { $peer } no lo alcanza en { $node }.
+    Compare los cortafuegos de los nodos. Si { $peer } está excluido a propósito, añada `outside = false` a la
+    comprobación
+outside-port-closed = El cortafuegos de { $node } descarta { $port }, así que ningún cliente llega a { $group }.
+    Ábralo: { $fix }
+problem-notify-failed = Ha fallado un programa de notificación de { $group }: { $why }. Repítalo a mano y
+    ejecute `latido resource clear { $group }`, o mueva el grupo con `latido switchover`
+problem-runtime-full = El sistema de archivos de { $directory } está lleno, así que Latido no podría recargarse
+    ni reiniciarse. Libere espacio allí

@@ -1,0 +1,219 @@
+//! The systemd units that a service's start would wait for.
+//!
+//! A disabled service has asked for nothing since the boot, so its first start would have to wait
+//! for the network, for mounts and for a container engine. A standby requests them in advance.
+use super::readiness::{Obstacle, group_provides};
+use super::script::{LOOK_UP, SYSTEMD_RUNS, ScriptKind, unit_of};
+use super::systemd::{UnitProperties, show};
+use latido_config::{GroupConfig, ResourceSpec};
+use latido_messages::{Message, msg};
+use latido_platform::process::printed_by;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+/// A start that takes longer may be waiting for a target.
+pub(crate) const QUEUED_START: Duration = Duration::from_millis(300);
+/// Targets that provide nothing, and only wait: for every configured port, or for the Internet.
+const WAITING_TARGETS: [&str; 2] = ["network-online.target", "time-sync.target"];
+/// Services that every node may run. Any other one might belong on the owner alone.
+const CONTAINER_ENGINES: [&str; 2] = ["docker.service", "containerd.service"];
+/// The most units that are inspected for one resource.
+const UNITS_MAX: usize = 128;
+const PROPERTIES: &str = "Id,LoadState,ActiveState,UnitFileState,Job,After,Wants,Requires,BindsTo,\
+                          WantedBy,RequiredBy,Where,ActiveEnterTimestampMonotonic,\
+                          ConditionResult,ConditionTimestampMonotonic";
+
+/// What to do about a unit that a service is ordered after.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Prerequisite {
+    /// Nothing: it is up, or the start would not wait for it.
+    Satisfied,
+    /// Request it. A start does not wait for it: see [`end_waits`].
+    Wait,
+    /// It is starting.
+    Starting,
+    /// Start it.
+    Down,
+    /// An administrator has stopped it.
+    Stopped,
+    /// It starts with the service. Its own prerequisites count.
+    Indirect,
+}
+
+/// `pulled`: the service's start would start it. `on_group_disk`: it may need the group's storage.
+fn classify(unit: &UnitProperties, pulled: bool, on_group_disk: bool) -> Prerequisite {
+    let id = unit.value("Id");
+    let was_skipped =
+        unit.value("ConditionResult") == "no" && unit.value("ConditionTimestampMonotonic") != "0";
+    if unit.value("LoadState") != "loaded" || unit.value("ActiveState") == "active" {
+        return Prerequisite::Satisfied;
+    }
+    let has_job = !unit.value("Job").is_empty();
+    let mut wanted_by = unit.words("WantedBy").chain(unit.words("RequiredBy"));
+    let is_shared = match id.ends_with(".mount") {
+        true => wanted_by.any(|it| matches!(it, "local-fs.target" | "remote-fs.target")),
+        false => {
+            CONTAINER_ENGINES.contains(&id)
+                && (unit.value("UnitFileState") == "enabled" || !on_group_disk)
+        }
+    };
+    let has_run = unit.value("ActiveEnterTimestampMonotonic") != "0";
+    match () {
+        () if WAITING_TARGETS.contains(&id) && pulled && !has_job => Prerequisite::Wait,
+        () if WAITING_TARGETS.contains(&id) => Prerequisite::Satisfied,
+        () if has_job => Prerequisite::Starting,
+        () if !pulled || was_skipped => Prerequisite::Satisfied,
+        () if !is_shared => Prerequisite::Indirect,
+        () if has_run && unit.value("ActiveState") == "inactive" => Prerequisite::Stopped,
+        () => Prerequisite::Down,
+    }
+}
+
+/// The units that a start of `unit` would wait for. `is_ours`: a group starts it.
+fn prerequisites(
+    unit: &str,
+    on_group_disk: bool,
+    is_ours: impl Fn(&UnitProperties) -> bool,
+) -> Vec<(String, Prerequisite)> {
+    let (mut found, mut seen) = (Vec::new(), Vec::<String>::new());
+    let mut pending = show(PROPERTIES, &[unit]);
+    while let Some(parent) = pending.pop() {
+        let is_new = |name: &&str| !seen.iter().any(|known| known == name);
+        let after: Vec<&str> = parent.words("After").filter(is_new).collect();
+        if after.is_empty() || seen.len() + after.len() > UNITS_MAX {
+            continue;
+        }
+        for before in show(PROPERTIES, &after).into_iter().filter(|it| !is_ours(it)) {
+            let id = before.value("Id").to_owned();
+            let mut pulls =
+                ["Wants", "Requires", "BindsTo"].into_iter().flat_map(|it| parent.words(it));
+            let pulled = pulls.any(|it| it == id);
+            let kind = classify(&before, pulled, on_group_disk);
+            if pulled || kind != Prerequisite::Satisfied {
+                seen.push(id.clone());
+            }
+            match kind {
+                Prerequisite::Satisfied => {}
+                Prerequisite::Indirect => pending.push(before),
+                kind => found.push((id, kind)),
+            }
+        }
+    }
+    found
+}
+
+/// What the units of a group would wait for on this standby. With `request`, it also asks systemd
+/// to bring that up. It may block for seconds.
+pub fn prepare_units(group: &GroupConfig, all: &[GroupConfig], request: bool) -> Vec<Obstacle> {
+    let resources = all.iter().flat_map(|group| &group.resources);
+    let managed: Vec<String> =
+        resources.filter_map(|it| unit_behind(&it.kind)).map(full_name).collect();
+    let mut obstacles = Vec::new();
+    for (index, resource) in group.resources.iter().enumerate() {
+        let Some(unit) = unit_behind(&resource.kind) else { continue };
+        let earlier = &group.resources[..index];
+        let on_group_disk = earlier.iter().any(|it| !it.is_address());
+        let is_ours = |it: &UnitProperties| {
+            let place = it.value("Where");
+            managed.iter().any(|name| name == it.value("Id"))
+                || !place.is_empty() && group_provides(earlier, all, Path::new(place))
+        };
+        for (needed, kind) in prerequisites(&unit, on_group_disk, is_ours) {
+            match kind {
+                Prerequisite::Wait | Prerequisite::Down if request => {
+                    systemctl(&["start", "--no-block", "--", &needed]);
+                }
+                Prerequisite::Starting if request => _ = end_waits(Some(&needed)),
+                _ => {}
+            }
+            let why = match kind {
+                Prerequisite::Stopped => msg!(standby_prerequisite_stopped, unit, needed),
+                Prerequisite::Starting | Prerequisite::Down => {
+                    msg!(standby_prerequisite_down, unit, needed)
+                }
+                _ => continue,
+            };
+            obstacles.push(Obstacle { resource: index, why });
+        }
+    }
+    obstacles
+}
+
+/// If the start of `unit` is queued, or else of any service, declares the [`WAITING_TARGETS`] that
+/// are pending as reached. Returns a warning for each.
+pub(crate) fn end_waits(unit: Option<&str>) -> Vec<Message> {
+    if !Path::new(SYSTEMD_RUNS).exists() {
+        return Vec::new();
+    }
+    let jobs = systemctl(&["list-jobs", "--no-legend", "--plain", "--full"]);
+    let queued = || {
+        jobs.lines().filter_map(|job| match job.split_whitespace().collect::<Vec<_>>()[..] {
+            [_, name, "start", "waiting"] => Some(name),
+            _ => None,
+        })
+    };
+    let wanted = unit.map(|unit| full_name(unit.to_owned()));
+    let is_wanted =
+        |name: &&str| wanted.as_ref().map_or(name.ends_with(".service"), |it| it == name);
+    let Some(unit) = queued().find(is_wanted) else { return Vec::new() };
+    let end = |target| {
+        systemctl(&["start", "--no-block", "--job-mode=ignore-dependencies", "--", target]);
+        msg!(service_wait_ended, unit, target)
+    };
+    queued().filter(|name| WAITING_TARGETS.contains(name)).map(end).collect()
+}
+
+/// A resource's unit, also if its init script is found first: that hands over to systemd.
+fn unit_behind(kind: &ResourceSpec) -> Option<String> {
+    match ScriptKind::locate(kind) {
+        Ok(ScriptKind::Script { path, args, .. }) => {
+            unit_of(&ResourceSpec::Script { script: path, args, script_dirs: Vec::new() })
+        }
+        _ => unit_of(kind),
+    }
+}
+
+/// systemctl(1) appends `.service` to a name without a unit type.
+fn full_name(unit: String) -> String {
+    const TYPES: [&str; 7] = ["service", "socket", "target", "mount", "automount", "timer", "path"];
+    let has_type = unit.rsplit_once('.').is_some_and(|(_, ending)| TYPES.contains(&ending));
+    if has_type { unit } else { unit + ".service" }
+}
+
+/// A failure is not reported here: the next inspection finds the unit unchanged.
+fn systemctl(arguments: &[&str]) -> String {
+    let mut command = Command::new("systemctl");
+    command.args(arguments);
+    printed_by(command, LOOK_UP).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Prerequisite::*;
+    use super::*;
+
+    #[test]
+    fn a_standby_starts_only_what_every_node_may_run() {
+        let fstab = "Id=srv.mount WantedBy=local-fs.target";
+        let docker = "Id=docker.service UnitFileState=disabled";
+        for (properties, pulled, on_group_disk, expected) in [
+            ("Id=network-online.target", true, false, Wait),
+            ("Id=network-online.target Job=7", true, false, Satisfied),
+            ("Id=network-online.target", false, false, Satisfied),
+            (fstab, true, false, Down),
+            (&format!("{fstab} ActiveState=active"), true, false, Satisfied),
+            (&format!("{fstab} ActiveEnterTimestampMonotonic=5"), true, false, Stopped),
+            ("Id=noauto.mount", true, false, Indirect),
+            ("Id=postgresql.service", true, false, Indirect),
+            ("Id=remote-fs.target Job=9", false, false, Starting),
+            (docker, true, false, Down),
+            (docker, true, true, Indirect),
+            ("Id=docker.service UnitFileState=enabled ActiveState=failed", true, true, Down),
+        ] {
+            let defaults = "LoadState=loaded ActiveState=inactive ActiveEnterTimestampMonotonic=0";
+            let unit = UnitProperties::of(&format!("{properties} {defaults}").replace(' ', "\n"));
+            assert_eq!(classify(&unit, pulled, on_group_disk), expected, "{properties}");
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! A new owner whose firewall drops the service's port.
+use super::{PAIR, SERVER};
+use crate::world::{NODES, SOON, Scene, group_of};
+use latido_lab::Exit;
+use serde_json::Value;
+use std::fs;
+
+/// A web server on `pi` that `laptop` has seen answer. Its check needs minutes to fail, so whatever
+/// a test waits for is noticed without it.
+fn confirmed_site() -> Scene {
+    let scene = Scene::pair();
+    let dir = scene.lab.dir();
+    fs::write(dir.join("server.pl"), SERVER).expect("written");
+    for node in NODES {
+        fs::write(dir.join(format!("{node}.answer")), "200 fine").expect("written");
+    }
+    let resources = r#"resources = [
+  { address = "10.77.0.100/24", interface = "eth0" },
+  { run = ["/usr/bin/perl", "{lab}/server.pl", "{lab}"], check = {
+    http = "http://10.77.0.100/", every = "1m", timeout = "1m" } },
+]
+"#;
+    let config = format!("{PAIR}{}", resources.replace("{lab}", &dir.display().to_string()));
+    scene.toml(&config.replace("dead = \"10s\"", "dead = \"3s\""));
+    scene.start_and_settle();
+    until_confirmed_by(&scene, "laptop");
+    scene
+}
+
+fn health(status: &Value) -> Option<&Value> {
+    Some(&group_of(status, "web")?["health"])
+}
+
+fn until_confirmed_by(scene: &Scene, standby: &str) {
+    for node in NODES {
+        scene.wait_status(node, format!("{standby} confirms the group"), |status| {
+            (health(status)?["confirmed_by"][0] == standby).then_some(())
+        });
+    }
+}
+
+fn nft(scene: &Scene, node: &str, rules: &str) {
+    let ran = scene.node(node).run(["nft", rules], SOON);
+    assert!(matches!(ran, Ok((Exit::Code(0), _))), "{ran:?}");
+}
+
+/// Drops the packets to port 80 that match `condition`.
+fn close_port(scene: &Scene, node: &str, condition: &str) {
+    let hook = "type filter hook input priority 0";
+    let rule = format!("iif != lo {condition} tcp dport 80 drop");
+    nft(scene, node, &format!("table inet filter {{ chain input {{ {hook}; {rule}; }}; }}"));
+}
+
+fn until_problem(scene: &Scene, node: &str, words: &str) {
+    scene.wait(format!("a problem with {words:?} on {node}"), || {
+        let (code, text) = scene.latido(node, &["status", "--check"]);
+        (code != 0 && text.contains(words)).then_some(())
+    });
+}
+
+fn order_standby(scene: &Scene, node: &str) {
+    scene.node(node).ask(&serde_json::json!({"command": "standby"})).expect("an answer");
+}
+
+#[test]
+fn a_group_leaves_a_new_owner_with_a_closed_port_before_its_check_fails() {
+    let scene = confirmed_site();
+    close_port(&scene, "laptop", "");
+    let (code, text) = scene.latido("pi", &["switchover"]);
+    assert!(code == 1 && text.contains("laptop"), "{code}: {text}");
+    scene.logged("laptop", 0, &["The firewall of laptop drops TCP port 80"]);
+    scene.settled("web", "pi");
+}
+
+/// The rule names a subnet, so reading the firewall proves nothing.
+#[test]
+fn both_nodes_report_a_new_owner_that_does_not_answer_before_its_check_fails() {
+    let scene = confirmed_site();
+    let (code, text) = scene.latido("pi", &["switchover"]);
+    assert_eq!(code, 0, "{text}");
+    until_confirmed_by(&scene, "pi");
+    close_port(&scene, "pi", "ip saddr 10.77.0.0/24");
+    order_standby(&scene, "laptop");
+    until_problem(&scene, "laptop", "has not passed from laptop since it started there");
+    until_problem(&scene, "pi", "laptop cannot reach it on pi");
+}
+
+#[test]
+fn a_closed_port_is_reported_when_no_standby_is_left_to_check_it() {
+    let scene = confirmed_site();
+    close_port(&scene, "laptop", "");
+    scene.cut_power("pi");
+    until_problem(&scene, "laptop", "The firewall of laptop drops TCP port 80");
+    let is = |state: &str| {
+        scene.wait_status("laptop", state, |it| (health(it)?["state"] == state).then_some(()));
+    };
+    is("failing");
+    nft(&scene, "laptop", "delete table inet filter");
+    is("serving");
+}
