@@ -1,14 +1,17 @@
-# The stages of .ci/run, in parallel. release.yml calls this workflow, too.
+# The merge check for each change. The full run, with its stages in parallel, every night and when
+# release.yml calls this workflow.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
   workflow_call:
     inputs:
       all:
-        description: Run the slow stages even if their inputs are unchanged
+        description: The full run instead of the merge check
         type: boolean
         default: false
 
@@ -19,7 +22,7 @@ jobs:
   stage:
     name: ${{ matrix.stage }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     container:
       image: debian:12
       # The tests create namespaces and cgroups, and boot systemd.
@@ -27,8 +30,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage:
-          [format, quick, system, lint, docs, compilers, core-arm, release, shipped, upgrade, seeds, simulation, crates, fuzz]
+        stage: >-
+          ${{ fromJSON((inputs.all || github.event_name == 'schedule')
+          && '["format", "lint", "dependencies", "docs", "compilers", "core-arm", "release", "quick",
+          "system", "shipped", "upgrade", "seeds", "simulation", "crates", "fuzz"]'
+          || '["merge-check"]') }}
         # release.yml builds the release itself, one target in each job.
         exclude:
           - stage: ${{ inputs.all && 'release' || '' }}
@@ -39,17 +45,18 @@ jobs:
           # The upgrade tests build the earlier releases.
           fetch-depth: 0
       - run: git config --global safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run ${{ inputs.all && '--all' || '--if-changed' }} ${{ matrix.stage }}
+      - run: .ci/run ${{ matrix.stage != 'merge-check' && format('--all {0}', matrix.stage) || '' }}
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
           name: junit-${{ matrix.stage }}
-          path: target/nextest/default/junit.xml
+          path: target/nextest/*/junit.xml
           if-no-files-found: ignore
 
   # The static program must link and start with the oldest supported Rust, and with the next one.
   compiler:
     name: Rust ${{ matrix.rust }}
+    if: ${{ inputs.all || github.event_name == 'schedule' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     strategy:
