@@ -8,14 +8,9 @@
 
 # More failures than this are not bad luck. The profile `short` stops at the next one.
 MOST_REPEATED=10
-# What a test prints when it has seen two owners. The last lines are comparisons of an overlap with
-# zero.
-TWO_OWNERS='HoldingStats \{ both: [1-9]
-changes of the owner, there were
-(^ *|failed: )two owners( of [0-9]+)?\s*$
-the address on both
-^ *right: (0ns|0\.0|\(1, 0ns\))\s*$
-^ *left: \([1-9][0-9.]*(n|µ|m)?s, ([1-9][0-9]*|[0-9.]+(n|µ|m)?s)\)\s*$'
+# Printed by tests/system/world/safety.rs when a scene ends, also after another failure, and by the
+# tests that look for other things than addresses.
+TWO_OWNERS='TWO OWNERS'
 # In the tests of replication, every failure except a timeout may be lost data. So may a timeout
 # while waiting for a file's content.
 DATA_TESTS='^latido-sync |^latido::system (sync|storage|copiers|machines::drbd)::|::uploads_survive_'
@@ -76,7 +71,7 @@ refuse() {
         printf 'FAILED%s: %s\n    %s\n' "${final:+ ($final)}" "$test" "$(message "$output")"
     done
     echo "The whole output is in $report. To repeat:"
-    echo "    PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED ./test ${tests[*]#* }"
+    echo "    ${LATIDO_PUBLISHED:+LATIDO_PUBLISHED=1 }PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED ./test ${tests[*]#* }"
     exit 1
 } >&2
 

@@ -100,6 +100,11 @@ impl LabClient {
         self.lock().clone()
     }
 
+    /// The log that the client writes to, for reading it after the client has been dropped.
+    pub fn shared_record(&self) -> Arc<Mutex<ClientLog>> {
+        Arc::clone(&self.record)
+    }
+
     fn lock(&self) -> MutexGuard<'_, ClientLog> {
         self.record.lock().unwrap_or_else(PoisonError::into_inner)
     }

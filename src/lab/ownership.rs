@@ -53,6 +53,12 @@ impl Ownership {
         self.lock().iter().filter(|holding| holding.address == address).cloned().collect()
     }
 
+    /// Every period of every address, including the changes that no watcher has read yet.
+    pub fn history(&self) -> Vec<Holding> {
+        self.read_changes();
+        self.lock().clone()
+    }
+
     /// The nodes that have an address now.
     pub fn holders(&self, address: IpAddr) -> Vec<String> {
         let open = |holding: &&Holding| holding.address == address && holding.until.is_none();
@@ -66,9 +72,16 @@ impl Ownership {
 
     /// Monitors address changes in a node's namespace, which must have no addresses yet.
     pub(super) fn watch(&self, node: &str, namespace: &Namespace) -> LabResult<AddressWatcher> {
+        self.watch_socket(node, namespace.run(NetlinkMonitor::open).doing("watching addresses")?)
+    }
+
+    /// Records the address changes of a machine, through a socket in its network namespace.
+    ///
+    /// # Errors
+    /// When no descriptor or thread is available.
+    pub fn watch_socket(&self, node: &str, monitor: NetlinkMonitor) -> LabResult<AddressWatcher> {
         let stop = rustix::event::eventfd(0, EventfdFlags::CLOEXEC).doing("watching addresses")?;
         let stop = Arc::new(stop);
-        let monitor = namespace.run(NetlinkMonitor::open).doing("watching addresses")?;
         let socket = monitor.fd().try_clone_to_owned().doing("watching addresses")?;
         lock(&self.monitors).insert(node.to_owned(), monitor);
         let (history, wake) = (self.clone(), Arc::clone(&stop));
@@ -176,7 +189,7 @@ fn held(holdings: &[Holding], from: Instant, to: Instant) -> HoldingStats {
 
 /// The address monitor for one boot of a node.
 #[derive(Debug)]
-pub(super) struct AddressWatcher {
+pub struct AddressWatcher {
     history: Ownership,
     node: String,
     stop: Arc<OwnedFd>,
@@ -185,7 +198,7 @@ pub(super) struct AddressWatcher {
 
 impl AddressWatcher {
     /// Records that the node lost power, and with it all addresses, at `at`.
-    pub(super) fn power_off(mut self, at: Instant) {
+    pub fn power_off(mut self, at: Instant) {
         self.end();
         let mut holdings = self.history.lock();
         for holding in holdings.iter_mut().filter(|holding| holding.node == self.node) {

@@ -1,5 +1,6 @@
 //! `latido demo`, as a newcomer or a program runs it.
 use crate::world::PROGRAM;
+use crate::world::safety::TWO_OWNERS;
 use serde_json::Value;
 use std::path::Path;
 use std::process::{Command, Output};
@@ -56,7 +57,7 @@ fn a_power_cut_is_measured_run_by_run() {
         let silence = cut["silence_ms"].as_f64().expect("a number");
         assert!((480.0..5000.0).contains(&silence), "{cut}");
         assert!(cut["unanswered"].as_u64() > Some(100) || cut["unanswered"].as_f64() > Some(100.0));
-        assert_eq!(cut["both_ms"], 0.0);
+        assert_eq!(cut["both_ms"], 0.0, "{TWO_OWNERS}");
         assert_eq!(run["steps"][1]["owners"], serde_json::json!(["laptop", "pi"]));
     }
     let summary = &result["summary"]["power cut"]["silence_ms"];

@@ -30,6 +30,7 @@ mod page;
 mod pair;
 mod placement;
 mod privileges;
+mod safety;
 mod serial;
 mod services;
 mod shipped;

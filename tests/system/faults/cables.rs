@@ -1,5 +1,6 @@
 //! Cables pulled, broken and noisy.
 use super::scene::{Pair, Path, SOON, Setup};
+use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, long, ms};
 use latido_lab::cable::CableEnd;
 use latido_lab::relay::Impairment;
@@ -119,6 +120,8 @@ fn one_way_on_the_only_link(from: &str, to: &str) {
     let setup = Setup { switch: Switch::Relay, paths: &[Path::Lan], ..Setup::default() };
     let pair = Pair::running(setup);
     let relay = pair.lab.relay(LAN).unwrap();
+    // A standby that hears nothing assumes that the owner is dead.
+    pair.safety.set(Overlap::Allowed);
     relay.set(from, to, Impairment::LOST);
     // Both are told: one hears nothing, the other hears that it is not heard.
     let dead = pair.mark(to);

@@ -1,6 +1,7 @@
 //! The lease gate: an address is silent when its daemon's deadline is over, not a second later.
 use super::scene::{Pair, Setup};
 use crate::world::ms;
+use crate::world::safety::Overlap;
 use latido_platform::bpf::{BpfDirection, attached};
 use latido_platform::netlink::NetlinkSocket;
 use rustix::process::Signal;
@@ -33,6 +34,7 @@ fn strike(signal: Signal) {
     let pair = Pair::running(FAST);
     assert_eq!(pair.status("pi")["gate"]["active"], true, "{}", pair.status("pi")["gate"]);
     let daemon = pair.node("pi").daemon().expect("a daemon").pid;
+    pair.safety.set(Overlap::Silent);
     let from = Instant::now();
     pair.node("pi").signal_family(daemon, signal);
     let struck = Instant::now();

@@ -1,5 +1,6 @@
 //! Two owners at once: partitions that heal, and simultaneous starts.
 use super::scene::{Pair, Setup};
+use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, announce, ms};
 use latido_lab::cable::CableEnd;
 use latido_lab::{CROSSOVER, LAN, wait};
@@ -7,6 +8,7 @@ use std::time::Instant;
 
 /// Every path between the nodes, the client's ways left alone.
 fn split(pair: &Pair, split: bool) {
+    pair.safety.set(Overlap::Allowed);
     let cable = pair.lab.cable(0).unwrap();
     for end in [CableEnd::First, CableEnd::Second] {
         cable.set(end, !split);

@@ -1,5 +1,6 @@
 //! Power cuts, killed and frozen daemons.
 use super::scene::{Pair, SOON, Setup};
+use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, ms};
 use latido_lab::wait;
 use rustix::process::Signal;
@@ -129,6 +130,7 @@ fn a_frozen_node_finds_itself_dead_and_lets_go_at_once() {
     let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.clear_record();
+    pair.safety.set(Overlap::Silent);
     let frozen = pair.node("pi").freeze();
     wait::until(SOON, "the other node to take over", || {
         pair.holders().contains(&"laptop".to_owned()).then_some(())

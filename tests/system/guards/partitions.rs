@@ -1,6 +1,7 @@
 //! Split brain: how long it lasts with and without the guards, and how it is reported.
 use super::scene::{Pair, Setup};
 use crate::world::ms;
+use crate::world::safety::Overlap;
 use latido_lab::wait;
 use std::time::{Duration, Instant};
 
@@ -32,6 +33,9 @@ fn two_owners(cut: Cut, guards: bool) -> (Duration, usize) {
         Cut::Owner => pair.isolate("pi", on),
         Cut::Between => pair.cut_nodes(on),
     };
+    if !guards || matches!(cut, Cut::Owner | Cut::Between) {
+        pair.safety.set(Overlap::Allowed);
+    }
     apply(true);
     wait::pass(LASTS).unwrap();
     apply(false);
@@ -67,6 +71,7 @@ fn for_how_long_there_are_two_owners_before_and_with_the_guards() {
 #[test]
 fn only_the_side_of_the_clients_serves_them() {
     let pair = Pair::running(Setup::default());
+    pair.safety.set(Overlap::Silent);
     pair.isolate("pi", true);
     pair.answered_by("laptop");
     let since = Instant::now();
@@ -79,6 +84,7 @@ fn both_sides_tell_who_held_what_for_how_long() {
     let pair = Pair::running(Setup { settle: None, ..Setup::default() });
     let from = ["pi", "laptop"].map(|node| pair.end_of_log(node));
     let begin = Instant::now();
+    pair.safety.set(Overlap::Allowed);
     pair.cut_nodes(true);
     pair.wait("two owners", || (pair.holders().len() == 2).then_some(()));
     wait::pass(ms(1_000)).unwrap();

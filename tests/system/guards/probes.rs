@@ -1,5 +1,6 @@
 //! Probing of the LAN before a silent node is presumed dead.
 use super::scene::{Pair, Setup};
+use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, ms};
 use latido_lab::wait;
 use std::time::{Duration, Instant};
@@ -49,7 +50,10 @@ fn an_owner_that_goes_down_while_its_heartbeats_are_lost_is_taken_over() {
 #[test]
 fn a_frozen_owner_is_taken_over_once_its_kernel_is_silent() {
     let pair = Pair::running(Setup { settle: None, ..Setup::default() });
-    let frozen = pair.lab.node("pi").freeze();
+    pair.safety.set(Overlap::Silent);
+    // Not the time that `freeze` returns: on a busy machine the heartbeats end long before that.
+    let frozen = Instant::now();
+    pair.lab.node("pi").freeze();
     pair.answered_by("laptop");
     // Any reply to the client from the frozen node's kernel came before the takeover.
     let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from;

@@ -2,6 +2,7 @@
 //! reference host that is the node itself. Also the override for a blocked takeover.
 use super::scene::{Pair, Setup};
 use crate::world::ms;
+use crate::world::safety::Overlap;
 use latido_lab::{CLIENT, wait};
 
 /// No heartbeats on the LAN: there only the addresses answer.
@@ -107,6 +108,8 @@ fn whatever_holds_a_takeover_back_can_be_overruled() {
     let pair = Pair::running(APART);
     pair.cut_crossover_and_serial(true);
     pair.complains("laptop", &["pi still responds on its addresses"]);
+    // The owner is declared dead although it lives.
+    pair.safety.set(Overlap::Allowed);
     pair.overrule();
     // Reference hosts that went down with the owner, whether or not the node ever heard the owner.
     for heard in [true, false] {

@@ -1,6 +1,7 @@
 //! Tests that every outage is shown, notified and counted.
 use super::observer::{Observer, downtime, now};
 use super::site::{CHECK, Flaw, Site, reported_outages, wait_health};
+use crate::world::safety::Overlap;
 use crate::world::{NODES, Scene, group_of};
 use latido_lab::{CROSSOVER, LAN};
 use rustix::process::Signal;
@@ -79,6 +80,7 @@ fn a_blackout_is_notified_when_the_nodes_return_and_so_are_two_owners_each_time(
     let count = |words: &str| {
         site.alerts().iter().filter(|it| (it.title.clone() + &it.text).contains(words)).count()
     };
+    scene.safety.set(Overlap::Allowed);
     let split =
         |apart| [LAN, CROSSOVER].map(|network| scene.lab.split(network, apart).expect("done"));
     let two_owners = |round: usize| {

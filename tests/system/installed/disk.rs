@@ -3,6 +3,7 @@
 use super::machine::{Machine, output};
 use super::{ADDRESS, install, resource};
 use crate::world::key_file;
+use crate::world::safety::TWO_OWNERS;
 use latido_testing::TempDir;
 use serde_json::Value;
 use std::fs::File;
@@ -99,7 +100,7 @@ fn processes(node: &Machine) -> String {
 fn serves(node: &Machine, other: &Machine) {
     node.until("serving", || {
         // In this order: what the other one still has then, both had a moment ago.
-        assert!(!(is_mounted(node) && is_mounted(other)), "the disk is mounted twice");
+        assert!(!(is_mounted(node) && is_mounted(other)), "{TWO_OWNERS} of the disk");
         node.has(ADDRESS) && database(node)["watched_by"] == "its processes and its status"
     });
     assert!(!other.has(ADDRESS) && other.run("systemctl is-active database").code != Some(0));

@@ -13,9 +13,11 @@
 //! Raspberry Pi OS, with NetworkManager and DHCP. `nas` has .4.
 use super::machine::{Machine, Ran, output};
 use super::network::{Card, Manager};
+use crate::world::safety::SafetyCheck;
 use crate::world::uml::quoted;
 use latido_lab::cable::{CableEnd, NullModem};
 use latido_lab::namespace::Namespace;
+use latido_lab::ownership::Ownership;
 use latido_testing::TempDir;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,7 +31,6 @@ pub(super) const FILE: &str = "/etc/latido/latido.toml";
 const HOSTS: &str =
     "127.0.0.1 localhost\n192.168.0.2 laptop\n192.168.0.3 pi\n192.168.0.4 nas ntfy.sh\n";
 const FIRST_BOOT: &str = "set -e
-    rm -rf /etc/latido /var/lib/latido /usr/bin/latido
     useradd -m -s /bin/bash ana; echo 'ana:it is $ecret' | chpasswd
     install -d -o ana -m 700 ~ana/.ssh
     install -o ana -m 600 /opt/id ~ana/.ssh/id_ed25519
@@ -96,6 +97,7 @@ pub(super) struct Lan {
     unplugged: RefCell<BTreeSet<String>>,
     is_switch_off: Cell<bool>,
     dir: TempDir,
+    pub(super) safety: Arc<SafetyCheck>,
 }
 
 impl Lan {
@@ -111,7 +113,8 @@ impl Lan {
         );
         let cable = NullModem::new(["one", "two"].map(|end| dir.path(end)), None).expect("a cable");
         let (dhcp_server, leases, unplugged, is_switch_off) = Default::default();
-        let lan = Lan { holder, cable, dhcp_server, leases, unplugged, is_switch_off, dir };
+        let safety = Arc::new(SafetyCheck::new(&Ownership::default()));
+        let lan = Lan { holder, cable, dhcp_server, leases, unplugged, is_switch_off, dir, safety };
         lan.inside("ip link add lan up address 52:54:00:00:00:01 type bridge");
         lan.inside("ip link add crossover up type bridge");
         for model in [LAPTOP, PI, NAS] {
@@ -172,7 +175,8 @@ impl Lan {
             arguments.extend([&pty, port]);
         }
         let holder = self.holder.id().to_string();
-        let machine = Machine::boot(disk, &["nsenter", "-t", &holder, "-m"], &arguments);
+        let machine =
+            Machine::boot(disk, &self.safety, &["nsenter", "-t", &holder, "-m"], &arguments);
         for (card, name) in cards {
             let switch = if card == Card::Crossover { "crossover" } else { "lan" };
             let (port, name, mac) = (port(model, card), quoted(name), model.mac(card));
@@ -240,10 +244,11 @@ impl Lan {
     }
 
     /// Returns the machine's disk.
-    pub(super) fn cut_power(&self, model: Model, machine: Machine) -> Arc<TempDir> {
+    pub(super) fn cut_power(&self, model: Model, mut machine: Machine) -> Arc<TempDir> {
         // Frozen first: it must neither notice the lost carrier nor close its connections.
         let group = machine.control_group().expect("a control group");
         std::fs::write(group.join("cgroup.freeze"), "1").expect("frozen");
+        machine.record_power_off();
         self.inside(&format!("ip link delete group {}", model.number));
         Arc::clone(&machine.dir)
     }

@@ -3,6 +3,7 @@
 use super::machine::Machine;
 use super::{ADDRESS, install, resource};
 use crate::world::key_file;
+use crate::world::safety::{Overlap, TWO_OWNERS};
 
 const CONFIG: &str = r#"
 [cluster]
@@ -58,7 +59,7 @@ fn moved(new: &Machine, old: &Machine) {
     new.until("serving", || {
         // In this order: what still lives there lived beside the new ones.
         let (here, there) = (alive(new), alive(old));
-        assert!(here == 0 || there == 0, "{here} processes here, {there} there");
+        assert!(here == 0 || there == 0, "{TWO_OWNERS}: {here} processes here, {there} there");
         here == 2 && new.has(ADDRESS)
     });
 }
@@ -105,6 +106,8 @@ fn what_ignores_every_request_is_killed_before_its_lease_is_over() {
     with_all_others(&laptop);
 
     // Nobody but its supervisor can end them.
+    // The frozen engine cannot remove the address; `moved` checks the service.
+    laptop.safety.set(Overlap::Allowed);
     laptop.does("kill -STOP $(pgrep --full '^latido engine')");
     moved(&pi, &laptop);
     laptop.does("kill -CONT $(pgrep --full '^latido engine')");

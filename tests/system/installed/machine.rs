@@ -1,16 +1,23 @@
 //! Machines that run the real systemd (process 1, journal and control groups) and the host's
 //! programs, in their own namespaces.
 use crate::world::SOON;
+use crate::world::safety::SafetyCheck;
+use latido_lab::ownership::{AddressWatcher, Ownership};
+use latido_platform::netlink::NetlinkMonitor;
 use latido_testing::TempDir;
+use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use std::fs;
+use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// The path of the package that `./test` builds.
+/// The package that `./test` has built: with the tests' own program, or else the published one.
 pub(super) fn package() -> PathBuf {
-    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/packages");
+    let is_published = std::env::var_os("LATIDO_PUBLISHED").is_some_and(|it| it == "1");
+    let dir = if is_published { "target/packages" } else { "target/packages/debug" };
+    let dir = latido_testing::repository(dir);
     let architecture = output(Command::new("dpkg").arg("--print-architecture"));
     let ending = format!("_{}.deb", architecture.trim());
     let files = fs::read_dir(&dir).into_iter().flatten().flatten().map(|entry| entry.path());
@@ -20,7 +27,7 @@ pub(super) fn package() -> PathBuf {
     fitting.sort_by_key(|path| path.metadata().and_then(|known| known.modified()).ok());
     fitting.pop().unwrap_or_else(|| {
         panic!(
-            "no package for {} in {}: packaging/build-all TARGET, then packaging/pack",
+            "no package for {} in {}: run this test with ./test",
             architecture.trim(),
             dir.display()
         )
@@ -50,15 +57,19 @@ pub(super) struct Machine {
     pub(super) pid: u32,
     /// Its network namespace, kept so that the peer's `eth0` survives when this machine is off.
     _network: fs::File,
+    addresses: Option<AddressWatcher>,
+    /// Shared by the machines of a site.
+    pub(super) safety: Arc<SafetyCheck>,
 }
 
 impl Machine {
     /// Two machines with a cable between their `eth0`: 10.88.0.1 and 10.88.0.2. `files` is laid
     /// over the root of each.
     pub(super) fn pair(names: [&str; 2], files: &[(&str, &str)]) -> [Machine; 2] {
+        let safety = Arc::new(SafetyCheck::new(&Ownership::default()));
         let [one, other] = [0, 1].map(|index| {
             let address = format!("10.88.0.{}/24", index + 1);
-            Machine::boot(Machine::disk(files), &[], &[names[index], &address])
+            Machine::boot(Machine::disk(files), &safety, &[], &[names[index], &address])
         });
         let (near, far) = (one.pid.to_string(), other.pid.to_string());
         output(Command::new("ip").args([
@@ -101,7 +112,12 @@ impl Machine {
     }
 
     /// Runs the script `boot` through `wrapper`; `arguments` starts with the machine's name.
-    pub(super) fn boot(dir: Arc<TempDir>, wrapper: &[&str], arguments: &[&str]) -> Machine {
+    pub(super) fn boot(
+        dir: Arc<TempDir>,
+        safety: &Arc<SafetyCheck>,
+        wrapper: &[&str],
+        arguments: &[&str],
+    ) -> Machine {
         let name = arguments[0];
         let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/system/installed/boot");
         let log = fs::File::create(dir.join("boot.log")).expect("a log");
@@ -131,7 +147,9 @@ impl Machine {
             std::thread::sleep(Duration::from_millis(5));
         };
         let network = fs::File::open(format!("/proc/{pid}/ns/net")).expect("its network");
-        Machine { name: name.to_owned(), dir, boot, pid, _network: network }
+        let addresses = safety.ownership().watch_socket(name, monitor_in(&network));
+        let (addresses, safety) = (Some(addresses.expect("a thread")), Arc::clone(safety));
+        Machine { name: name.to_owned(), dir, boot, pid, _network: network, addresses, safety }
     }
 
     /// Runs a shell command on the machine.
@@ -198,6 +216,13 @@ impl Machine {
         self.boot.try_wait().expect("a child").is_some()
     }
 
+    /// From now on its addresses do not count, although the namespace still has them.
+    pub(super) fn record_power_off(&mut self) {
+        if let Some(addresses) = self.addresses.take() {
+            addresses.power_off(Instant::now());
+        }
+    }
+
     pub(super) fn until_off(&mut self) {
         let begun = Instant::now();
         while !self.is_off() {
@@ -212,6 +237,7 @@ impl Drop for Machine {
         if std::thread::panicking() && !self.is_off() {
             eprintln!("--- {}:\n{}", self.name, self.journal("--unit latido"));
         }
+        self.record_power_off();
         let group = self.control_group();
         // Killing `unshare` kills process 1, and with it every process of the machine.
         let _ = self.boot.kill();
@@ -231,6 +257,15 @@ impl Machine {
         let root = mounts.find(|words| words.get(2) == Some(&"cgroup2"))?.get(1)?.to_string();
         Some(Path::new(&root).join(format!("latido-{}", self.boot.id())))
     }
+}
+
+/// Opens a socket that reports the changes in a network namespace.
+fn monitor_in(network: &fs::File) -> NetlinkMonitor {
+    let open = || {
+        move_into_link_name_space(network.as_fd(), Some(LinkNameSpaceType::Network)).expect("root");
+        NetlinkMonitor::open().expect("a socket")
+    };
+    std::thread::scope(|scope| scope.spawn(open).join().expect("no panic"))
 }
 
 /// Removes a control group recursively; returns false while it still has a process.

@@ -2,6 +2,7 @@
 //!
 //! Only the programs are replaced, by stubs. A change of owner is awaited; a step that changes
 //! nothing is watched for its whole time.
+use crate::world::safety::TWO_OWNERS;
 use crate::world::{PROGRAM, SOON, Scene, fixture, port, run};
 use latido_lab::{CLIENT, LAN, LabPlan};
 use rustix::process::Signal;
@@ -92,7 +93,7 @@ impl ConvertedPair {
         let one = |item: &str| {
             let last = item.split_once('=').unwrap().0.parse().unwrap();
             let holders = self.scene.holders(IpAddr::from([192_u8, 168, 50, last]));
-            assert!(holders.len() < 2, "two owners of {last}");
+            assert!(holders.len() < 2, "{TWO_OWNERS} of {last}");
             format!("{last}={}", holders.first().map_or("-", String::as_str))
         };
         expected.split(' ').map(one).collect::<Vec<_>>().join(" ")

@@ -1,6 +1,7 @@
 //! A peer with the right key and another cluster name, and one with a wrong key.
 use super::CONFIG;
 use crate::world::Scene;
+use crate::world::safety::Overlap;
 
 /// Both nodes run; laptop's configuration and keys are changed.
 fn at_odds(change: impl Fn(String) -> String, key: &str) -> Scene {
@@ -46,6 +47,8 @@ fn a_wrong_key_and_another_clusters_stranger_get_no_such_hint() {
     // Different name and key: an unrelated cluster. A few frames are counted, and nothing is
     // logged.
     let scene = at_odds(|text| text.replace("\"Home\"", "\"office\""), "77");
+    // Two unrelated clusters have been given the same address.
+    scene.safety.set(Overlap::Allowed);
     scene.wait_status("pi", "some of its frames are let through", |status| {
         (status["counters"]["foreign"].as_u64()? > 20).then_some(())
     });

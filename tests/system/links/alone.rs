@@ -1,5 +1,6 @@
 //! A pair with one link only, no IP address between its nodes, and the power of one cut.
 use super::scene::{Bare, DEAD, SERVED, forget_ip, link};
+use crate::world::safety::SafetyCheck;
 use crate::world::{GROUP, PROGRAM, SOON};
 use latido_lab::Pair;
 use latido_lab::pair::{Expect, PairLink, PairSettings};
@@ -46,6 +47,7 @@ fn pairs_of_the_laboratory_have_any_one_kind_of_link() {
     {
         let settings = PairSettings { dead: DEAD, links, ..PairSettings::default() };
         let pair = Pair::start(Path::new(PROGRAM), &settings).unwrap_or_else(|why| panic!("{why}"));
+        let _safety = SafetyCheck::new(pair.lab.ownership());
         let owner = pair.ready(SOON).unwrap_or_else(|why| panic!("{why}"));
         let other = pair.peer_of(&owner);
         let cut = |pair: &Pair| pair.lab.node(&owner).power_cut().map(drop);

@@ -1,5 +1,6 @@
 //! `direct = true`: loss of carrier on a direct cable between two machines.
 use super::scene::{Bare, SERVED, link};
+use crate::world::safety::SafetyCheck;
 use crate::world::{GROUP, PROGRAM, SOON};
 use latido_lab::pair::{Expect, PairLink, PairSettings};
 use latido_lab::{CROSSOVER, Pair};
@@ -9,11 +10,12 @@ use std::time::Duration;
 /// Long enough for a busy machine: `warn` is then 2.4 s, which cannot be mistaken for `dead`.
 const DEAD: Duration = Duration::from_secs(8);
 
-fn start(links: Vec<PairLink>) -> (Pair, String) {
+fn start(links: Vec<PairLink>) -> (Pair, String, SafetyCheck) {
     let settings = PairSettings { dead: DEAD, links, ..PairSettings::default() };
     let pair = Pair::start(Path::new(PROGRAM), &settings).unwrap_or_else(|why| panic!("{why}"));
+    let safety = SafetyCheck::new(pair.lab.ownership());
     let owner = pair.ready(SOON).unwrap_or_else(|why| panic!("{why}"));
-    (pair, owner)
+    (pair, owner, safety)
 }
 
 /// Waits until the status of a node's crossover link contains `words`.
@@ -30,7 +32,7 @@ fn told(pair: &Pair, node: &str, words: &str) {
 
 #[test]
 fn pulled_it_costs_nothing_and_with_the_power_cut_less_than_dead() {
-    let (pair, owner) = start(vec![PairLink::Lan, PairLink::Crossover]);
+    let (pair, owner, _safety) = start(vec![PairLink::Lan, PairLink::Crossover]);
     let other = pair.peer_of(&owner);
     let calm = Expect::Nothing(DEAD / 2);
     let step = |name: &str, expect: &Expect, deed: &dyn Fn(&Pair) -> latido_lab::LabResult<()>| {
@@ -54,7 +56,7 @@ fn pulled_it_costs_nothing_and_with_the_power_cut_less_than_dead() {
 
 #[test]
 fn where_it_is_the_only_link_its_end_is_believed_after_dead() {
-    let (pair, owner) = start(vec![PairLink::Ethernet(None)]);
+    let (pair, owner, _safety) = start(vec![PairLink::Ethernet(None)]);
     let other = pair.peer_of(&owner);
     // Longer than `warn`: as long as a network card may take to negotiate its speed.
     let flap = |pair: &Pair| {

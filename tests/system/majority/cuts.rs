@@ -2,6 +2,7 @@
 use super::scene::{CLIENTS, Third, Timing, Trio, WITNESS, wire, wires};
 use super::strikes::revive;
 use super::{long, signal};
+use crate::world::safety::Overlap;
 use crate::world::{NODES, VIRTUAL, ms};
 use latido_lab::trunk::{CableDirection, SwitchCable};
 use rustix::process::Signal;
@@ -204,6 +205,7 @@ fn strike_and_isolate(trio: &Trio, signal: Signal, gated: bool) {
     let owner = trio.settle();
     let other = Trio::peer_of(owner);
     let what = format!("SIG{signal:?} of {owner}, isolated with its client");
+    trio.safety.set(if gated { Overlap::Silent } else { Overlap::Allowed });
     let from = Instant::now();
     let struck = trio.strike(owner, signal);
     set_isolated(trio, owner, false, Isolation::Whole, true);

@@ -8,7 +8,6 @@ mod scene;
 pub(crate) mod stalls;
 mod stream;
 mod strikes;
-pub(crate) mod verdict;
 
 use crate::world::long;
 use rustix::process::Signal;

@@ -11,7 +11,8 @@
 //! A cable has the same name at both ends: links are told apart by their place in the
 //! configuration, which is the same on all three.
 use super::stalls::Stalls;
-use super::verdict::one_owner;
+use crate::world::safety::Overlap;
+use crate::world::verdict::one_owner;
 use crate::world::{
     GROUP, NODES, PORT, PROGRAM, SOON, Scene, VIRTUAL, group_of, ms, takeover_bound,
 };
@@ -147,6 +148,7 @@ impl Trio {
     /// All of them on, one of the two owning the group, and both clients asking at this interval.
     pub(crate) fn running(third: Third, timing: Timing, asking: Duration) -> Trio {
         let scene = Scene::new(&plan());
+        scene.safety.set(Overlap::Silent);
         scene.serve(VIRTUAL);
         scene.toml(&text(third, timing));
         let bound = takeover_bound(&scene.summary());
@@ -162,7 +164,7 @@ impl Trio {
                 interval: asking,
                 ..ClientPlan::every_millisecond(Probe::Udp, SocketAddr::from((VIRTUAL, PORT)))
             };
-            trio.clients.push(LabClient::start(trio.lab.client(name), question).unwrap());
+            trio.clients.push(trio.client_on(name, question));
         }
         // Whoever starts has no vote for a while; it takes its own to own anything.
         let first = trio.settle();

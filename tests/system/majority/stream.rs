@@ -2,8 +2,8 @@
 //! those to the old owner, whatever its kernel and its services still want to send.
 use super::scene::{FAST, Third, Trio, WITNESS};
 use super::strikes::revive;
-use super::verdict::changes_received;
 use super::{long, signal};
+use crate::world::verdict::changes_received;
 use crate::world::{PORT, VIRTUAL, ms};
 use latido_lab::namespace::Namespace;
 use latido_lab::wait;

@@ -1,5 +1,6 @@
 //! Mismatched configuration files: whichever value differs, the nodes hear each other and one of
 //! them serves.
+use crate::world::safety::Overlap;
 use crate::world::{PROGRAM, Scene, key_file, node_of};
 use latido_lab::plan::{Machine, MachinePort};
 use latido_lab::{LAN, LabPlan};
@@ -361,6 +362,7 @@ fn two_that_never_understood_each_other_have_one_owner_once_they_share_a_network
     scene.toml(BASE);
     let other = BASE.replace("udp = \"broadcast\"", "udp = \"broadcast\"\nport = 695");
     scene.write("laptop", "latido.toml", &other);
+    scene.safety.set(Overlap::Allowed);
     scene.lab.split(LAN, true).expect("the network is there");
     scene.start_all();
     scene.wait("both have the address", || (scene.holders(WEB).len() == 2).then_some(()));

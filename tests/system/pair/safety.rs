@@ -1,5 +1,6 @@
 //! The safety verdict of `status`: true only while everything it rests on works.
 use super::WEB;
+use crate::world::safety::Overlap;
 use crate::world::{PROGRAM, Scene};
 use latido_lab::plan::{self, Machine};
 use latido_lab::{LAN, LabPlan};
@@ -148,6 +149,8 @@ fn the_address_of_a_killed_daemon_goes_with_the_gate_and_without() {
     for gated in [true, false] {
         let scene = powered(MAJORITY);
         if gated {
+            scene.serve(WEB);
+            scene.safety.set(Overlap::Silent);
             scene.start("pi");
         } else {
             start_without_gate(&scene, "pi");
@@ -157,6 +160,7 @@ fn the_address_of_a_killed_daemon_goes_with_the_gate_and_without() {
         scene.met();
         scene.settled("web", "pi");
         assert_eq!(scene.status("pi")["gate"]["active"], gated);
+        let _client = scene.slow_client();
         let begin = Instant::now();
         let daemon = scene.lab.node("pi").daemon().expect("a daemon").pid;
         // Freeze them first, so that the supervisor cannot start a new engine between two signals.

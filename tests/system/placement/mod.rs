@@ -51,7 +51,7 @@ impl Shop {
             let target = SocketAddr::new(address(group).parse().unwrap(), port_of(group));
             let plan = ClientPlan::every_millisecond(Probe::Udp, target);
             let plan = ClientPlan { interval: Duration::from_millis(10), ..plan };
-            LabClient::start(scene.lab.client(CLIENT), plan).unwrap()
+            scene.client_on(CLIENT, plan)
         };
         let shop = Shop { clients: GROUPS.map(client), scene };
         shop.configure(20, "");

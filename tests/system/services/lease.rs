@@ -1,6 +1,7 @@
 //! Rule `majority` with a web server and a service that no request ends: whatever befalls the
 //! owner, the other node starts them only when nothing of them is left, and soon.
 use super::scene::{NGINX, configure, etc};
+use crate::world::safety::TWO_OWNERS;
 use crate::world::{NODES, PROGRAM, Scene, group_of, takeover_bound};
 use latido_lab::plan::{LabPlan, Machine, MachinePort};
 use latido_lab::{CROSSOVER, LAN};
@@ -134,7 +135,10 @@ impl Trio {
         let took = self.scene.wait(format!("{other} to run the group after {blow:?}"), || {
             // In this order: what lives on the old owner now lived there a moment ago, too.
             let (new, old) = (self.alive(other), self.alive(owner));
-            assert!(new == 0 || old == 0, "{blow:?}: {new} processes on {other}, {old} on {owner}");
+            assert!(
+                new == 0 || old == 0,
+                "{TWO_OWNERS}: {blow:?}: {new} processes on {other}, {old} on {owner}"
+            );
             (new >= 3).then(|| at.elapsed())
         });
         match blow {

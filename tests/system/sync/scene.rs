@@ -1,5 +1,6 @@
 //! Two nodes with a disk of their own each, mounted at /srv, and a vsftpd whose uploads go there.
 use crate::health::site::{CHECK, Site, VIEWS};
+use crate::world::safety::Overlap;
 use crate::world::{NODES, SOON, Scene, cluster, group_of};
 use latido_lab::{CLIENT, CROSSOVER, Exit, LAN};
 use rustix::mount::{self, MountFlags, MountPropagationFlags, UnmountFlags};
@@ -339,6 +340,7 @@ impl Files {
 
     /// Parts the nodes' machines from each other on the LAN, or brings them together again.
     pub(crate) fn part(&self, apart: bool) {
+        self.scene.safety.set(Overlap::Allowed);
         self.scene.lab.split(LAN, apart).expect("the switch");
         self.scene.lab.split(CROSSOVER, apart).expect("the cable");
     }

@@ -4,4 +4,4 @@ mod fleet;
 pub(crate) mod scene;
 mod votes;
 
-use crate::majority::{stalls, verdict};
+use crate::majority::stalls;

@@ -6,7 +6,8 @@
 //!                   └─── pico ──────┘        (two networks of their own, or two null-modems)
 //! ```
 use super::stalls::Stalls;
-use super::verdict::one_owner;
+use crate::world::safety::Overlap;
+use crate::world::verdict::one_owner;
 use crate::world::{
     GROUP, NODES, PORT, PROGRAM, SOON, Scene, VIRTUAL, machine, port, takeover_bound,
 };
@@ -36,10 +37,11 @@ pub(crate) struct Caller {
 
 impl Caller {
     pub(crate) fn start(scene: &Scene) -> Caller {
+        scene.safety.set(Overlap::Silent);
         let address = SocketAddr::from((VIRTUAL, PORT));
         let asked = ClientPlan::every_millisecond(Probe::Udp, address);
         let question = ClientPlan { interval: Duration::from_millis(2), ..asked };
-        let client = LabClient::start(scene.lab.client(CLIENT), question).unwrap();
+        let client = scene.client_on(CLIENT, question);
         Caller { client, since: Instant::now() }
     }
 

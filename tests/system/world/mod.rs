@@ -3,7 +3,9 @@
 //! Root is needed. A failing test shows the nodes' logs, because the laboratory does.
 #![allow(unreachable_pub)]
 pub mod dice;
+pub mod safety;
 pub mod uml;
+pub mod verdict;
 pub mod web;
 
 use latido_lab::client::{ClientPlan, LabClient, Probe};
@@ -12,6 +14,7 @@ use latido_lab::{CLIENT, Exit, Lab, LabPlan, Node, wait};
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::tap::{OFFLOAD_HEADER, Tap};
 use rustix::process::Signal;
+use safety::SafetyCheck;
 use serde_json::Value;
 use std::fmt::Display;
 use std::fs;
@@ -117,6 +120,8 @@ impl Call {
 
 /// Two nodes with configurations, and a client. Everything ends when it is dropped.
 pub struct Scene {
+    /// Dropped before the laboratory, which shows the nodes' logs if the check fails.
+    pub safety: SafetyCheck,
     /// The laboratory: power, cables, freezing, ownership.
     pub lab: Lab,
     /// When it was switched on.
@@ -140,7 +145,8 @@ impl Scene {
         for node in lab.nodes() {
             node.power_on().unwrap_or_else(|why| panic!("{why}"));
         }
-        Scene { lab, begun: Instant::now(), served: Mutex::new(None) }
+        let safety = SafetyCheck::new(lab.ownership());
+        Scene { safety, lab, begun: Instant::now(), served: Mutex::new(None) }
     }
 
     /// Writes a file below a node's directory. In the text `{dir}` is that directory, `{serial}`
@@ -317,15 +323,22 @@ impl Scene {
     /// A client that asks `address` every millisecond through its own stack.
     pub fn client(&self, probe: Probe, address: IpAddr) -> LabClient {
         let question = ClientPlan::every_millisecond(probe, SocketAddr::from((address, PORT)));
-        LabClient::start(self.lab.client(CLIENT), question).unwrap_or_else(|why| panic!("{why}"))
+        self.client_on(CLIENT, question)
     }
 
     /// A client that asks [`VIRTUAL`] every 10 ms, for tests that measure no outage. Clients,
     /// relays and services have real-time priority: a few at the full rate starve the tests.
     pub fn slow_client(&self) -> LabClient {
         let plan = ClientPlan::every_millisecond(Probe::Udp, SocketAddr::from((VIRTUAL, PORT)));
-        let plan = ClientPlan { interval: ms(10), ..plan };
-        LabClient::start(self.lab.client(CLIENT), plan).unwrap_or_else(|why| panic!("{why}"))
+        self.client_on(CLIENT, ClientPlan { interval: ms(10), ..plan })
+    }
+
+    /// A client on any of the plan's client machines.
+    pub fn client_on(&self, machine: &str, plan: ClientPlan) -> LabClient {
+        let client = LabClient::start(self.lab.client(machine), plan);
+        let client = client.unwrap_or_else(|why| panic!("{why}"));
+        self.safety.add_client(plan.target.ip(), client.shared_record());
+        client
     }
 
     /// Waits until the client is answered by `node`, asked after this call; when it was.

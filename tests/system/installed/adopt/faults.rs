@@ -2,6 +2,7 @@
 use super::site::{ADOPT, MODELS, OldSite, UNDO, instance};
 use crate::installed::lan::ADDRESS;
 use crate::installed::machine::Ran;
+use crate::world::safety::TWO_OWNERS;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -62,7 +63,7 @@ fn disturbed(site: &OldSite, owner: usize, command: &str, step: Step, mishap: Mi
             // Only two daemons of one kind can sort out a partition.
             let kinds = site.nodes.each_ref().map(|it| it.run("latido status").code == Some(0));
             if kinds[0] != kinds[1] {
-                assert!(!site.nodes[1 - owner].has(ADDRESS), "two owners");
+                assert!(!site.nodes[1 - owner].has(ADDRESS), "{TWO_OWNERS}");
                 site.unplugged.store(false, Ordering::SeqCst);
             }
             site.lan.set_cables(MODELS[index], true);

@@ -1,6 +1,7 @@
 //! A pair that runs an old daemon, with a client that sends a request every 2 ms.
 use crate::installed::lan::{ADDRESS, LAPTOP, Lan, Model, PI};
 use crate::installed::machine::Machine;
+use crate::world::safety::TWO_OWNERS;
 use latido_lab::namespace::Namespace;
 use latido_lab::{ClientPlan, LabClient, Probe};
 use std::fs;
@@ -140,7 +141,7 @@ impl OldSite {
         self.nodes[owner].until("an answer", || {
             self.client.last_answer().is_some_and(|(by, at)| by == MODELS[owner].name && at > since)
         });
-        assert!(!self.watcher.is_finished(), "two owners");
+        assert!(!self.watcher.is_finished(), "{TWO_OWNERS}");
         self.unplugged.store(false, Ordering::SeqCst);
     }
 

@@ -1,4 +1,5 @@
 //! The verdict from clients' answers: how often the address has changed hands.
+use super::safety::TWO_OWNERS;
 use latido_lab::record::AnsweredRequest;
 use std::time::Instant;
 
@@ -47,7 +48,9 @@ pub(crate) fn one_owner<'a>(
             return Ok(());
         }
         let story = story(from, answers);
-        Err(format!("{who} saw {changes} changes of the owner, there were {moves}: {story}"))
+        Err(format!(
+            "{TWO_OWNERS}: {who} saw {changes} changes of the owner, there were {moves}: {story}"
+        ))
     };
     let mut all: Vec<AnsweredRequest> = Vec::new();
     for (name, answers) in clients {
