@@ -241,6 +241,8 @@ Name=eth0
 Address=10.88.0.2/24
 DHCPServer=yes
 IPv6SendRA=yes
+# Otherwise its neighbour advertisements deny that it is a router, and clients delete their route.
+IPForward=ipv6
 [DHCPServer]
 PoolOffset=50
 PoolSize=1
@@ -274,6 +276,7 @@ fn what_a_machine_has_by_dhcp_and_slaac_is_its_own_and_stays() {
     pi.until("given addresses", || {
         given("-4").is_some() && given("-6").is_some() && pi.does("ip route").contains("default")
     });
+    pi.until("an IPv6 router", || pi.does("ip -6 route").contains("default via fe80:"));
     let lifetimes = pi.does("ip -o address show dev eth0 scope global");
     assert!(!lifetimes.contains("forever"), "they end some day: {lifetimes}");
     pi.until("sure that nobody else has them", || !pi.does("ip address").contains("tentative"));
@@ -310,11 +313,7 @@ fn what_a_machine_has_by_dhcp_and_slaac_is_its_own_and_stays() {
     pi.until("serving", || pi.has(ADDRESS));
     pi.does("systemctl kill --signal=KILL latido; systemctl stop latido");
     pi.until("gone", || !pi.has(ADDRESS));
-    // The IPv6 default route may come only with a later router advertisement.
-    let after = network_of(&pi);
-    let is_late = |line: &&str| line.starts_with("default via fe80:") && !before.contains(line);
-    let kept: Vec<&str> = after.lines().filter(|line| !is_late(line)).collect();
-    assert_eq!(kept, Vec::from_iter(before.lines()), "the addresses and their routes stay");
+    assert_eq!(network_of(&pi), before, "the addresses and their routes stay");
 }
 
 /// Addresses and routes, without their remaining lifetimes.

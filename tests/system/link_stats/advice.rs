@@ -111,9 +111,10 @@ fn what_is_advised_on_a_jittery_link_is_confirmed_by_a_replay_of_its_gaps() {
     assert!(told < 1.0, "{answer}");
     // The advice is not overly cautious, and the measurements match what was on the wire.
     assert!(alarms(2_500 * INTERVAL_MS) > 10, "the network is not bad enough");
-    assert!(dead <= 500_000, "{answer}");
     let longest = answer["measured"]["peers"][0]["gaps"]["longest_us"].as_u64().expect("longest");
     assert!(longest >= 25_000, "{answer}");
+    // A pause of the test machine is a real gap, too, and the advice has to allow for it.
+    assert!(dead <= (5 * longest).max(500_000), "{answer}");
 
     let (code, text) = scene.latido("laptop", &["advise"]);
     assert!(code == 0 && text.contains("[timing]\ninterval     = \"10ms\"\n"), "{text}");

@@ -192,9 +192,7 @@ fn whatever_keeps_a_disk_busy_is_ended() {
     let mut deaf = Holder::new("/bin/sh", &["-c", &deaf]);
     let open = format!("exec 5>{part}/open; echo ready; exec sleep 60");
     let mut open = Holder::new("/bin/sh", &["-c", &open]);
-    // A container keeps its copies of the mounts after ours are unmounted.
-    let apart = ["--mount", "--propagation", "private", "sh", "-c", "echo ready; sleep 60"];
-    let mut apart = Holder::new("unshare", &apart);
+    let mut apart = container();
     run(&format!("mount -t tmpfs over {data}"));
     let why = mount::status(&it, ALONE, soon()).expect_err("it is hidden");
     assert!(why.contains("mounted over"), "{why}");
