@@ -1,5 +1,6 @@
 //! A virtual MAC address that moves with the floating address.
 use super::scene::{Pair, Setup};
+use crate::world::safety::Overlap;
 use latido_platform::bpf::{BpfDirection, attached};
 use latido_platform::netlink::Interface;
 use latido_platform::virtual_mac::is_ours;
@@ -85,6 +86,7 @@ fn it_is_made_anew_when_somebody_deletes_it() {
 #[test]
 fn a_killed_daemon_leaves_no_virtual_mac_once_another_has_looked() {
     let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
+    pair.safety.set(Overlap::Silent);
     let daemon = pair.lab.node("pi").daemon().unwrap();
     pair.lab.node("pi").signal_family(daemon.pid, rustix::process::Signal::KILL);
     pair.wait_for_end("pi");

@@ -1,4 +1,5 @@
 //! A running pair: two nodes with the real daemon, a client that asks, scripts that record.
+use crate::world::safety::Overlap;
 use crate::world::{GROUP, PROGRAM, Scene, VIRTUAL, ms};
 use latido_lab::client::{LabClient, Probe};
 use latido_lab::{LabPlan, Switch, plan, wait};
@@ -259,6 +260,7 @@ impl Pair {
 
     /// Ends a process and waits until it has gone.
     pub(crate) fn kill(&self, node: &str, pid: i32) {
+        self.safety.set(Overlap::Silent);
         self.node(node).signal(pid, rustix::process::Signal::KILL).unwrap();
         let gone = || {
             let here = self.node(node).processes();

@@ -10,6 +10,8 @@ fn at_odds(change: impl Fn(String) -> String, key: &str) -> Scene {
     scene.toml(&config);
     scene.write("laptop", "latido.toml", &change(config));
     scene.write("laptop", "keys", &format!("use 1\n1 {}\n", key.repeat(32)));
+    // Neither understands the other, and `probe` is off.
+    scene.safety.set(Overlap::Allowed);
     scene.start_all();
     scene
 }
@@ -47,8 +49,6 @@ fn a_wrong_key_and_another_clusters_stranger_get_no_such_hint() {
     // Different name and key: an unrelated cluster. A few frames are counted, and nothing is
     // logged.
     let scene = at_odds(|text| text.replace("\"Home\"", "\"office\""), "77");
-    // Two unrelated clusters have been given the same address.
-    scene.safety.set(Overlap::Allowed);
     scene.wait_status("pi", "some of its frames are let through", |status| {
         (status["counters"]["foreign"].as_u64()? > 20).then_some(())
     });

@@ -107,11 +107,12 @@ impl SafetyCheck {
     }
 }
 
-/// Whether every machine may have this address: it is link-local, or on the loopback interface, as
-/// with direct routing.
+/// Whether every machine may have this address: it is a loopback or link-local one, or is on the
+/// loopback interface for direct routing.
 fn is_local(holding: &Holding) -> bool {
     const LOOPBACK: u32 = 1;
     holding.interface == LOOPBACK
+        || holding.address.is_loopback()
         || matches!(holding.address, IpAddr::V6(it) if it.is_unicast_link_local())
 }
 
