@@ -19,6 +19,8 @@ link-path-not-utf8 = the path { $device } is not UTF-8
 link-path-not-utf8-fix = use another path to the device, such as a symlink in /dev/serial/by-id
 link-baud-inexact = { $device } does not support { $baud } baud; the nearest is { $real }
 link-baud-inexact-fix = choose a speed that both ends support, such as 115200
+link-settings-restored = another program has changed the settings of { $device }; they are restored.
+    If this repeats, find it with `fuser -v { $device }`
 link-limits-fix = raise the limit of open files (`ulimit -n`) or of threads (`ulimit -u`)
 link-not-serial = { $device } is not a serial device
 link-not-serial-fix = use a device such as /dev/ttyUSB0, /dev/ttyS0 or /dev/serial0

@@ -19,6 +19,8 @@ link-path-not-utf8 = la ruta { $device } no es UTF-8
 link-path-not-utf8-fix = indique el dispositivo por otra ruta, como un enlace de /dev/serial/by-id
 link-baud-inexact = { $device } no admite { $baud } baudios; lo más cercano es { $real }
 link-baud-inexact-fix = elija una velocidad que admitan los dos extremos, como 115200
+link-settings-restored = otro programa ha cambiado los ajustes de { $device }; se han restablecido.
+    Si se repite, búsquelo con `fuser -v { $device }`
 link-limits-fix = aumente el límite de archivos abiertos (`ulimit -n`) o de hilos (`ulimit -u`)
 link-not-serial = { $device } no es un dispositivo serie
 link-not-serial-fix = indique un dispositivo como /dev/ttyUSB0, /dev/ttyS0 o /dev/serial0

@@ -11,6 +11,7 @@ mod opener;
 mod ports;
 mod serial;
 mod serial_reader;
+mod serial_settings;
 mod turn;
 mod udp;
 mod witness_board;

@@ -5,12 +5,13 @@
 //! `n_tty_poll`: `tty_buffer_flush_work`). That worker has ordinary priority: on a busy machine it
 //! took up to 350 ms, and for so long the engine would send no heartbeat on any link. So the engine
 //! reads a pipe, which never makes it wait.
+use super::serial_settings::{CHECK_SECONDS, SerialSettings};
 use latido_platform::{sched, tty};
-use rustix::event::{EventfdFlags, PollFd, PollFlags, eventfd, poll};
+use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use rustix::io::Errno;
 use rustix::pipe::{PipeFlags, pipe_with};
-use serialport::TTYPort;
+use serialport::{SerialPort, TTYPort};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
@@ -47,13 +48,14 @@ impl SerialReader {
         let stop = Arc::new(eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?);
         let error = Arc::new(AtomicI32::new(0));
         let (told, failed) = (Arc::clone(&stop), Arc::clone(&error));
+        let settings = SerialSettings::of(tty::descriptor(&port), port.name().unwrap_or_default())?;
         let work = move || {
             if let Some(priority) = priority {
                 // The engine has told of a refusal: it asks for the same.
                 let _ = sched::realtime(priority);
             }
             let gathered = if at_once { 1 } else { GATHERED };
-            let Err(errno) = carry(&port, &told, &out, gathered) else { return };
+            let Err(errno) = carry(&port, settings, &told, &out, gathered) else { return };
             failed.store(errno.raw_os_error(), Ordering::Release);
         };
         let thread = Some(latido_platform::thread::start("serial", STACK, work)?);
@@ -92,12 +94,20 @@ impl Drop for SerialReader {
 }
 
 /// Reads until told to stop; an error is the line's end.
-fn carry(port: &TTYPort, stop: &OwnedFd, out: &OwnedFd, gathered: usize) -> Result<(), Errno> {
+fn carry(
+    port: &TTYPort,
+    mut settings: SerialSettings,
+    stop: &OwnedFd,
+    out: &OwnedFd,
+    gathered: usize,
+) -> Result<(), Errno> {
     let line = tty::descriptor(port);
     let (mut buffer, mut held) = ([0; BUFFER], 0);
     loop {
+        settings.keep(line)?;
         let mut fds = [PollFd::new(&line, PollFlags::IN), PollFd::new(stop, PollFlags::IN)];
-        match poll(&mut fds, None) {
+        match poll(&mut fds, Some(&Timespec { tv_sec: CHECK_SECONDS.into(), tv_nsec: 0 })) {
+            Ok(0) => continue,
             Ok(_) => {}
             Err(Errno::INTR) => continue,
             Err(error) => return Err(error),

@@ -99,6 +99,22 @@ fn frames_cross_a_null_modem_both_ways() {
 }
 
 #[test]
+fn settings_that_another_program_has_changed_are_restored() {
+    use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
+    let line = Line::new();
+    let mut port = open(&line, 115_200);
+    let mut changed = tcgetattr(&line.master).expect("the port's settings");
+    changed.set_speed(9600).expect("a speed");
+    changed.local_modes |= LocalModes::ICANON | LocalModes::ECHO;
+    tcsetattr(&line.master, OptionalActions::Now, &changed).expect("changed");
+    latido_testing::wait_for(std::time::Duration::from_secs(20), "the old speed", || {
+        tcgetattr(&line.master).ok().filter(|now| now.output_speed() == 115_200)
+    });
+    line.write(&encoded(&frame(1, 64)));
+    assert_eq!(await_frame(&mut port), Ok(frame(1, 64)));
+}
+
+#[test]
 fn any_speed_is_set_and_told() {
     for baud in [9600, 12_345, 250_000, 3_000_000] {
         assert_eq!(open(&Line::new(), baud).bits_per_second(), Some(baud));

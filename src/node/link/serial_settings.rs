@@ -1,0 +1,55 @@
+//! The restoration of a serial port's settings. Exclusive access does not keep root from changing
+//! them, as `stty` in a boot script or a probe for modems does.
+use crate::logging::log_node_event;
+use latido_messages::msg;
+use rustix::fd::BorrowedFd;
+use rustix::io::Result;
+use rustix::termios::{OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
+use std::time::{Duration, Instant};
+
+/// The kernel does not report such a change, so the settings are compared at this interval.
+pub(super) const CHECK_SECONDS: u8 = 2;
+/// The shortest time between two warnings.
+const WARNING_PAUSE: Duration = Duration::from_secs(60);
+
+/// The settings with which a port was opened.
+pub(super) struct SerialSettings {
+    device: String,
+    wanted: Termios,
+    checked: Instant,
+    warned: Option<Instant>,
+}
+
+impl SerialSettings {
+    pub(super) fn of(port: BorrowedFd<'_>, device: String) -> Result<SerialSettings> {
+        Ok(SerialSettings {
+            device,
+            wanted: tcgetattr(port)?,
+            checked: Instant::now(),
+            warned: None,
+        })
+    }
+
+    /// Restores them if a check is due and they differ. This may block.
+    pub(super) fn keep(&mut self, port: BorrowedFd<'_>) -> Result<()> {
+        if self.checked.elapsed().as_secs() < CHECK_SECONDS.into() {
+            return Ok(());
+        }
+        self.checked = Instant::now();
+        if essence(&tcgetattr(port)?) == essence(&self.wanted) {
+            return Ok(());
+        }
+        if self.warned.is_none_or(|at| at.elapsed() >= WARNING_PAUSE) {
+            self.warned = Some(self.checked);
+            let message = msg!(link_settings_restored, device = self.device);
+            log_node_event(latido_api::Level::Warning, message);
+        }
+        tcsetattr(port, OptionalActions::Now, &self.wanted)
+    }
+}
+
+/// The settings that affect a raw line.
+fn essence(all: &Termios) -> impl Eq + use<> {
+    let modes = (all.input_modes, all.output_modes, all.control_modes, all.local_modes);
+    (modes, all.input_speed(), all.output_speed(), all.special_codes[SpecialCodeIndex::VMIN])
+}
