@@ -3,6 +3,7 @@
 //!
 //! It runs on a separate thread, because the kernel may be slow to respond. Only changes are sent
 //! to the engine.
+use super::home_networks::HomeNetworks;
 use latido_config::{AddressConfig, NodeConfig, ResourceSpec};
 use latido_core::id::{GroupId, JobId, LinkId, NodeId};
 use latido_core::replica::Replica;
@@ -13,8 +14,9 @@ use latido_platform::netlink::{NetChange, NetlinkMonitor, NetlinkSocket};
 use latido_platform::thread;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::io;
+use std::path::Path;
 
-/// How long to wait before the interfaces are listed again when that has failed.
+/// How long to wait before the interfaces are listed again, while something is wrong.
 const AGAIN: Timespec = Timespec { tv_sec: 0, tv_nsec: 200_000_000 };
 
 /// What changed.
@@ -74,6 +76,7 @@ struct CarrierWatcher {
     /// Each link; `None`: a serial line.
     links: Vec<Option<WatchedLink>>,
     groups: Vec<ServedAddresses>,
+    homes: HomeNetworks,
     orders: Orders,
     netlink: NetlinkSocket,
     /// The interfaces could not be listed; that has to be tried again.
@@ -88,6 +91,7 @@ struct CarrierWatcher {
 /// Cannot open a netlink socket or start a thread.
 pub(super) fn watch(
     config: &NodeConfig,
+    state_dir: &Path,
     orders: Orders,
     sender: Sender<SensorEvent>,
 ) -> io::Result<()> {
@@ -98,6 +102,7 @@ pub(super) fn watch(
     let mut watch = CarrierWatcher {
         links: config.links.iter().map(watched).collect(),
         groups: config.groups.iter().map(|group| (addresses(group), true)).collect(),
+        homes: HomeNetworks::load(config, state_dir),
         orders,
         netlink: NetlinkSocket::open()?,
         failed: false,
@@ -111,12 +116,12 @@ pub(super) fn watch(
     thread::start("senses", 128 << 10, move || {
         loop {
             let mut fds = [PollFd::from_borrowed_fd(monitor.fd(), PollFlags::IN)];
-            let again = watch.failed.then_some(&AGAIN);
+            let again = (watch.failed || watch.lacks_route()).then_some(&AGAIN);
             if poll(&mut fds, again).is_err_and(|error| error != rustix::io::Errno::INTR) {
                 log::error!("interface monitoring stopped: poll failed");
                 return;
             }
-            let mut changed = watch.failed;
+            let mut changed = again.is_some();
             while let Some(change) = monitor.next() {
                 match change {
                     NetChange::Link { name, gone: true, .. } => {
@@ -162,6 +167,13 @@ impl CarrierWatcher {
         addresses.any(|(address, _)| address.interface.is_none())
     }
 
+    /// Whether a route could make a group usable. Routes are not monitored, and may come after
+    /// their address.
+    fn lacks_route(&self) -> bool {
+        let mut unusable = self.groups.iter().filter(|group| !group.1).flat_map(|group| &group.0);
+        unusable.any(|(address, _)| address.interface.is_none())
+    }
+
     /// Lists the interfaces and reports changes. False: the engine has exited.
     fn look(&mut self) -> bool {
         let known = match self.netlink.links() {
@@ -191,17 +203,18 @@ impl CarrierWatcher {
         }
         for (index, (addresses, told)) in self.groups.iter_mut().enumerate() {
             let Some(id) = GroupId::new(index) else { continue };
-            let (netlink, orders) = (&mut self.netlink, &self.orders);
-            let mut reached =
-                |(address, found): &mut (AddressConfig, Option<u32>)| match &address.interface {
-                    Some(name) => carrier(name),
-                    None => {
-                        // A suspended address stays with its interface, whatever the routes say.
-                        let held = orders.interface_of(id, address.address);
-                        *found = held.or_else(|| interface_towards(netlink, address, *found));
-                        known.iter().any(|link| Some(link.index) == *found && link.carrier)
-                    }
-                };
+            let (netlink, orders, homes) = (&mut self.netlink, &self.orders, &mut self.homes);
+            let mut reached = |(address, found): &mut (AddressConfig, Option<u32>)| match &address
+                .interface
+            {
+                Some(name) => carrier(name),
+                None => {
+                    // A suspended address stays with its interface, whatever the routes say.
+                    let held = orders.interface_of(id, address.address);
+                    *found = held.or_else(|| interface_towards(netlink, homes, address, *found));
+                    known.iter().any(|link| Some(link.index) == *found && link.carrier)
+                }
+            };
             // One uplink is enough, and none is needed if clients arrive elsewhere. Internet access
             // is a separate condition.
             let (mut all, mut any) = (true, addresses.is_empty());
@@ -222,13 +235,16 @@ impl CarrierWatcher {
 /// The interface to which the route to an address leads; `before`: what was found last time.
 fn interface_towards(
     netlink: &mut NetlinkSocket,
+    homes: &mut HomeNetworks,
     address: &AddressConfig,
     before: Option<u32>,
 ) -> Option<u32> {
+    homes.learn(netlink, address.address);
     match netlink.route_to(address.address, None) {
         // While this machine has the address, its route is local, so the earlier result is used. A
         // restarted engine has none, and uses the interface that has the address.
         Ok(Some(route)) if route.local => before.or_else(|| interface_with(netlink, address)),
+        Ok(Some(route)) if route.prefix == 0 && homes.contains(address.address) => None,
         Ok(route) => route.map(|route| route.index),
         Err(error) => {
             log::warn!("cannot look up the route to {}: {error}", address.address);

@@ -19,6 +19,7 @@ mod external_inputs;
 mod file_sync;
 mod gate;
 mod health;
+mod home_networks;
 mod inspection;
 mod interfaces;
 mod keys;

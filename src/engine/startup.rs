@@ -305,7 +305,7 @@ impl Startup<'_> {
             adoption.accept(self.config, self.runtime.path(), &mut cluster)?;
         }
         // Not earlier: until they are adopted, the addresses look like the machine's own.
-        interfaces::watch(self.config, resources.orders(), senses)
+        interfaces::watch(self.config, &self.options.state_dir, resources.orders(), senses)
             .map_err(|error| format!("cannot monitor interfaces: {error}"))?;
         let cluster = RecordedCluster::new(cluster);
         let place = (self.me, self.options.state_dir.as_path());

@@ -1,0 +1,53 @@
+//! The card of an address that names no `interface`. `eth1` stands for Wi-Fi in another network.
+use crate::world::{GROUP, NODES, PAIR, SOON, Scene, VIRTUAL};
+use latido_lab::Exit;
+
+fn ip(scene: &Scene, node: &str, line: &str) {
+    let ran = scene.lab.node(node).run(format!("ip {line}").split(' '), SOON).expect("iproute2");
+    assert_eq!(ran.0, Exit::Code(0), "{}", ran.1);
+}
+
+const WIFI: &str = "route add default via 10.78.0.254 dev eth1 onlink";
+
+fn running(address: &str) -> Scene {
+    let scene = Scene::pair();
+    let config = PAIR.replace("10.77.0.100/24\", interface = \"eth0", address);
+    scene.toml(&config);
+    NODES.iter().for_each(|node| ip(&scene, node, WIFI));
+    scene.start_and_settle();
+    scene
+}
+
+fn switchover(scene: &Scene, from: &str) -> bool {
+    scene.latido(from, &["switchover", "--force"]).0 == 0
+}
+
+#[test]
+fn an_address_waits_for_its_network_also_after_a_boot() {
+    let scene = running("10.77.0.100/24");
+    scene.lab.node("laptop").power_cut().expect("it is on");
+    scene.lab.node("laptop").power_on().expect("it is off");
+    ip(&scene, "laptop", "-4 address flush dev eth0");
+    ip(&scene, "laptop", WIFI);
+    scene.start("laptop");
+    scene.met();
+    assert!(!switchover(&scene, "pi"));
+
+    // NetworkManager adds the route after the address.
+    ip(&scene, "laptop", "address add 10.77.0.2/24 dev eth0 noprefixroute");
+    assert!(!switchover(&scene, "pi"));
+    assert_eq!(scene.lab.ownership().of(VIRTUAL).len(), 1, "it has never left pi");
+    ip(&scene, "laptop", "route add 10.77.0.0/24 dev eth0");
+    scene.wait("a switchover", || switchover(&scene, "pi").then_some(()));
+    // This fails unless the address is on that card.
+    ip(&scene, "laptop", "address delete 10.77.0.100/24 dev eth0");
+}
+
+#[test]
+fn a_routed_address_follows_the_default_route() {
+    let scene = running("192.0.2.7/24");
+    for (from, to) in [("pi", "laptop"), ("laptop", "pi")] {
+        assert!(switchover(&scene, from));
+        scene.settled(GROUP, to);
+    }
+}
