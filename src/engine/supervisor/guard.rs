@@ -48,9 +48,12 @@ impl LeaseGuard {
                 family.leave();
             }
             ProcessOwner::Unit(name) => {
-                // Without a stop, systemd would restart the killed unit.
+                // Without a stop, systemd would restart the killed unit. The server may be in one
+                // of its parts, as with PostgreSQL.
                 let script = "systemctl stop --no-block -- \"$1\"; \
-                              systemctl kill --signal=KILL -- \"$1\"";
+                              systemctl kill --signal=KILL -- \"$1\"; \
+                              systemctl kill --signal=KILL -- \
+                              $(systemctl show --property=ConsistsOf --value -- \"$1\")";
                 let mut command = Command::new("/bin/sh");
                 command.args(["-c", script, "sh", name]).stdin(Stdio::null());
                 command.stdout(Stdio::null()).stderr(Stdio::null());

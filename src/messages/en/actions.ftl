@@ -43,6 +43,15 @@ script-not-found = no executable script { $script } found in { $dirs }{ $script 
 script-unit-skipped = systemd skipped the unit because a condition is not met; see
     `systemctl status { $name }`
 script-unit-stopped = systemd reports it is not running; see `journalctl -u { $name }`
+script-unit-failed = { $name } has failed ({ $result }){ $last ->
+        [none] ; see `journalctl -u { $name }`
+       *[other] : { $last }
+    }
+script-unit-loops = systemd has restarted it { $count } times within a minute; see `journalctl -u { $name }`
+script-unit-empty = all its processes have exited; see `journalctl -u { $name }`
+script-unit-stuck = systemd has been starting or stopping it for longer than its `start_timeout`
+script-unit-unordered = `systemd-run` has failed, so a shutdown may stop { $name } out of order. Run
+    `latido stop` before you shut down
 script-status-stopped = status reports it is not running
 script-cannot-run = cannot be run: { $error }
 script-not-a-file = is not a regular file

@@ -44,6 +44,16 @@ script-not-found = no hay ningún script ejecutable { $script } en { $dirs }{ $s
 script-unit-skipped = systemd lo ha omitido porque aquí no se cumple una condición de su unidad: `systemctl
     status { $name }` la indica
 script-unit-stopped = systemd indica que no está en marcha; `journalctl -u { $name }` muestra por qué
+script-unit-failed = { $name } ha fallado ({ $result }){ $last ->
+        [none] ; `journalctl -u { $name }` muestra por qué
+       *[other] : { $last }
+    }
+script-unit-loops = systemd lo ha reiniciado { $count } veces en un minuto; `journalctl -u { $name }`
+    muestra por qué
+script-unit-empty = todos sus procesos han terminado; `journalctl -u { $name }` muestra por qué
+script-unit-stuck = systemd lleva más de su `start_timeout` iniciándolo o deteniéndolo
+script-unit-unordered = `systemd-run` ha fallado, así que un apagado puede detener { $name } fuera de orden.
+    Ejecute `latido stop` antes de apagar
 script-status-stopped = su estado indica que no está en marcha
 script-cannot-run = no se puede ejecutar: { $error }
 script-not-a-file = no es un archivo normal

@@ -4,6 +4,7 @@ use super::events::log_warning;
 use super::output_reader::OutputReader;
 use super::prerequisites::{QUEUED_START, end_waits};
 use super::script::{ScriptKind, ScriptStatus};
+use super::systemd::{SystemdService, hold_at_shutdown};
 use super::worker::{ScriptAbort, Worker};
 use latido_config::Resource;
 use latido_messages::{Message, msg};
@@ -76,11 +77,32 @@ impl Worker {
         index: usize,
         resource: &Resource,
     ) -> Result<(), Message> {
-        self.try_start(label, index, resource).inspect(|()| self.note_running(resource, true))
+        let program = self.program(resource)?;
+        if let Some(name) = program.unit().filter(|name| !hold_at_shutdown(name)) {
+            log_warning(label, &msg!(script_unit_unordered, name));
+        }
+        let started = self.try_start(label, index, resource, &program);
+        let unit = program.unit().filter(|_| !self.slots.stop_waits());
+        if let Some((name, service)) =
+            unit.and_then(|name| Some((name, SystemdService::query(name)?)))
+        {
+            match started {
+                Err(why) if service.has_crashed() => return Err(service.reason().unwrap_or(why)),
+                // systemd calls that a success.
+                Ok(()) if service.was_skipped() => return Err(msg!(script_unit_skipped, name)),
+                _ => {}
+            }
+        }
+        started.inspect(|()| self.note_running(resource, true))
     }
 
-    fn try_start(&mut self, label: &str, index: usize, resource: &Resource) -> Result<(), Message> {
-        let program = self.program(resource)?;
+    fn try_start(
+        &mut self,
+        label: &str,
+        index: usize,
+        resource: &Resource,
+        program: &ScriptKind,
+    ) -> Result<(), Message> {
         let was_started = std::mem::replace(&mut self.started[index], true);
         let end = Instant::now() + resource.start_timeout;
         // The exit status of `status`, if inconclusive.
@@ -92,7 +114,7 @@ impl Worker {
         } else if !matches!(program, ScriptKind::Unit(_)) {
             // As in Heartbeat, a running resource is not started again.
             let limit = Instant::now() + (resource.start_timeout / 2).min(STATUS_LIMIT);
-            let ran = self.act(label, None, &program, "status", limit, ScriptAbort::OnStop);
+            let ran = self.act(label, None, program, "status", limit, ScriptAbort::OnStop);
             match ran.map(|ran| (program.state(ran.end, &ran.head), ran.end)) {
                 Ok((ScriptStatus::Running, _)) => {
                     info!(target: "resource", "{label}: already running");
@@ -100,7 +122,7 @@ impl Worker {
                     return Ok(());
                 }
                 Ok((ScriptStatus::Unpromoted, _)) => {
-                    return self.promote(label, index, &program, end);
+                    return self.promote(label, index, program, end);
                 }
                 Ok((ScriptStatus::Unknown, how)) => unable = Some(how),
                 Ok((ScriptStatus::Stopped | ScriptStatus::Failed, _)) => {}
@@ -111,13 +133,10 @@ impl Worker {
             }
         }
         debug!(target: "resource", "{label}: start");
-        match self.act(label, Some(index), &program, "start", end, ScriptAbort::OnStop) {
+        match self.act(label, Some(index), program, "start", end, ScriptAbort::OnStop) {
             Ok(ran) if ran.end == ChildExit::Exited(0) => {
-                if let Some(why) = program.skipped() {
-                    return Err(why);
-                }
                 info!(target: "resource", "{label}: started");
-                self.promote(label, index, &program, end)
+                self.promote(label, index, program, end)
             }
             Ok(ran) => {
                 if unable == Some(ran.end) {

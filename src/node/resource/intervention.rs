@@ -1,20 +1,19 @@
 //! Restarts by an administrator or by a package upgrade, which are no failures: Latido waits for
 //! their end, and does not start the service beside them.
-use super::script::{LOOK_UP, unit_of};
+use super::script::unit_of;
 use super::serving::ServingState;
 use super::status::ResourceHealth;
-use super::watch::StatusResult;
+use super::status_query::StatusResult;
+use super::systemd::SystemdService;
 use super::worker::Worker;
 use latido_api::Level;
 use latido_config::{Resource, ResourceSpec};
 use latido_core::time::Instant;
 use latido_messages::msg;
 use latido_platform::clock;
-use latido_platform::process::printed_by;
 use latido_platform::process_list::ListedProcess;
 use std::ffi::OsString;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 /// Between two looks whether it is over.
@@ -43,15 +42,12 @@ impl Intervention {
             _ => return None,
         };
         if let Some(unit) = unit_of(&resource.kind) {
-            let mut command = Command::new("systemctl");
-            command.args(["show", "--property=Job,Result", "--", &unit]);
-            let shown = printed_by(command, LOOK_UP)?;
-            let value = |key: &str| shown.lines().find_map(|line| line.strip_prefix(key));
-            if value("Result=") != Some("success") {
+            let service = SystemdService::query(&unit)?;
+            if service.has_crashed() {
                 // It has crashed, whoever else is at work.
                 return None;
             }
-            if value("Job=").is_some_and(|job| !job.is_empty()) {
+            if service.has_job() {
                 return Some(Intervention::Command);
             }
         }

@@ -83,9 +83,7 @@ impl Worker {
             log_warning(name, &msg!(kill_systemd_refuses));
         }
         for index in (0..self.watched.len()).filter(|index| units[*index].is_some()) {
-            if self.watched[index].unit.is_none() {
-                self.watched[index].unit = self.unit_family(index);
-            }
+            self.find_units(index);
             self.watched[index].kill();
         }
     }
@@ -106,7 +104,7 @@ impl Worker {
     /// Whether a script says that its resource runs although its processes were killed: others may
     /// do the work for it, such as a virtual machine's.
     pub(super) fn runs_elsewhere(&mut self, label: &str, program: &ScriptKind) -> bool {
-        if matches!(program, ScriptKind::Unit(_)) {
+        if program.unit().is_some() {
             return false;
         }
         let runs = matches!(

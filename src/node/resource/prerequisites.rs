@@ -3,9 +3,9 @@
 //! A disabled service has asked for nothing since the boot, so its first start would have to wait
 //! for the network, for mounts and for a container engine. A standby requests them in advance.
 use super::readiness::{Obstacle, group_provides};
-use super::script::{LOOK_UP, SYSTEMD_RUNS, ScriptKind, unit_of};
+use super::script::{LOOK_UP, SYSTEMD_RUNS, unit_of};
 use super::systemd::{UnitProperties, show};
-use latido_config::{GroupConfig, ResourceSpec};
+use latido_config::GroupConfig;
 use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use std::path::Path;
@@ -108,10 +108,10 @@ fn prerequisites(
 pub fn prepare_units(group: &GroupConfig, all: &[GroupConfig], request: bool) -> Vec<Obstacle> {
     let resources = all.iter().flat_map(|group| &group.resources);
     let managed: Vec<String> =
-        resources.filter_map(|it| unit_behind(&it.kind)).map(full_name).collect();
+        resources.filter_map(|it| unit_of(&it.kind)).map(full_name).collect();
     let mut obstacles = Vec::new();
     for (index, resource) in group.resources.iter().enumerate() {
-        let Some(unit) = unit_behind(&resource.kind) else { continue };
+        let Some(unit) = unit_of(&resource.kind) else { continue };
         let earlier = &group.resources[..index];
         let on_group_disk = earlier.iter().any(|it| !it.is_address());
         let is_ours = |it: &UnitProperties| {
@@ -162,16 +162,6 @@ pub(crate) fn end_waits(unit: Option<&str>) -> Vec<Message> {
         msg!(service_wait_ended, unit, target)
     };
     queued().filter(|name| WAITING_TARGETS.contains(name)).map(end).collect()
-}
-
-/// A resource's unit, also if its init script is found first: that hands over to systemd.
-fn unit_behind(kind: &ResourceSpec) -> Option<String> {
-    match ScriptKind::locate(kind) {
-        Ok(ScriptKind::Script { path, args, .. }) => {
-            unit_of(&ResourceSpec::Script { script: path, args, script_dirs: Vec::new() })
-        }
-        _ => unit_of(kind),
-    }
 }
 
 /// systemctl(1) appends `.service` to a name without a unit type.

@@ -9,7 +9,7 @@ use super::events::{log_error, log_warning};
 use super::orders::{Orders, ResourceOrder};
 use super::script::{ScriptKind, ScriptStatus};
 use super::status::ResourceHealth;
-use super::watch::StatusResult;
+use super::status_query::StatusResult;
 use super::worker::{ScriptAbort, Worker};
 use latido_config::{Resource, ResourceSpec};
 use latido_core::id::GroupId;
@@ -227,7 +227,7 @@ impl Worker {
             return;
         }
         let why = match self.news(index) {
-            None => return,
+            None | Some(StatusResult::Starting) => return,
             Some(StatusResult::Unpromoted) => {
                 self.watched[index].restarts.settle();
                 self.look_for_heads(index);
@@ -236,7 +236,9 @@ impl Worker {
             Some(StatusResult::Runs) => {
                 msg!(promotable_stray)
             }
-            Some(StatusResult::Stopped(why) | StatusResult::Failed(why)) => why,
+            Some(
+                StatusResult::Stopped(why) | StatusResult::Failed(why) | StatusResult::Unknown(why),
+            ) => why,
         };
         self.unpromoted_failed(index, &why);
     }

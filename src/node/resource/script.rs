@@ -1,13 +1,14 @@
 //! The program behind a service or script, how it is called and what its answer means.
 use super::native::Native;
 use super::ocf::Agent;
+use super::systemd::{SystemdService, UnitState, stop_command, unit_of_script};
 use latido_config::ResourceSpec;
 use latido_messages::{Message, msg};
 use latido_platform::output::ScriptOutput;
 use latido_platform::permissions::{
     reject_untrusted, reject_untrusted_command_in, reject_world_writable,
 };
-use latido_platform::process::{ChildExit, printed_by};
+use latido_platform::process::ChildExit;
 use latido_platform::user_program;
 use rustix::fd::OwnedFd;
 use std::io::Read;
@@ -31,6 +32,8 @@ pub(super) enum ScriptKind {
         args: Vec<String>,
         /// Written for Heartbeat: the exit code of `status` says nothing.
         heartbeat: bool,
+        /// The unit that it passes its actions to. Its own status would print the journal.
+        unit: Option<String>,
     },
     /// A systemd unit.
     Unit(String),
@@ -53,17 +56,19 @@ pub(super) enum ScriptStatus {
     Unknown,
 }
 
-/// The service manager's unit behind a resource: also behind an init script, which hands over to
-/// it.
+/// The unit that may have a resource's processes. Any init script may hand over to the unit of its
+/// name, also in ways that [`ScriptKind::unit`] does not recognise.
 pub(super) fn unit_of(kind: &ResourceSpec) -> Option<String> {
     match kind {
-        ResourceSpec::Service { .. } => match ScriptKind::locate(kind) {
-            Ok(ScriptKind::Unit(name)) => Some(name),
-            _ => None,
-        },
-        ResourceSpec::Script { script, .. } => {
-            let name = script.strip_prefix(INIT_D).ok()?.to_str()?;
-            Path::new(SYSTEMD_RUNS).exists().then(|| name.to_owned())
+        ResourceSpec::Service { .. } | ResourceSpec::Script { .. } => {
+            let program = ScriptKind::locate(kind).ok()?;
+            let by_name = || match &program {
+                ScriptKind::Script { path, .. } if Path::new(SYSTEMD_RUNS).exists() => {
+                    path.strip_prefix(INIT_D).ok()?.to_str()
+                }
+                _ => None,
+            };
+            program.unit().or_else(by_name).map(str::to_owned)
         }
         _ => None,
     }
@@ -124,11 +129,31 @@ impl ScriptKind {
 
     fn script(path: PathBuf, args: &[String]) -> Self {
         let heartbeat = path.parent().is_some_and(|dir| dir.ends_with("resource.d"));
-        ScriptKind::Script { path, args: args.to_vec(), heartbeat }
+        let may_hand_over = args.is_empty()
+            && Path::new(SYSTEMD_RUNS).exists()
+            && path.canonicalize().is_ok_and(|real| real.starts_with(INIT_D));
+        let unit = may_hand_over.then(|| unit_of_script(&path)).flatten();
+        ScriptKind::Script { path, args: args.to_vec(), heartbeat, unit }
+    }
+
+    /// The unit whose properties are its status.
+    pub(super) fn unit(&self) -> Option<&str> {
+        match self {
+            ScriptKind::Unit(name) | ScriptKind::Script { unit: Some(name), .. } => Some(name),
+            _ => None,
+        }
     }
 
     /// The command for an action (`start`, `stop`, `status`).
     pub(super) fn command(&self, action: &str) -> Command {
+        match (action, self.unit()) {
+            ("status", Some(unit)) => SystemdService::command(unit),
+            ("stop", Some(unit)) => stop_command(unit, &self.own_command(action)),
+            _ => self.own_command(action),
+        }
+    }
+
+    fn own_command(&self, action: &str) -> Command {
         match self {
             // A placeholder, made with touch(1): each action succeeds.
             ScriptKind::Script { path, .. } if path.metadata().is_ok_and(|it| it.len() == 0) => {
@@ -141,7 +166,6 @@ impl ScriptKind {
             }
             ScriptKind::Unit(name) => {
                 let mut command = Command::new("systemctl");
-                let action = if action == "status" { "is-active" } else { action };
                 command.args([action, "--", name]);
                 command
             }
@@ -170,25 +194,6 @@ impl ScriptKind {
         }
     }
 
-    /// After a start that has done its work: why nothing runs all the same, if that is certain.
-    pub(super) fn skipped(&self) -> Option<Message> {
-        let ScriptKind::Unit(name) = self else { return None };
-        let mut command = Command::new("systemctl");
-        command.args(["show", "--property=ConditionResult", "--value", "--", name]);
-        // systemd calls it a success.
-        (printed_by(command, LOOK_UP)?.trim() == "no").then(|| msg!(script_unit_skipped, name))
-    }
-
-    /// What is said when its status is that it does not run.
-    pub(super) fn denial(&self) -> Message {
-        match self {
-            ScriptKind::Unit(name) => {
-                msg!(script_unit_stopped, name)
-            }
-            _ => msg!(script_status_stopped),
-        }
-    }
-
     /// What a status means. Heartbeat's rule (`we_own_resource` of its ResourceManager): the exit
     /// code says nothing; `*[Nn][Oo][Tt]\ *[Rr]unning*` is stopped, also with words between the
     /// two, else `running`, `Running` or `OK` is running, else stopped. Scripts from elsewhere also
@@ -198,21 +203,13 @@ impl ScriptKind {
     pub(super) fn state(&self, end: ChildExit, printed: &[u8]) -> ScriptStatus {
         let has = |word: &str| printed.windows(word.len()).any(|part| part == word.as_bytes());
         match self {
-            ScriptKind::Unit(_) => {
-                // Warnings may come first. Without a state it has not reached the service manager.
-                let state = |line: &str| match line.trim() {
-                    "active" | "activating" | "reloading" | "deactivating" | "refreshing" => {
-                        Some(ScriptStatus::Running)
-                    }
-                    "inactive" | "failed" | "maintenance" | "unknown" => {
-                        Some(ScriptStatus::Stopped)
-                    }
-                    _ => None,
-                };
-                String::from_utf8_lossy(printed)
-                    .lines()
-                    .find_map(state)
-                    .unwrap_or(ScriptStatus::Unknown)
+            ScriptKind::Unit(_) | ScriptKind::Script { unit: Some(_), .. } => {
+                match SystemdService::from_output(printed) {
+                    None => ScriptStatus::Unknown,
+                    Some(service) if service.is_stopped() => ScriptStatus::Stopped,
+                    Some(service) if service.state() == UnitState::Down => ScriptStatus::Failed,
+                    Some(_) => ScriptStatus::Running,
+                }
             }
             ScriptKind::Agent(agent) => agent.state(end),
             ScriptKind::Native(_) => match end {
@@ -248,12 +245,7 @@ impl ScriptKind {
 /// Whether a script has the word `status` outside its comments, or leaves its argument to something
 /// that does. What is no text, or cannot be read, is taken to know it.
 pub(super) fn knows_status(path: &Path) -> bool {
-    const READ: u64 = 256 << 10;
-    let mut text = String::new();
-    let file = std::fs::File::open(path);
-    if file.and_then(|file| file.take(READ).read_to_string(&mut text)).is_err() {
-        return true;
-    }
+    let Some(text) = text_of(path) else { return true };
     let knows = |line: &str| {
         let has = |words: &[&str]| words.iter().any(|word| line.contains(word));
         let passes_on = has(&["$@", "$*", "$1"]) && has(&["exec ", "init.d/", "resource.d/"]);
@@ -261,6 +253,12 @@ pub(super) fn knows_status(path: &Path) -> bool {
     };
     let is_comment = |line: &&str| line.starts_with('#') && !line.starts_with("#!");
     text.lines().map(str::trim_start).filter(|line| !is_comment(line)).any(knows)
+}
+
+/// The beginning of a script, if it is text.
+pub(super) fn text_of(path: &Path) -> Option<String> {
+    const READ: u64 = 256 << 10;
+    std::io::read_to_string(std::fs::File::open(path).ok()?.take(READ)).ok()
 }
 
 /// Whether a script's status has failed, and says nothing of its resource. In LSB 1 to 3 are kinds
@@ -330,7 +328,12 @@ mod tests {
     use latido_testing::TempDir;
 
     fn program(path: &str) -> ScriptKind {
-        ScriptKind::script(path.into(), &[])
+        let mut script = ScriptKind::script(path.into(), &[]);
+        // This machine may have an init script of that name.
+        if let ScriptKind::Script { unit, .. } = &mut script {
+            *unit = None;
+        }
+        script
     }
 
     #[test]
@@ -397,20 +400,6 @@ mod tests {
             );
         }
         assert_eq!(script.state(ChildExit::Signalled(9), b""), ScriptStatus::Unknown);
-    }
-
-    #[test]
-    fn units_are_asked_whether_they_are_active() {
-        let unit = ScriptKind::Unit("vsftpd".into());
-        assert_eq!(unit.state(ChildExit::Exited(0), b"active\n"), ScriptStatus::Running);
-        assert_eq!(unit.state(ChildExit::Exited(3), b"activating\n"), ScriptStatus::Running);
-        assert_eq!(unit.state(ChildExit::Exited(3), b"inactive\n"), ScriptStatus::Stopped);
-        assert_eq!(unit.state(ChildExit::Exited(3), b"failed\n"), ScriptStatus::Stopped);
-        let lost = b"Failed to connect to bus: Connection refused\n";
-        assert_eq!(unit.state(ChildExit::Exited(1), lost), ScriptStatus::Unknown);
-        let command = unit.command("status");
-        let args: Vec<_> = command.get_args().collect();
-        assert_eq!(args, ["is-active", "--", "vsftpd"]);
     }
 
     #[test]

@@ -3,64 +3,54 @@
 //!
 //! Nothing here waits: the worker sleeps until a process ends, an answer comes, or something is
 //! due, and a job of the engine's always comes first.
+use super::liveness::{
+    CONFIRM, LastStatus, Liveness, SeenRunning, StatusRecord, StatusSource, judge,
+};
 use super::output_reader::OutputReader;
 use super::preflight::family_name;
 use super::recover::Restarts;
-use super::script::{LOOK_UP, ScriptKind, ScriptStatus, unit_of};
+use super::script::unit_of;
 use super::serving::{ResourceFailure, ServingRecord, ServingState};
 use super::status::{ResourceHealth, ResourceNote};
+use super::status_query::{PendingStatus, StatusResult, status_source};
+use super::systemd::{ServiceHistory, SystemdService};
 use super::worker::{ScriptAbort, Worker};
 use latido_api::Level;
 use latido_config::{Monitoring, Resource, ResourceSpec, Stray};
 use latido_messages::{Message, msg};
-use latido_platform::backoff::Backoff;
 use latido_platform::clock;
 use latido_platform::output::ScriptOutput;
-use latido_platform::process::{Child, ChildExit, printed_by};
+use latido_platform::process::Child;
 use latido_platform::process_list::ListedProcess;
 use latido_platform::process_tree::{Family, WatchedProcess};
 use rustix::fd::{AsFd, BorrowedFd};
 use std::ffi::OsString;
-use std::process::Command;
 use std::time::{Duration, Instant};
-
-/// What says that it does not run is asked once more after so long: somebody may be restarting it.
-const CONFIRM: Duration = Duration::from_millis(150);
-/// What has just been started is asked again and again until it says that it runs, so often at
-/// most: some need a moment. With the pauses in between.
-const EARLY: (u32, Backoff) = (8, Backoff::millis(50, 6400));
-/// The same for what has said it before, and was started again.
-const EARLY_AGAIN: u32 = 6;
-/// Where a group does not run its resources are asked no more often than this.
-const STRAYS: Duration = Duration::from_secs(60);
 
 /// What is known of a resource while its group runs here.
 pub(super) struct WatchedResource {
     /// What its start has started.
     pub(super) family: Family,
-    /// The processes of its unit; they are the service manager's.
-    pub(super) unit: Option<Family>,
+    /// The processes of its systemd units.
+    pub(super) units: Vec<Family>,
+    pub(super) unit_history: ServiceHistory,
+    /// Since when systemd has reported that it is starting.
+    pub(super) starting_since: Option<Instant>,
+    source: StatusSource,
     /// Processes whose end is news.
-    heads: Vec<WatchedProcess>,
+    pub(super) heads: Vec<WatchedProcess>,
     /// Their command lines: after a restart by hand, they belong to no family of ours.
     head_lines: Vec<Vec<OsString>>,
     /// All of them have ended since it last said that it runs.
     replaced: bool,
     /// Its script does not know `status`.
-    mute: bool,
+    pub(super) mute: bool,
     /// It has said that it runs, and none of its processes was found.
     headless: bool,
     /// When it is asked next.
-    next: Option<Instant>,
-    asking: Option<PendingStatus>,
-    /// Its status has said that it runs, since its group was started here.
-    spoke: bool,
-    /// The same, since its own last start.
-    ready: bool,
-    /// It has just said that it does not run.
-    doubtful: bool,
-    /// So often it has not yet said that it runs, since it was started.
-    silent: u32,
+    pub(super) next: Option<Instant>,
+    pub(super) asking: Option<PendingStatus>,
+    record: StatusRecord,
     /// Its status has said that it does not run, since it was stopped.
     denied: bool,
     /// It runs although its group does not.
@@ -82,19 +72,14 @@ pub(super) struct WatchedResource {
     pub(super) excused: bool,
 }
 
-/// A status that was asked for and has not come yet.
-struct PendingStatus {
-    child: Child,
-    output: ScriptOutput,
-    program: ScriptKind,
-    deadline: Instant,
-}
-
 impl WatchedResource {
     pub(super) fn new(tag: &str, resource: &Resource) -> WatchedResource {
         WatchedResource {
             family: Family::new(tag, &family_name(resource)),
-            unit: None,
+            units: Vec::new(),
+            unit_history: ServiceHistory::default(),
+            starting_since: None,
+            source: StatusSource::Script,
             heads: Vec::new(),
             head_lines: Vec::new(),
             replaced: false,
@@ -102,10 +87,7 @@ impl WatchedResource {
             headless: false,
             next: None,
             asking: None,
-            spoke: false,
-            ready: false,
-            doubtful: false,
-            silent: 0,
+            record: StatusRecord::default(),
             denied: false,
             stray: false,
             restarts: Restarts::default(),
@@ -122,19 +104,27 @@ impl WatchedResource {
 
     /// Its status has said that it runs.
     pub(super) fn has_spoken(&mut self) {
-        self.spoke = true;
+        self.record.seen = self.record.seen.max(SeenRunning::BeforeStart);
     }
 
     /// It has been started, or found running: it is watched from now on.
     pub(super) fn begin(&mut self, resource: &Resource) {
         let monitoring = &resource.monitoring;
         self.rest();
-        (self.ready, self.doubtful, self.silent) = (false, false, 0);
+        self.record = StatusRecord { seen: self.record.seen.min(SeenRunning::BeforeStart), bad: 0 };
+        (self.unit_history, self.starting_since) = (ServiceHistory::default(), None);
+        self.source = status_source(&resource.kind);
         (self.headless, self.replaced) = (false, false);
         (self.stray, self.denied, self.hit) = (false, false, false);
         self.resume(monitoring);
         self.run = clock::now().micros();
-        self.serving.begin(resource.checks.len(), self.spoke && monitoring.every.is_some());
+        let (is_asked, has_spoken) =
+            (monitoring.every.is_some(), self.record.seen != SeenRunning::Never);
+        self.serving.begin(resource.checks.len(), is_asked && has_spoken);
+        // A unit's start succeeds even if its program exits at once.
+        if is_asked && self.source == StatusSource::Systemd {
+            self.serving.runs = self.serving.state == ServingState::Adopted;
+        }
     }
 
     /// Its status is asked again, after a [`rest`](Self::rest).
@@ -151,8 +141,8 @@ impl WatchedResource {
     /// It has been stopped.
     pub(super) fn end(&mut self, monitoring: &Monitoring) {
         self.rest();
-        (self.spoke, self.doubtful) = (false, false);
-        (self.stray, self.denied, self.unit) = (false, false, None);
+        self.record = StatusRecord::default();
+        (self.stray, self.denied, self.units) = (false, false, Vec::new());
         self.restarts.rest();
         self.serving.end();
         (self.excused, self.head_lines) = (false, Vec::new());
@@ -199,7 +189,10 @@ impl WatchedResource {
         if !self.heads.is_empty() {
             let all = self.heads.iter().filter_map(|head| ListedProcess::of(head.pid()));
             self.head_lines = all.map(|process| process.arguments()).collect();
-        } else if !self.head_lines.is_empty() && self.unit.is_none() {
+        } else if !self.head_lines.is_empty()
+            && self.units.is_empty()
+            && self.source != StatusSource::Systemd
+        {
             let same = |process: &ListedProcess| self.head_lines.contains(&process.arguments());
             let found: Vec<ListedProcess> = ListedProcess::all().filter(same).collect();
             let is_head = |one: &&ListedProcess| found.iter().all(|other| other.pid != one.parent);
@@ -228,12 +221,16 @@ impl WatchedResource {
 
     /// What runs of it, whoever has started it.
     pub(super) fn families(&self) -> impl Iterator<Item = &Family> {
-        std::iter::once(&self.family).chain(&self.unit)
+        std::iter::once(&self.family).chain(&self.units)
     }
 
     /// In how many words: by what its end is noticed.
     pub(super) fn means(&self, resource: &Resource) -> Message {
-        match (resource.monitoring.every, self.heads.is_empty(), self.spoke) {
+        match (
+            resource.monitoring.every,
+            self.heads.is_empty(),
+            self.record.seen != SeenRunning::Never,
+        ) {
             _ if resource.is_address() || resource.is_ipvs() => {
                 msg!(watched_by_latido)
             }
@@ -242,21 +239,10 @@ impl WatchedResource {
             (_, false, true) => msg!(watched_by_both),
             (_, false, false) => msg!(watched_by_processes),
             (_, true, true) => msg!(watched_by_status),
-            (_, true, false) if self.silent < EARLY.0 => msg!(watched_by_status_later),
+            (_, true, false) if !self.record.is_useless() => msg!(watched_by_status_later),
             (_, true, false) => msg!(watched_by_silent_status),
         }
     }
-}
-
-/// What was found out.
-pub(super) enum StatusResult {
-    Runs,
-    /// It runs, and waits for its promotion.
-    Unpromoted,
-    /// It does not run, for this reason as far as it is known.
-    Stopped(Message),
-    /// It runs, or hangs, and does not work.
-    Failed(Message),
 }
 
 impl Worker {
@@ -333,41 +319,36 @@ impl Worker {
                 return;
             }
         }
-        let WatchedResource { spoke, ready, silent, .. } = self.watched[index];
-        let is_program = matches!(self.group.resources[index].kind, ResourceSpec::Run(_));
-        let starting = !ready && !is_program && (!spoke || silent < EARLY_AGAIN);
-        let why = match self.news(index) {
-            None => return,
-            Some(StatusResult::Runs) => return self.says_it_runs(index),
-            // Some never say that it runs: then nothing follows from it.
-            Some(StatusResult::Stopped(_) | StatusResult::Failed(_) | StatusResult::Unpromoted)
-                if starting =>
-            {
-                let watched = &mut self.watched[index];
-                if watched.silent < EARLY.0 {
-                    watched.next = Some(Instant::now() + EARLY.1.nth(watched.silent));
-                    watched.silent += 1;
-                    if watched.silent == EARLY.0 {
-                        // People are told that nothing watches it.
-                        self.board(index, ResourceHealth::Runs);
-                    }
-                }
-                return;
-            }
-            Some(StatusResult::Stopped(why) | StatusResult::Failed(why)) => why,
-            Some(StatusResult::Unpromoted) => msg!(resource_not_promoted),
+        if let Some(news) = self.news(index) {
+            self.take_status(index, news);
+        }
+    }
+
+    fn take_status(&mut self, index: usize, news: StatusResult) {
+        let (status, why) = match news {
+            StatusResult::Runs => (LastStatus::Runs, None),
+            StatusResult::Starting => (LastStatus::Starting, None),
+            StatusResult::Unpromoted => (LastStatus::Down, Some(msg!(resource_not_promoted))),
+            StatusResult::Stopped(why) | StatusResult::Failed(why) => (LastStatus::Down, Some(why)),
+            StatusResult::Unknown(why) => (LastStatus::Missing, Some(why)),
         };
-        if self.puts_back(index) {
+        let WatchedResource { source, record, .. } = self.watched[index];
+        if why.is_some() && record.seen != SeenRunning::Never && self.puts_back(index) {
             return;
         }
-        // Ours alone: nobody else can be restarting it.
-        let kind = &self.group.resources[index].kind;
-        let certain = matches!(kind, ResourceSpec::Run(_) | ResourceSpec::Ocf(_));
         let watched = &mut self.watched[index];
-        if certain || std::mem::take(&mut watched.doubtful) {
-            self.failed(index, ResourceFailure::now(why));
-        } else {
-            (watched.doubtful, watched.next) = (true, Some(Instant::now() + CONFIRM));
+        watched.record.bad = record.bad.saturating_add(why.is_some().into());
+        match judge(source, status, record, !watched.heads.is_empty()) {
+            Liveness::Running => self.says_it_runs(index),
+            Liveness::Starting(pause) => {
+                watched.next = Some(Instant::now() + pause);
+                if watched.record.is_useless() {
+                    // Shows that nothing monitors it.
+                    self.board(index, ResourceHealth::Runs);
+                }
+            }
+            Liveness::Failed => self.failed(index, ResourceFailure::now(why.unwrap_or_default())),
+            Liveness::Unknown => {}
         }
     }
 
@@ -379,7 +360,7 @@ impl Worker {
             watched.serving.state = ServingState::Restarting(clock::now());
             watched.begin(resource);
         }
-        (watched.spoke, watched.ready, watched.doubtful) = (true, true, false);
+        watched.record = StatusRecord { seen: SeenRunning::SinceStart, bad: 0 };
         (watched.serving.runs, watched.excused) = (true, false);
         watched.restarts.settle();
         self.look_for_heads(index);
@@ -403,123 +384,13 @@ impl Worker {
         done
     }
 
-    /// What has come in of one resource; asks it if that is due.
-    pub(super) fn news(&mut self, index: usize) -> Option<StatusResult> {
-        let monitoring = &self.group.resources[index].monitoring;
-        let (every, limit) = (monitoring.every?, monitoring.timeout);
-        let every =
-            if self.up || self.unpromoted.stands(index) { every } else { every.max(STRAYS) };
-        let watched = &mut self.watched[index];
-        if watched.heads.iter().any(WatchedProcess::has_ended) {
-            watched.heads.retain(|head| !head.has_ended());
-            watched.next = Some(Instant::now());
-        }
-        if let Some(news) = self.answer(index) {
-            return Some(news);
-        }
-        let now = Instant::now();
-        let watched = &mut self.watched[index];
-        if watched.asking.is_some() || watched.next.is_none_or(|at| now < at) {
-            return None;
-        }
-        watched.next = Some(now + every);
-        match &self.group.resources[index].kind {
-            ResourceSpec::Address(address) if address.spare && self.up => {
-                let address = address.clone();
-                self.bring(index, &address);
-                None
-            }
-            ResourceSpec::Address(_) | ResourceSpec::Ipvs(_) => None,
-            ResourceSpec::Run(_) => Some(self.look_at_program(index)),
-            // The service manager has nothing to say that its processes do not.
-            ResourceSpec::Service { .. } if !watched.heads.is_empty() && watched.unit.is_some() => {
-                Some(StatusResult::Runs)
-            }
-            _ => {
-                self.ask(index, limit);
-                None
-            }
-        }
-    }
-
-    /// The program that runs in the foreground, or what is left of it.
-    fn look_at_program(&mut self, index: usize) -> StatusResult {
-        let watched = &mut self.watched[index];
-        let end = watched.main.as_mut().and_then(Child::ended);
-        if end.is_some() {
-            watched.family.begins_with(0);
-        }
-        // One that has gone into the background has ended well. What another one has left behind
-        // may hold its port and answers nobody.
-        if !watched.family.is_empty() && end.is_none_or(|end| end == ChildExit::Exited(0)) {
-            return StatusResult::Runs;
-        }
-        StatusResult::Stopped(self.how_it_ended(index).unwrap_or_else(|| msg!(resource_ended)))
-    }
-
-    /// Asks for the status of a resource.
-    fn ask(&mut self, index: usize, limit: Duration) {
-        let resource = &self.group.resources[index];
-        let label = self.label(resource);
-        if self.is_mute(resource) {
-            (self.watched[index].mute, self.watched[index].next) = (true, None);
-            return if self.up {
-                self.board(index, ResourceHealth::Runs)
-            };
-        }
-        let asked = ScriptKind::locate(&resource.kind).and_then(|program| {
-            let (child, pipe) = self
-                .launch(Some(index), &program, "status", limit)
-                .map_err(|error| msg!(resource_status_not_run, error))?;
-            let output = program.output(pipe, &label, log::Level::Debug);
-            Ok(PendingStatus { child, output, program, deadline: Instant::now() + limit })
-        });
-        match asked {
-            Ok(asking) => self.watched[index].asking = Some(asking),
-            // The check of the standby reports what is missing, and when it is back.
-            Err(_) if !self.up && !self.unpromoted.stands(index) => {}
-            // It may run all the same: nothing is done about it.
-            Err(why) => {
-                self.log(Level::Warning, index, &why);
-                let why = self.shared.board.explain((self.id.index(), index), &why, false);
-                self.board(index, ResourceHealth::Unknown(why));
-            }
-        }
-    }
-
-    /// The answer to such a question, if it has come, or its time is over.
-    fn answer(&mut self, index: usize) -> Option<StatusResult> {
-        let watched = &mut self.watched[index];
-        let asking = watched.asking.as_mut()?;
-        let end = asking.child.ended();
-        asking.output.read();
-        if end.is_none() && Instant::now() < asking.deadline {
-            return None;
-        }
-        let mut asking = watched.asking.take()?;
-        let Some(end) = end else {
-            asking.child.kill(Duration::ZERO);
-            return Some(StatusResult::Failed(msg!(resource_status_timeout)));
-        };
-        asking.output.finish();
-        let last = asking.program.explain(end, &asking.output);
-        let output = Some(last).filter(|last| !last.is_empty());
-        Some(match asking.program.state(end, asking.output.head()) {
-            ScriptStatus::Running => StatusResult::Runs,
-            ScriptStatus::Unpromoted => StatusResult::Unpromoted,
-            ScriptStatus::Stopped => StatusResult::Stopped(asking.program.denial()),
-            ScriptStatus::Unknown => StatusResult::Failed(msg!(resource_status_unknown, output)),
-            ScriptStatus::Failed => StatusResult::Failed(msg!(resource_status_failed, output)),
-        })
-    }
-
     /// Finds out whose end would be news.
     pub(super) fn look_for_heads(&mut self, index: usize) {
         if !self.watched[index].heads.is_empty() {
             return;
         }
-        if self.watched[index].unit.is_none() {
-            self.watched[index].unit = self.unit_family(index);
+        if self.watched[index].source != StatusSource::Systemd {
+            self.find_units(index);
         }
         let watched = &mut self.watched[index];
         watched.heads = watched.families().flat_map(Family::heads).collect();
@@ -532,12 +403,14 @@ impl Worker {
         }
     }
 
-    /// Where the service manager keeps the processes of a unit.
-    pub(super) fn unit_family(&self, index: usize) -> Option<Family> {
-        let name = unit_of(&self.group.resources.get(index)?.kind)?;
-        let mut command = Command::new("systemctl");
-        command.args(["show", "--property=ControlGroup", "--value", "--", &name]);
-        Family::at(&printed_by(command, LOOK_UP)?)
+    /// Asks systemd where the processes of a resource's units are, unless that is known.
+    pub(super) fn find_units(&mut self, index: usize) {
+        if self.watched[index].units.is_empty()
+            && let Some(unit) = self.group.resources.get(index).and_then(|it| unit_of(&it.kind))
+            && let Some(service) = SystemdService::query(&unit)
+        {
+            self.watched[index].units = service.families();
+        }
     }
 
     /// Looks whether a resource runs here although its group does not.
@@ -547,7 +420,8 @@ impl Worker {
         }
         match self.news(index) {
             // What does not work may run all the same: nobody knows.
-            None | Some(StatusResult::Failed(_) | StatusResult::Unpromoted) => {}
+            None | Some(StatusResult::Failed(_) | StatusResult::Unknown(_)) => {}
+            Some(StatusResult::Starting | StatusResult::Unpromoted) => {}
             Some(StatusResult::Stopped(_)) => {
                 self.watched[index].denied = true;
                 if std::mem::take(&mut self.watched[index].stray) {

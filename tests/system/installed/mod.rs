@@ -15,6 +15,7 @@ mod ordinary;
 mod pair;
 mod restart;
 mod router;
+mod services;
 mod users;
 
 use crate::world::key_file;
@@ -101,6 +102,19 @@ fn pair() -> [Machine; 2] {
 
 fn install(machine: &Machine) -> String {
     machine.does("dpkg --install /opt/latido.deb")
+}
+
+/// Installs a Debian package that `./test` has downloaded.
+fn install_package(machine: &Machine, name: &str) {
+    let from = latido_testing::repository("target/tools/packages");
+    machine.does("mkdir -p /opt/packages");
+    for entry in std::fs::read_dir(from).expect("the packages: run ./test --set-up").flatten() {
+        let to = format!("/proc/{}/root/opt/packages/{}", machine.pid, entry.file_name().display());
+        std::fs::copy(entry.path(), to).expect("copied");
+    }
+    machine.does(&format!(
+        "dpkg -i --force-depends $(find /opt/packages -name 'lib*') /opt/packages/{name}_*"
+    ));
 }
 
 /// The status of the resource at this index in a node's only group.

@@ -1,7 +1,6 @@
 //! The adoption of typical keepalived pairs.
-use super::site::{
-    ADOPT, CONF, MODELS, OldSite, UNDO, assert_served, client_of, install_package, instance,
-};
+use super::site::{ADOPT, CONF, MODELS, OldSite, UNDO, assert_served, client_of, instance};
+use crate::installed::install_package;
 use crate::installed::lan::{ADDRESS, LAPTOP};
 use std::time::Instant;
 

@@ -1,11 +1,11 @@
 //! A pair that runs an old daemon, with a client that sends a request every 2 ms.
+use crate::installed::install_package;
 use crate::installed::lan::{ADDRESS, LAPTOP, Lan, Model, PI};
 use crate::installed::machine::Machine;
 use crate::world::safety::TWO_OWNERS;
 use latido_lab::namespace::Namespace;
 use latido_lab::{ClientPlan, LabClient, Probe};
 use std::fs;
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
@@ -26,18 +26,6 @@ start) echo start >>/run/app.log
 stop) ! runs || { echo stop >>/run/app.log; kill $(cat /run/app.pid); rm /run/app.pid; };;
 esac 2>/dev/null
 ";
-
-/// Installs a Debian package that `./test` has downloaded.
-pub(super) fn install_package(machine: &Machine, name: &str) {
-    let from = Path::new(env!("CARGO_MANIFEST_DIR")).join("target/tools/old-daemons");
-    machine.does("mkdir -p /opt/old");
-    for entry in fs::read_dir(from).expect("the packages: run ./test --set-up").flatten() {
-        let to = format!("/proc/{}/root/opt/old/{}", machine.pid, entry.file_name().display());
-        fs::copy(entry.path(), to).expect("copied");
-    }
-    machine
-        .does(&format!("dpkg -i --force-depends $(find /opt/old -name 'lib*') /opt/old/{name}_*"));
-}
 
 /// An instance for 192.168.0.`host`, on the node with this index.
 pub(super) fn instance(node: usize, host: u8, priority: u8, more: &str) -> String {

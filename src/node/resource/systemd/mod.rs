@@ -1,4 +1,12 @@
-//! The properties of systemd units, as `systemctl show` prints them.
+//! The state of systemd units, from the properties that `systemctl show` prints.
+mod init_script;
+mod service;
+mod shutdown;
+
+pub(super) use init_script::unit_of_script;
+pub(super) use service::{ServiceHistory, SystemdService, UnitState};
+pub(super) use shutdown::{hold_at_shutdown, stop_command};
+
 use super::script::LOOK_UP;
 use latido_platform::process::printed_by;
 use std::process::Command;
@@ -31,8 +39,12 @@ impl UnitProperties {
 
 /// Queries these units. The result is empty if systemd does not answer.
 pub(super) fn show(properties: &str, units: &[&str]) -> Vec<UnitProperties> {
+    let shown = printed_by(show_command(properties, units), LOOK_UP).unwrap_or_default();
+    shown.split_terminator("\n\n").map(UnitProperties::of).collect()
+}
+
+fn show_command(properties: &str, units: &[&str]) -> Command {
     let mut command = Command::new("systemctl");
     command.args(["show", &format!("--property={properties}"), "--"]).args(units);
-    let shown = printed_by(command, LOOK_UP).unwrap_or_default();
-    shown.split_terminator("\n\n").map(UnitProperties::of).collect()
+    command
 }

@@ -1,0 +1,131 @@
+//! The decision whether a resource that should be running has failed.
+use latido_platform::backoff::Backoff;
+use std::time::Duration;
+
+/// The pause before a bad status is checked again: somebody may be restarting the service.
+pub(super) const CONFIRM: Duration = Duration::from_millis(150);
+/// How often a script's status may be bad after its first start before it is no longer believed.
+const FIRST_START_TRIES: u32 = 8;
+/// How often it may be bad after a restart before the restart has failed.
+const RESTART_TRIES: u32 = 6;
+const PAUSES: Backoff = Backoff::millis(50, 6400);
+/// Between two looks at a unit that is starting.
+const STARTING_POLL: Duration = Duration::from_millis(500);
+
+/// Where a status comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum StatusSource {
+    /// A foreground program, which is our own child.
+    Program,
+    Systemd,
+    Agent,
+    /// Old scripts may never report "running".
+    Script,
+}
+
+/// The newest status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LastStatus {
+    Runs,
+    /// It is starting, and still has time.
+    Starting,
+    Down,
+    /// The query has failed or timed out.
+    Missing,
+}
+
+/// When a status has last reported "running".
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum SeenRunning {
+    /// Not since its group was started here.
+    #[default]
+    Never,
+    BeforeStart,
+    SinceStart,
+}
+
+/// The earlier statuses.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct StatusRecord {
+    pub(super) seen: SeenRunning,
+    /// Bad ones in a row, since the last start.
+    pub(super) bad: u32,
+}
+
+impl StatusRecord {
+    /// Whether the status says nothing, because it has never reported "running".
+    pub(super) fn is_useless(self) -> bool {
+        self.seen == SeenRunning::Never && self.bad >= FIRST_START_TRIES
+    }
+}
+
+/// The decision.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Liveness {
+    Running,
+    /// It may be starting: ask again after this time.
+    Starting(Duration),
+    Failed,
+    Unknown,
+}
+
+/// `has_processes`: all processes that it had at its last good status are still there.
+pub(super) fn judge(
+    source: StatusSource,
+    status: LastStatus,
+    record: StatusRecord,
+    has_processes: bool,
+) -> Liveness {
+    use StatusSource::{Agent, Program, Script, Systemd};
+    let tries = match (source, record.seen) {
+        (Program | Systemd, _) | (_, SeenRunning::SinceStart) => 0,
+        (_, SeenRunning::BeforeStart) => RESTART_TRIES,
+        (_, SeenRunning::Never) => FIRST_START_TRIES,
+    };
+    match (status, source) {
+        (LastStatus::Runs, _) => Liveness::Running,
+        (LastStatus::Starting, _) => Liveness::Starting(STARTING_POLL),
+        // systemd does not answer while it is being upgraded.
+        (LastStatus::Missing, Systemd) if has_processes => Liveness::Running,
+        _ if record.bad < tries => Liveness::Starting(PAUSES.nth(record.bad)),
+        (_, Agent | Script) if record.is_useless() => Liveness::Unknown,
+        (_, Systemd | Script) if record.bad == tries => Liveness::Starting(CONFIRM),
+        _ => Liveness::Failed,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::LastStatus::{Down, Missing, Runs};
+    use super::Liveness::*;
+    use super::SeenRunning::*;
+    use super::StatusSource::*;
+    use super::*;
+
+    #[test]
+    fn what_follows_from_a_status() {
+        for (source, status, seen, bad, has_processes, expected) in [
+            (Script, Runs, Never, 9, false, Running),
+            (Program, Down, Never, 0, false, Failed),
+            // systemd is believed from the first answer.
+            (Systemd, Down, Never, 0, false, Starting(CONFIRM)),
+            (Systemd, Down, Never, 1, false, Failed),
+            (Systemd, Down, Never, 20, false, Failed),
+            (Systemd, Down, SinceStart, 1, true, Failed),
+            (Systemd, LastStatus::Starting, SinceStart, 1, false, Starting(STARTING_POLL)),
+            (Systemd, Missing, SinceStart, 1, true, Running),
+            (Systemd, Missing, SinceStart, 1, false, Failed),
+            // A script only after it has reported "running".
+            (Script, Down, Never, 0, false, Starting(PAUSES.first)),
+            (Script, Down, Never, 8, false, Unknown),
+            (Script, Down, BeforeStart, 5, false, Starting(PAUSES.nth(5))),
+            (Script, Down, BeforeStart, 7, false, Failed),
+            (Script, Down, SinceStart, 0, false, Starting(CONFIRM)),
+            (Script, Missing, SinceStart, 1, true, Failed),
+            (Agent, Down, SinceStart, 0, true, Failed),
+        ] {
+            let found = judge(source, status, StatusRecord { seen, bad }, has_processes);
+            assert_eq!(found, expected, "{source:?} {status:?} {seen:?} {bad} {has_processes}");
+        }
+    }
+}

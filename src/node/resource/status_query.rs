@@ -1,0 +1,187 @@
+//! The periodic query of a resource's status, whose program runs beside the worker.
+use super::liveness::StatusSource;
+use super::script::{ScriptKind, ScriptStatus};
+use super::status::ResourceHealth;
+use super::systemd::{SystemdService, UnitState};
+use super::worker::Worker;
+use latido_api::Level;
+use latido_config::ResourceSpec;
+use latido_messages::{Message, msg};
+use latido_platform::output::ScriptOutput;
+use latido_platform::process::{Child, ChildExit};
+use latido_platform::process_tree::WatchedProcess;
+use std::time::{Duration, Instant};
+
+/// Where a group does not run its resources are asked no more often than this.
+const STRAYS: Duration = Duration::from_secs(60);
+
+/// A status that was asked for and has not come yet.
+pub(super) struct PendingStatus {
+    pub(super) child: Child,
+    pub(super) output: ScriptOutput,
+    program: ScriptKind,
+    pub(super) deadline: Instant,
+}
+
+/// What was found out.
+pub(super) enum StatusResult {
+    Runs,
+    /// systemd is starting it.
+    Starting,
+    /// It runs, and waits for its promotion.
+    Unpromoted,
+    /// It does not run, for this reason as far as it is known.
+    Stopped(Message),
+    /// It runs, or hangs, and does not work.
+    Failed(Message),
+    /// The query has failed.
+    Unknown(Message),
+}
+
+/// Who answers for this kind of resource.
+pub(super) fn status_source(kind: &ResourceSpec) -> StatusSource {
+    match kind {
+        ResourceSpec::Run(_) => StatusSource::Program,
+        ResourceSpec::Ocf(_) => StatusSource::Agent,
+        ResourceSpec::Service { .. } | ResourceSpec::Script { .. }
+            if ScriptKind::locate(kind).is_ok_and(|it| it.unit().is_some()) =>
+        {
+            StatusSource::Systemd
+        }
+        _ => StatusSource::Script,
+    }
+}
+
+impl Worker {
+    /// What has come in of one resource; asks it if that is due.
+    pub(super) fn news(&mut self, index: usize) -> Option<StatusResult> {
+        let monitoring = &self.group.resources[index].monitoring;
+        let (every, limit) = (monitoring.every?, monitoring.timeout);
+        let every =
+            if self.up || self.unpromoted.stands(index) { every } else { every.max(STRAYS) };
+        let watched = &mut self.watched[index];
+        if watched.heads.iter().any(WatchedProcess::has_ended) {
+            // Only systemd knows whether the rest of a unit is enough.
+            watched.heads.retain(|head| !head.has_ended() && watched.units.is_empty());
+            watched.next = Some(Instant::now());
+        }
+        if let Some(news) = self.answer(index) {
+            return Some(news);
+        }
+        let now = Instant::now();
+        let watched = &mut self.watched[index];
+        if watched.asking.is_some() || watched.next.is_none_or(|at| now < at) {
+            return None;
+        }
+        watched.next = Some(now + every);
+        match &self.group.resources[index].kind {
+            ResourceSpec::Address(address) if address.spare && self.up => {
+                let address = address.clone();
+                self.bring(index, &address);
+                None
+            }
+            ResourceSpec::Address(_) | ResourceSpec::Ipvs(_) => None,
+            ResourceSpec::Run(_) => Some(self.look_at_program(index)),
+            _ => {
+                self.ask(index, limit);
+                None
+            }
+        }
+    }
+
+    /// The program that runs in the foreground, or what is left of it.
+    fn look_at_program(&mut self, index: usize) -> StatusResult {
+        let watched = &mut self.watched[index];
+        let end = watched.main.as_mut().and_then(Child::ended);
+        if end.is_some() {
+            watched.family.begins_with(0);
+        }
+        // One that has gone into the background has ended well. What another one has left behind
+        // may hold its port and answers nobody.
+        if !watched.family.is_empty() && end.is_none_or(|end| end == ChildExit::Exited(0)) {
+            return StatusResult::Runs;
+        }
+        StatusResult::Stopped(self.how_it_ended(index).unwrap_or_else(|| msg!(resource_ended)))
+    }
+
+    /// Asks for the status of a resource.
+    fn ask(&mut self, index: usize, limit: Duration) {
+        let resource = &self.group.resources[index];
+        let label = self.label(resource);
+        if self.is_mute(resource) {
+            (self.watched[index].mute, self.watched[index].next) = (true, None);
+            return if self.up {
+                self.board(index, ResourceHealth::Runs)
+            };
+        }
+        let asked = ScriptKind::locate(&resource.kind).and_then(|program| {
+            let (child, pipe) = self
+                .launch(Some(index), &program, "status", limit)
+                .map_err(|error| msg!(resource_status_not_run, error))?;
+            let output = program.output(pipe, &label, log::Level::Debug);
+            Ok(PendingStatus { child, output, program, deadline: Instant::now() + limit })
+        });
+        match asked {
+            Ok(asking) => self.watched[index].asking = Some(asking),
+            // The check of the standby reports what is missing, and when it is back.
+            Err(_) if !self.up && !self.unpromoted.stands(index) => {}
+            // It may run all the same: nothing is done about it.
+            Err(why) => {
+                self.log(Level::Warning, index, &why);
+                let why = self.shared.board.explain((self.id.index(), index), &why, false);
+                self.board(index, ResourceHealth::Unknown(why));
+            }
+        }
+    }
+
+    /// The answer to such a question, if it has come, or its time is over.
+    fn answer(&mut self, index: usize) -> Option<StatusResult> {
+        let watched = &mut self.watched[index];
+        let asking = watched.asking.as_mut()?;
+        let end = asking.child.ended();
+        asking.output.read();
+        if end.is_none() && Instant::now() < asking.deadline {
+            return None;
+        }
+        let mut asking = watched.asking.take()?;
+        let Some(end) = end else {
+            asking.child.kill(Duration::ZERO);
+            return Some(StatusResult::Unknown(msg!(resource_status_timeout)));
+        };
+        asking.output.finish();
+        let last = asking.program.explain(end, &asking.output);
+        let output = Some(last).filter(|last| !last.is_empty());
+        if self.up && asking.program.unit().is_some() {
+            return Some(match SystemdService::from_output(asking.output.head()) {
+                Some(service) => self.unit_status(index, &service),
+                None => StatusResult::Unknown(msg!(resource_status_unknown, output)),
+            });
+        }
+        Some(match asking.program.state(end, asking.output.head()) {
+            ScriptStatus::Running => StatusResult::Runs,
+            ScriptStatus::Unpromoted => StatusResult::Unpromoted,
+            ScriptStatus::Stopped => StatusResult::Stopped(msg!(script_status_stopped)),
+            ScriptStatus::Unknown => StatusResult::Unknown(msg!(resource_status_unknown, output)),
+            ScriptStatus::Failed => StatusResult::Failed(msg!(resource_status_failed, output)),
+        })
+    }
+
+    /// The status of a service that should be running under systemd.
+    fn unit_status(&mut self, index: usize, service: &SystemdService) -> StatusResult {
+        let (watched, now) = (&mut self.watched[index], Instant::now());
+        watched.units = service.families();
+        let since = watched.starting_since.take().unwrap_or(now);
+        let hidden = watched.unit_history.note(service, now);
+        if let Some(why) = service.reason().or(hidden) {
+            return StatusResult::Stopped(why);
+        }
+        if service.state() == UnitState::Running {
+            return StatusResult::Runs;
+        }
+        watched.starting_since = Some(since);
+        match now - since < self.group.resources[index].start_timeout {
+            true => StatusResult::Starting,
+            false => StatusResult::Failed(msg!(script_unit_stuck)),
+        }
+    }
+}

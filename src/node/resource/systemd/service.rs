@@ -1,0 +1,279 @@
+//! The state of a service, from the properties of its unit and of the units that it consists of.
+use super::{LOOK_UP, UnitProperties, show, show_command};
+use latido_messages::{Message, msg};
+use latido_platform::process::printed_by;
+use latido_platform::process_tree::Family;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+const PROPERTIES: &str = "Id,Type,RemainAfterExit,ActiveState,SubState,Result,ExecMainStatus,\
+                          NRestarts,ConditionResult,ConditionTimestampMonotonic,TriggeredBy,\
+                          ConsistsOf,ControlGroup,InvocationID,Job";
+/// So many restarts by systemd within this time mean that a service does not stay up.
+const CRASH_LOOP: (u32, Duration) = (3, Duration::from_secs(60));
+/// A process that an init script leaves behind for less than this is no daemon.
+const DAEMON_AGE: Duration = Duration::from_secs(5);
+/// How much of a unit's journal is quoted, in characters.
+const QUOTE_MAX: usize = 400;
+
+/// What systemd says of a service that should be running.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::resource) enum UnitState {
+    /// Also a one-shot unit that has done its work, and an idle one whose socket listens.
+    Running,
+    /// It is starting or restarting.
+    Starting,
+    Down,
+}
+
+/// A unit with the units that decide whether it serves.
+#[derive(Debug)]
+pub(in crate::resource) struct SystemdService {
+    /// The unit itself, and then its parts. Debian's `postfix` and `postgresql` run nothing
+    /// themselves.
+    units: Vec<UnitProperties>,
+    /// The sockets, timers and paths that are active and would start one of them.
+    triggers: Vec<String>,
+}
+
+impl SystemdService {
+    /// The command whose output [`SystemdService::from_output`] takes.
+    pub(in crate::resource) fn command(unit: &str) -> Command {
+        show_command(PROPERTIES, &[unit])
+    }
+
+    /// `None`: systemd does not answer.
+    pub(in crate::resource) fn query(unit: &str) -> Option<SystemdService> {
+        SystemdService::from_output(printed_by(SystemdService::command(unit), LOOK_UP)?.as_bytes())
+    }
+
+    /// Queries the related units too, if there are any. `None`: systemd does not answer.
+    pub(in crate::resource) fn from_output(printed: &[u8]) -> Option<SystemdService> {
+        let unit = UnitProperties::of(&String::from_utf8_lossy(printed));
+        unit.values("ActiveState").next()?;
+        let mut units = parts_of(&unit)?;
+        units.insert(0, unit);
+        let idle = units.iter().filter(|unit| !is_live(unit));
+        let triggers: Vec<&str> = idle.flat_map(|unit| unit.words("TriggeredBy")).collect();
+        let triggers = show_all(&triggers)?.into_iter().filter(is_live);
+        let triggers = triggers.map(|unit| unit.value("Id").to_owned()).collect();
+        Some(SystemdService { units, triggers })
+    }
+
+    /// The names of the unit and of its parts.
+    pub(in crate::resource) fn names(&self) -> Vec<String> {
+        self.units.iter().map(|unit| unit.value("Id").to_owned()).collect()
+    }
+
+    /// Their processes.
+    pub(in crate::resource) fn families(&self) -> Vec<Family> {
+        self.units.iter().filter_map(|unit| Family::at(unit.value("ControlGroup"))).collect()
+    }
+
+    /// Whether nothing of it runs.
+    pub(in crate::resource) fn is_stopped(&self) -> bool {
+        !self.units.iter().any(is_live)
+    }
+
+    /// Whether systemd has queued a start or a stop of it.
+    pub(in crate::resource) fn has_job(&self) -> bool {
+        self.units.iter().any(|unit| !unit.value("Job").is_empty())
+    }
+
+    /// Whether systemd has recorded a failure since the last start.
+    pub(in crate::resource) fn has_crashed(&self) -> bool {
+        self.units.iter().any(has_crashed)
+    }
+
+    /// Whether systemd has left the unit itself out because of a `Condition…=`.
+    pub(in crate::resource) fn was_skipped(&self) -> bool {
+        self.units.first().is_some_and(was_skipped)
+    }
+
+    /// The state of its worst unit.
+    pub(in crate::resource) fn state(&self) -> UnitState {
+        self.units.iter().map(|unit| self.state_of(unit)).max().unwrap_or(UnitState::Down)
+    }
+
+    fn state_of(&self, unit: &UnitProperties) -> UnitState {
+        let is_done = unit.value("Type") == "oneshot" && unit.value("RemainAfterExit") == "no";
+        let is_idle = unit.words("TriggeredBy").any(|it| self.triggers.iter().any(|on| on == it));
+        match (unit.value("ActiveState"), unit.value("SubState")) {
+            ("active" | "reloading" | "refreshing", _) => UnitState::Running,
+            _ if has_crashed(unit) => UnitState::Down,
+            // It has exited without an error, and pauses for `RestartSec=`.
+            ("activating", "auto-restart") => UnitState::Running,
+            ("activating" | "deactivating", _) => UnitState::Starting,
+            ("inactive", _) if is_done || is_idle || was_skipped(unit) => UnitState::Running,
+            _ if !unit.value("Job").is_empty() => UnitState::Starting,
+            _ => UnitState::Down,
+        }
+    }
+
+    /// Why it is [`UnitState::Down`], in its own words if it has exited with an error.
+    pub(in crate::resource) fn reason(&self) -> Option<Message> {
+        let unit = self.units.iter().find(|unit| self.state_of(unit) == UnitState::Down)?;
+        let (name, result) = (unit.value("Id"), unit.value("Result"));
+        if !has_crashed(unit) {
+            return Some(msg!(script_unit_stopped, name));
+        }
+        let result = match unit.value("ExecMainStatus") {
+            "" | "0" => result.to_owned(),
+            status => format!("{result} {status}"),
+        };
+        let last = if result.starts_with("signal") { None } else { last_words(unit) };
+        Some(msg!(script_unit_failed, name, result, last))
+    }
+}
+
+/// What earlier answers add: failures that a unit's present state does not show.
+#[derive(Debug, Default)]
+pub(in crate::resource) struct ServiceHistory {
+    /// systemd's count of restarts at the beginning of the present period, and that time.
+    restarts: Option<(u32, Instant)>,
+    /// When a forking unit was first seen with processes.
+    forked: Option<Instant>,
+}
+
+impl ServiceHistory {
+    /// Records an answer. Returns why the service has failed, although its state may be good.
+    pub(in crate::resource) fn note(
+        &mut self,
+        service: &SystemdService,
+        now: Instant,
+    ) -> Option<Message> {
+        let unit = service.units.first()?;
+        let name = unit.value("Id");
+        let counts = service.units.iter().filter_map(|it| it.value("NRestarts").parse().ok());
+        let total = counts.fold(0, u32::saturating_add);
+        self.restarts.take_if(|(before, since)| total < *before || now - *since > CRASH_LOOP.1);
+        let count = total - self.restarts.get_or_insert((total, now)).0;
+        if count >= CRASH_LOOP.0 {
+            return Some(msg!(script_unit_loops, name, count));
+        }
+        // The unit that systemd generates for an init script stays active without its daemon.
+        match (unit.value("Type"), unit.value("SubState")) {
+            ("forking", "running") => _ = self.forked.get_or_insert(now),
+            ("forking", "exited") if self.forked.is_some_and(|at| now - at >= DAEMON_AGE) => {
+                return Some(msg!(script_unit_empty, name));
+            }
+            _ => self.forked = None,
+        }
+        None
+    }
+}
+
+fn is_live(unit: &UnitProperties) -> bool {
+    !matches!(unit.value("ActiveState"), "inactive" | "failed" | "maintenance")
+}
+
+fn has_crashed(unit: &UnitProperties) -> bool {
+    !matches!(unit.value("Result"), "" | "success" | "exec-condition")
+}
+
+fn was_skipped(unit: &UnitProperties) -> bool {
+    unit.value("ConditionResult") == "no" && unit.value("ConditionTimestampMonotonic") != "0"
+}
+
+/// The units that start and stop with one that has no process of its own.
+fn parts_of(unit: &UnitProperties) -> Option<Vec<UnitProperties>> {
+    let is_umbrella = unit.value("Type") == "oneshot" || unit.value("Id").ends_with(".target");
+    if !is_umbrella || unit.value("ConsistsOf").is_empty() {
+        return Some(Vec::new());
+    }
+    let pulls = show("Wants,Requires", &[unit.value("Id")]).pop()?;
+    let pulled: Vec<&str> = pulls.words("Wants").chain(pulls.words("Requires")).collect();
+    show_all(&unit.words("ConsistsOf").filter(|it| pulled.contains(it)).collect::<Vec<_>>())
+}
+
+fn show_all(names: &[&str]) -> Option<Vec<UnitProperties>> {
+    let units = if names.is_empty() { Vec::new() } else { show(PROPERTIES, names) };
+    (units.len() == names.len()).then_some(units)
+}
+
+/// The end of what a unit has printed in its last run.
+fn last_words(unit: &UnitProperties) -> Option<String> {
+    let run = format!("_SYSTEMD_INVOCATION_ID={}", unit.values("InvocationID").next()?);
+    let mut command = Command::new("journalctl");
+    command.args(["--quiet", "--output=cat", "--lines=4", &run]);
+    let printed = printed_by(command, LOOK_UP)?.replace(char::is_control, " ");
+    Some(printed.trim().chars().take(QUOTE_MAX).collect::<String>()).filter(|it| !it.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::UnitState::*;
+    use super::*;
+
+    /// Units are separated by ` + `. Each is "ActiveState SubState Key=value…".
+    fn service(units: &str) -> SystemdService {
+        let unit = |words: &str| {
+            let (active, rest) = words.split_once(' ').expect("two states");
+            let lines = format!("ActiveState={active} SubState={rest} Result=success Id=a.service");
+            UnitProperties::of(&lines.replace(' ', "\n"))
+        };
+        SystemdService {
+            units: units.split(" + ").map(unit).collect(),
+            triggers: vec!["on.socket".into()],
+        }
+    }
+
+    #[test]
+    fn the_state_of_a_service() {
+        let skipped = "inactive dead ConditionResult=no ConditionTimestampMonotonic=7";
+        for (units, expected, is_stopped) in [
+            ("active running", Running, false),
+            ("reloading reload", Running, false),
+            ("activating start", Starting, false),
+            ("deactivating stop", Starting, false),
+            ("inactive dead Job=7", Starting, true),
+            ("inactive dead", Down, true),
+            ("inactive dead ConditionResult=no ConditionTimestampMonotonic=0", Down, true),
+            ("failed failed Result=exit-code", Down, true),
+            ("deactivating stop-sigterm Result=signal", Down, false),
+            ("activating auto-restart Result=exit-code", Down, false),
+            ("activating auto-restart", Running, false),
+            ("inactive dead Type=oneshot RemainAfterExit=no", Running, true),
+            ("inactive dead Type=oneshot RemainAfterExit=yes", Down, true),
+            ("failed failed Type=oneshot RemainAfterExit=no Result=exit-code", Down, true),
+            ("inactive dead TriggeredBy=on.socket", Running, true),
+            ("inactive dead TriggeredBy=off.socket", Down, true),
+            ("active exited + active running", Running, false),
+            ("active exited + active running + inactive dead", Down, false),
+            ("inactive dead + deactivating stop", Down, false),
+            (&format!("active exited + {skipped}"), Running, false),
+        ] {
+            let service = service(units);
+            assert_eq!((service.state(), service.is_stopped()), (expected, is_stopped), "{units}");
+        }
+    }
+
+    #[test]
+    fn an_error_of_systemctl_is_no_state() {
+        assert!(
+            SystemdService::from_output(b"Failed to connect to bus: Connection refused\n")
+                .is_none()
+        );
+    }
+
+    #[test]
+    fn failures_that_only_the_history_shows() {
+        for (answers, has_failed) in [
+            (&[(0, "running NRestarts=0"), (9, "running NRestarts=3")][..], true),
+            (&[(0, "running NRestarts=0"), (9, "running NRestarts=2")], false),
+            (&[(0, "running NRestarts=0"), (90, "running NRestarts=3")], false),
+            (&[(0, "running NRestarts=7"), (9, "running NRestarts=7")], false),
+            (&[(0, "running NRestarts=7"), (9, "running NRestarts=0")], false),
+            (&[(0, "running"), (9, "exited"), (10, "exited")], true),
+            (&[(0, "running"), (1, "exited"), (10, "exited")], false),
+            (&[(0, "exited"), (9, "exited")], false),
+        ] {
+            let (mut history, start, mut last) = (ServiceHistory::default(), Instant::now(), None);
+            for (second, answer) in answers {
+                let service = service(&format!("active {answer} Type=forking"));
+                last = history.note(&service, start + Duration::from_secs(*second));
+            }
+            assert_eq!(last.is_some(), has_failed, "{answers:?}");
+        }
+    }
+}

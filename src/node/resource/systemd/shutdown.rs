@@ -1,0 +1,57 @@
+//! The stop of a group's units, in their order even when the machine shuts down.
+//!
+//! systemd would stop them all at once, beside Latido. So each service gets a transient unit that
+//! is ordered after it, and whose stop lasts until Latido has stopped. An `After=` on Latido's own
+//! unit would need a `daemon-reload`, and could make a cycle.
+use super::{LOOK_UP, SystemdService, show};
+use latido_platform::process::printed_by;
+use std::process::Command;
+
+/// Makes systemd's stop of a service wait for Latido's. Returns false if systemd refuses.
+///
+/// It also keeps the unit loaded, so that systemd remembers how its start has ended.
+pub(in crate::resource) fn hold_at_shutdown(unit: &str) -> bool {
+    let groups = std::fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+    let Some(own) = own_unit(&groups) else { return true };
+    let stem = unit.trim_end_matches(".service").replace('@', "-");
+    let holder = format!("latido-stops-{stem}.service");
+    if show("ActiveState", &[&holder]).iter().any(|it| it.value("ActiveState") == "active") {
+        return true;
+    }
+    let Some(service) = SystemdService::query(unit) else { return false };
+    let properties = [
+        format!("Description=Latido stops {unit} at a shutdown"),
+        format!("After={}", service.names().join(" ")),
+        format!(
+            "ExecStop=-/bin/sh -c 'systemctl is-system-running | grep -qx stopping \
+             && systemctl stop --job-mode=ignore-dependencies -- {own}'"
+        ),
+        // The limit of Latido's own unit applies.
+        "TimeoutStopSec=infinity".to_owned(),
+    ];
+    let mut command = Command::new("systemd-run");
+    command.args(["--quiet", "--no-block", "--collect", "--remain-after-exit", "--unit", &holder]);
+    command.args(properties.map(|it| format!("--property={it}"))).arg("true");
+    printed_by(command, LOOK_UP).is_some()
+}
+
+/// The command that stops a unit. It runs the `usual` one only if that will do: that does not wait
+/// for the unit's parts, and at a shutdown it would wait for Latido's own end.
+///
+/// A shell decides this, because the worker must be free to kill the group when its lease ends.
+pub(in crate::resource) fn stop_command(unit: &str, usual: &Command) -> Command {
+    const SCRIPT: &str = r#"set -f; unit=$1 mode=; shift
+        parts=$(systemctl show --property=ConsistsOf --value -- "$unit")
+        [ "$(systemctl is-system-running)" != stopping ] || mode=--job-mode=ignore-dependencies
+        [ -n "$parts$mode" ] || exec "$@"
+        exec systemctl stop $mode -- "$unit" $parts"#;
+    let mut command = Command::new("/bin/sh");
+    command.args(["-c", SCRIPT, "sh", unit]).arg(usual.get_program()).args(usual.get_args());
+    command
+}
+
+/// The system service that this process belongs to, from `/proc/self/cgroup`.
+fn own_unit(groups: &str) -> Option<&str> {
+    let paths = groups.lines().filter_map(|line| line.split_once(":/system.slice/"));
+    paths.flat_map(|(_, path)| path.split('/')).find(|name| name.ends_with(".service"))
+}

@@ -1,0 +1,67 @@
+//! Unusual units, and the order in which units stop at a shutdown.
+use super::{Machine, Naming, assert_left_alone, log, machines, start, until_served_by};
+
+fn with_units(units: &[(&str, &str)]) -> [Machine; 2] {
+    let nodes = machines();
+    for node in &nodes {
+        for (name, text) in units {
+            node.write(
+                &format!("/etc/systemd/system/{name}.service"),
+                &format!("[Service]\n{text}\n"),
+            );
+            node.write(&format!("/etc/init.d/{name}"), "#!/bin/sh\n. /lib/lsb/init-functions\n");
+            node.does(&format!("chmod +x /etc/init.d/{name}"));
+        }
+    }
+    nodes
+}
+
+#[test]
+fn healthy_units_of_every_kind_raise_no_alarm() {
+    let units = [
+        ("once", "Type=oneshot\nExecStart=true"),
+        ("remains", "Type=oneshot\nRemainAfterExit=yes\nExecStart=true"),
+        ("slow", "ExecStartPre=sleep 3\nExecStart=sleep infinity"),
+        ("idle", "ExecStart=sleep 2\n[Unit]\nRequires=idle.socket"),
+        ("chatty", "ExecStart=sh -c 'sleep 2; echo avahi is not running; exec sleep infinity'"),
+    ];
+    let nodes = with_units(&units);
+    for node in &nodes {
+        node.write("/etc/systemd/system/idle.socket", "[Socket]\nListenStream=7000\n");
+    }
+    start(&nodes, Naming::Haresources, &units.map(|(name, _)| name));
+    assert_left_alone(&nodes[0]);
+    nodes[0].does("latido status --check");
+}
+
+#[test]
+fn a_unit_that_systemd_restarts_for_ever_is_moved() {
+    let text = "ExecStart=sh -c 'sleep .4; test -e /broken || exec sleep infinity; exit 1'\n\
+                Restart=always\nRestartSec=0\n[Unit]\nStartLimitIntervalSec=0";
+    let nodes = with_units(&[("loops", text)]);
+    start(&nodes, Naming::Toml, &["loops"]);
+    nodes[0].does("touch /broken; systemctl kill --signal=KILL loops");
+    until_served_by(&nodes, "laptop");
+    assert!(log(&nodes[0]).contains("times within a minute"), "{}", log(&nodes[0]));
+}
+
+#[test]
+fn a_shutdown_stops_a_group_in_its_order() {
+    for naming in [Naming::Haresources, Naming::Toml] {
+        let unit = |name, pause| {
+            let report = format!("echo {name} | socat -u - UDP:10.88.0.2:7000");
+            format!("ExecStart=sleep infinity\nExecStop=sh -c 'sleep {pause}; {report}'")
+        };
+        // systemd stops this one before Latido's own unit.
+        let late = unit("shop", 1) + "\n[Unit]\nAfter=multi-user.target";
+        let mut nodes = with_units(&[("store", &unit("store", 0)), ("shop", &late)]);
+        nodes[0].does("systemctl enable latido");
+        nodes[1].does("systemd-run socat -u UDP-RECV:7000 CREATE:/tmp/order");
+        start(&nodes, naming, &["store", "shop"]);
+        let [pi, laptop] = &mut nodes;
+        pi.run("systemctl --no-block poweroff");
+        laptop.until("serving", || laptop.run("systemctl is-active shop").code == Some(0));
+        assert_eq!(laptop.does("cat /tmp/order"), "shop\nstore\n", "{naming:?}");
+        pi.until_off();
+    }
+}
