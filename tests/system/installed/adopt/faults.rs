@@ -2,8 +2,7 @@
 use super::site::{ADOPT, MODELS, OldSite, UNDO, instance};
 use crate::installed::lan::ADDRESS;
 use crate::installed::machine::Ran;
-use crate::world::safety::TWO_OWNERS;
-use std::sync::atomic::Ordering;
+use crate::world::safety::{Overlap, TWO_OWNERS};
 use std::time::{Duration, Instant};
 
 /// Pauses before the command in /run/step, for as long as /run/paused exists.
@@ -53,7 +52,7 @@ fn disturbed(site: &OldSite, owner: usize, command: &str, step: Step, mishap: Mi
             Mishap::LostSsh => _ = laptop.does(ssh),
             Mishap::Killed => _ = laptop.does(&format!("{ssh} $(cat /tmp/pid)")),
             Mishap::Cable(index) => {
-                site.unplugged.store(true, Ordering::SeqCst);
+                site.lan.safety.set(Overlap::Allowed);
                 site.lan.set_cables(MODELS[index], false);
             }
         }
@@ -64,7 +63,7 @@ fn disturbed(site: &OldSite, owner: usize, command: &str, step: Step, mishap: Mi
             let kinds = site.nodes.each_ref().map(|it| it.run("latido status").code == Some(0));
             if kinds[0] != kinds[1] {
                 assert!(!site.nodes[1 - owner].has(ADDRESS), "{TWO_OWNERS}");
-                site.unplugged.store(false, Ordering::SeqCst);
+                site.lan.safety.set(Overlap::Forbidden);
             }
             site.lan.set_cables(MODELS[index], true);
         }

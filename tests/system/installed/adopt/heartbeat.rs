@@ -1,5 +1,6 @@
 //! The adoption of a Heartbeat pair with a serial cable.
 use super::site::{ADOPT, OldSite};
+use crate::world::safety::Overlap;
 
 #[test]
 fn a_group_that_was_moved_by_hand_stays_and_its_service_keeps_running() {
@@ -35,6 +36,7 @@ fn the_owner_can_serve_from_its_first_moment() {
     site.adopt(0);
     laptop.until_all_is_well();
     laptop.does("latido switchover");
+    site.lan.safety.set(Overlap::Silent);
     pi.does("systemctl kill --signal=STOP latido");
     laptop.until("a record of the takeover", || laptop.run("latido explain 1").code == Some(0));
     let record = laptop.does("latido explain 1 --all");

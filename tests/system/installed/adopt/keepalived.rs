@@ -2,6 +2,7 @@
 use super::site::{ADOPT, CONF, MODELS, OldSite, UNDO, assert_served, client_of, instance};
 use crate::installed::install_package;
 use crate::installed::lan::{ADDRESS, LAPTOP};
+use crate::world::safety::Overlap;
 use std::time::Instant;
 
 const CHECK: &str = "vrrp_script db {\n script \"/usr/bin/test ! -e /run/broken\"\n}\n";
@@ -44,7 +45,7 @@ fn a_database_stays_on_the_less_preferred_node_and_is_not_restarted() {
         site.service(0).ends_with("running\n") && site.service(1).ends_with("stopped\n")
     });
     // Nothing of the adoption keeps a node from serving alone.
-    site.unplugged.store(true, std::sync::atomic::Ordering::SeqCst);
+    site.lan.safety.set(Overlap::Allowed);
     site.lan.set_cables(LAPTOP, false);
     pi.does("rm /run/broken; systemctl enable keepalived; systemctl restart latido");
     pi.until("a takeover", || pi.has(ADDRESS));
@@ -56,19 +57,19 @@ fn each_node_keeps_its_own_address() {
         instance(node, 20, [150, 100][node], "") + &instance(node, 21, [100, 150][node], "")
     });
     let second = client_of(&site.outside, "192.168.0.21");
-    site.until_in_charge("keepalived", 0);
     site.nodes[1].until("an answer", || second.last_answer().is_some_and(|(by, _)| by == "pi"));
+    site.until_in_charge("keepalived", 0);
     let since = Instant::now();
     site.adopt(0);
     assert_served(&second, since, 1);
     // keepalived's own preemption briefly has two owners.
-    site.unplugged.store(true, std::sync::atomic::Ordering::SeqCst);
+    site.lan.safety.set(Overlap::Allowed);
     site.undo(0);
 
     // If only one node gets as far as Latido, that one gives way, whatever it knew before.
     let [laptop, pi] = &site.nodes;
+    site.lan.safety.set(Overlap::Allowed);
     pi.until("its address", || pi.has("192.168.0.21") && !laptop.has("192.168.0.21"));
-    site.unplugged.store(true, std::sync::atomic::Ordering::SeqCst);
     site.break_unit(1, "latido", "sleep 5; false");
     laptop.fails(ADOPT, "reverted: keepalived");
     site.until_in_charge("keepalived", 0);

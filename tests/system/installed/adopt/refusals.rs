@@ -2,6 +2,7 @@
 use super::site::{ADOPT, CONF, OldSite, UNDO, instance};
 use crate::installed::install_package;
 use crate::installed::lan::{ADDRESS, FILE, LAPTOP, Lan, Model, PAIR};
+use crate::world::safety::Overlap;
 
 #[test]
 fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
@@ -50,7 +51,7 @@ fn a_failed_test_or_step_leaves_the_running_daemon_in_charge() {
         site.nodes[node].does(&repair);
     }
     // Now both keepaliveds take the address.
-    site.unplugged.store(true, std::sync::atomic::Ordering::SeqCst);
+    site.lan.safety.set(Overlap::Allowed);
     site.nodes.iter().for_each(|node| node.block("ip protocol 112"));
     laptop.fails(UNDO, "IP protocol 112");
     site.until_in_charge("latido", 0);

@@ -2,13 +2,9 @@
 use crate::installed::install_package;
 use crate::installed::lan::{ADDRESS, LAPTOP, Lan, Model, PI};
 use crate::installed::machine::Machine;
-use crate::world::safety::TWO_OWNERS;
+use crate::world::safety::Overlap;
 use latido_lab::namespace::Namespace;
 use latido_lab::{ClientPlan, LabClient, Probe};
-use std::fs;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 pub(super) const ADOPT: &str = "latido adopt ana@pi";
@@ -40,10 +36,6 @@ pub(super) struct OldSite {
     /// `keepalived` or `heartbeat`.
     pub(super) old: &'static str,
     pub(super) client: LabClient,
-    /// While it is set, one node is cut off from the clients and may keep the address.
-    pub(super) unplugged: Arc<AtomicBool>,
-    /// It ends when both nodes have the address.
-    watcher: JoinHandle<()>,
     /// `laptop`, on which the command runs, and `pi`, which has no Latido yet.
     pub(super) nodes: [Machine; 2],
     pub(super) outside: Namespace,
@@ -53,6 +45,8 @@ pub(super) struct OldSite {
 impl OldSite {
     pub(super) fn new(old: &'static str, configure: impl Fn(usize, &Machine)) -> OldSite {
         let lan = Lan::new();
+        // Until the old daemons have settled.
+        lan.safety.set(Overlap::Allowed);
         let nodes = MODELS.map(|it| lan.install(it));
         for (index, node) in nodes.iter().enumerate() {
             // The old daemon's first start would wait a minute for a lease on the direct cable.
@@ -67,24 +61,10 @@ impl OldSite {
             configure(index, node);
         }
         nodes.iter().for_each(|node| _ = node.does(&format!("systemctl enable --now {old}")));
-        let (outside, unplugged) = (lan.client(), Arc::new(AtomicBool::new(true)));
-        let (client, pids) = (client_of(&outside, ADDRESS), nodes.each_ref().map(|node| node.pid));
-        let flag = Arc::downgrade(&unplugged);
-        let watcher = std::thread::spawn(move || {
-            let has = |pid: &u32| {
-                let routes = fs::read_to_string(format!("/proc/{pid}/net/fib_trie"));
-                routes.is_ok_and(|it| it.contains(&format!("-- {ADDRESS}\n")))
-            };
-            // The first node is read again, because the address may move between two readings.
-            while let Some(unplugged) = flag.upgrade() {
-                let counts = || !unplugged.load(Ordering::SeqCst);
-                if counts() && [pids[0], pids[1], pids[0]].iter().all(has) && counts() {
-                    return;
-                }
-                std::thread::sleep(Duration::from_millis(2));
-            }
-        });
-        OldSite { old, client, unplugged, watcher, nodes, outside, lan }
+        let outside = lan.client();
+        let client = client_of(&outside, ADDRESS);
+        lan.safety.add_client(ADDRESS.parse().expect("an address"), client.shared_record());
+        OldSite { old, client, nodes, outside, lan }
     }
 
     pub(super) fn keepalived(conf: impl Fn(usize) -> String) -> OldSite {
@@ -129,8 +109,7 @@ impl OldSite {
         self.nodes[owner].until("an answer", || {
             self.client.last_answer().is_some_and(|(by, at)| by == MODELS[owner].name && at > since)
         });
-        assert!(!self.watcher.is_finished(), "{TWO_OWNERS}");
-        self.unplugged.store(false, Ordering::SeqCst);
+        self.lan.safety.set(Overlap::Forbidden);
     }
 
     /// Runs `script` before each start of a unit. Returns the command that ends that.

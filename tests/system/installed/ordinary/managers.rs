@@ -2,6 +2,7 @@
 use super::site::WebSite;
 use crate::installed::lan::{ADDRESS, LAPTOP, Model, PI};
 use crate::installed::network::{Card, Manager};
+use crate::world::safety::Overlap;
 
 impl WebSite {
     fn until_whole(&self) {
@@ -72,6 +73,8 @@ fn dhcpcd_sees_no_conflict_when_its_peer_asks_for_its_address() {
     // The peer looks for it after a start, and while it is silent.
     site.node(1).does("systemctl restart latido");
     site.until_whole();
+    // The frozen daemon cannot remove the address.
+    site.lan.safety.set(Overlap::Allowed);
     laptop.does("systemctl kill --signal=STOP latido");
     site.until_served_by(1);
     laptop.does("systemctl kill --signal=CONT latido");
