@@ -101,7 +101,7 @@ fn a_router_keeps_its_virtual_mac_its_routes_and_conntrackd() {
         install_package(node, "conntrackd");
         node.write("/etc/conntrackd/conntrackd.conf", &conntrackd_conf(index));
         node.does(
-            "set -e; dpkg -x /opt/old/conntrackd_* /opt/conntrackd
+            "set -e; dpkg -x /opt/packages/conntrackd_* /opt/conntrackd
              install $(find /opt/conntrackd -name primary-backup.sh) /etc/conntrackd/
              systemctl reset-failed; systemctl restart conntrackd",
         );
