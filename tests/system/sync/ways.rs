@@ -145,7 +145,8 @@ fn each_node_is_set_up_when_it_suits_and_what_is_in_the_way_is_said() {
     assert!(fetch().0, "{}", fetch().1);
 
     // A reinstalled node has a new key, which is not accepted automatically.
-    fs::remove_dir_all(place(&scene, "laptop")).expect("removed");
+    // Renamed, because the running daemon may write there during a recursive removal.
+    fs::rename(place(&scene, "laptop"), scene.lab.dir().join("old-keys")).expect("moved away");
     fs::remove_file(format!("{}/open", place(&scene, "pi"))).expect("removed");
     let (code, said) = set_up_one("laptop", "1s");
     assert!(code == 1 && said.contains("as this node has a new key"), "{said}");
