@@ -113,6 +113,7 @@ fn a_node_without_daemons_loses_its_address_by_itself() {
     let theirs = pair.mark("laptop");
     let supervisor = pair.node("pi").daemon().expect("a supervisor").pid;
     let engine = pair.node("pi").engine().expect("an engine").pid;
+    pair.safety.set(Overlap::Silent);
     pair.node("pi").signal(supervisor, Signal::KILL).unwrap();
     pair.node("pi").signal(engine, Signal::KILL).unwrap();
     let killed = Instant::now();
