@@ -9,8 +9,9 @@
 # More failures than this are not bad luck. The profile `short` stops at the next one.
 MOST_REPEATED=10
 # Printed by tests/system/world/safety.rs when a scene ends, also after another failure, and by the
-# tests that look for other things than addresses.
-TWO_OWNERS='TWO OWNERS'
+# tests that look for other things than addresses. The second pattern is a test's own assertion
+# about a part of a scene that otherwise allows an overlap.
+TWO_OWNERS='TWO OWNERS|HoldingStats \{ both: [1-9]'
 # In the tests of replication, every failure except a timeout may be lost data. So may a timeout
 # while waiting for a file's content.
 DATA_TESTS='^latido-sync |^latido::system (sync|storage|copiers|machines::drbd)::|::uploads_survive_'

@@ -142,6 +142,7 @@ fn a_frozen_node_finds_itself_dead_and_lets_go_at_once() {
     }
     // The kernel removed the address because the frozen daemon did not renew it.
     assert_eq!(pair.holders(), ["laptop"]);
+    pair.safety.set(Overlap::Forbidden);
     let (thawed, arrivals) = (Instant::now(), pair.lab.ownership().of(VIRTUAL).len());
     pair.node("pi").thaw();
     ours.wait("this node stood still");
