@@ -140,8 +140,11 @@ impl OrderedGroup {
                 let why = last.map(|(name, why)| format!(" ({name}: {why})")).unwrap_or_default();
                 format!("{name} failed to start here{why}. Fix that, see the daemon's log, {fix}")
             }
+            // Without a new claim of this node, the failure is older, and the peer is still to try.
             None if group.failed_here
                 && group.owner.is_none()
+                && has_moved
+                && group.term.node == me
                 && self.to == Destination::Elsewhere =>
             {
                 format!(

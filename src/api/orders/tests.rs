@@ -2,7 +2,7 @@
 use super::forecast::{explain_refusal, of_stop};
 use super::{OrderState, PendingOrder};
 use crate::placement::NodeRank;
-use crate::report::{GroupReport, NodeReport, Report};
+use crate::report::{GroupReport, NodeReport, Report, TermReport};
 use crate::{ControlRequest, Names, Order};
 use latido_core::id::GroupId;
 use latido_core::io::Refusal;
@@ -110,6 +110,20 @@ fn an_order_that_fails_is_cancelled() {
     assert!(
         failure(order(Order::Standby, &serving("pi")).look(&blocked, at(1))).0.contains("manually")
     );
+}
+
+#[test]
+fn an_earlier_failure_here_does_not_cancel_a_move_before_the_peer_has_tried() {
+    let mut standby = order(Order::Standby, &serving("pi"));
+    let unowned = |count, node: &str| {
+        let mut now = report("", "stopped", "down");
+        now.groups[0].failed_here = true;
+        now.groups[0].term = TermReport { count, node: node.into() };
+        now
+    };
+    assert_eq!(standby.look(&unowned(0, "pi"), at(1)), OrderState::Pending);
+    assert_eq!(standby.look(&unowned(1, "debian"), at(1)), OrderState::Pending);
+    assert!(failure(standby.look(&unowned(2, "pi"), at(1))).0.contains("failed to start here"));
 }
 
 #[test]
