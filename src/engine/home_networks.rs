@@ -4,7 +4,7 @@
 //! its Wi-Fi, which may be in another network. The list survives a boot without the cable.
 use latido_config::{Durability, NodeConfig, StateFile};
 use latido_node::resource::is_own_address;
-use latido_platform::netlink::{IfAddress, NetlinkSocket, TableRoute};
+use latido_platform::netlink::{IfAddress, NetlinkSocket};
 use std::net::IpAddr;
 use std::path::Path;
 
@@ -29,11 +29,7 @@ impl HomeNetworks {
     /// belong to another floating address.
     pub(super) fn learn(&mut self, netlink: &mut NetlinkSocket, address: IpAddr) {
         let is_beside = |own: &IfAddress| {
-            let subnet = |address| TableRoute::new(address, own.prefix).to();
-            is_own_address(own)
-                && own.address != address
-                && own.address.is_ipv4() == address.is_ipv4()
-                && subnet(own.address) == subnet(address)
+            is_own_address(own) && own.address != address && own.subnet_contains(address)
         };
         if self.contains(address) || !netlink.addresses().is_ok_and(|it| it.iter().any(is_beside)) {
             return;

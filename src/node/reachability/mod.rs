@@ -10,6 +10,7 @@
 //! a mailbox.
 mod address_conflicts;
 mod diagnosis;
+mod lan_router;
 mod lan_sender;
 mod peer_identity;
 mod pinger;
@@ -184,6 +185,9 @@ impl Guards {
             let known = (board.clone(), notes);
             let mut pinger = Pinger::new(references, shared.clone(), known, tell.clone())?;
             pinger.lan = lan_sender::LanSender::of(config);
+            if config.rule == Rule::AssumeDead {
+                pinger.router = lan_router::LanRouter::of(config);
+            }
             guards.spawn("references", config.realtime, move || pinger.run())?;
         }
         if config.probe && config.addresses().next().is_some() {

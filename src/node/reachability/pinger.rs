@@ -4,6 +4,7 @@
 //! this node must know whether it is isolated before it declares the peer dead. All hosts are then
 //! pinged immediately and every few milliseconds, and the number of references that replied is
 //! reported.
+use super::lan_router::LanRouter;
 use super::lan_sender::LanSender;
 use super::resolver::NameResolver;
 use super::saved_addresses::ReferenceNotes;
@@ -36,6 +37,8 @@ pub(super) struct Pinger<T> {
     /// For IPv4 and IPv6, or why there is none.
     sockets: [io::Result<IcmpSocket>; 2],
     pub(super) lan: Option<LanSender>,
+    /// Until the peer is heard for the first time.
+    pub(super) router: Option<LanRouter>,
     hosts: Vec<Host>,
     references: Vec<Reference>,
     names: Option<NameResolver>,
@@ -120,6 +123,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             shared,
             sockets: [Ok(v4), v6],
             lan: None,
+            router: None,
             hosts,
             references: (0..references.hosts.len()).map(reference).collect(),
             names,
@@ -145,6 +149,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             self.shared.pinger.clear();
             self.look_up();
             self.tell_apart();
+            self.router.take_if(|_| self.board.whereabouts.heard_at() != 0);
             self.receive();
             let now = clock::now().micros();
             self.heed(now);
@@ -247,20 +252,31 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
     fn send(&mut self, now: u64) {
         self.sequence = self.sequence.wrapping_add(1);
         let request = EchoReply { sequence: self.sequence, sent: now };
-        let mut buffer = [0; MESSAGE_MAX];
-        for host in &mut self.hosts {
-            let Some(address) = host.address else { continue };
-            let message = echo::request(&mut buffer, address, self.mark, request);
-            let sent = match &self.sockets[usize::from(address.is_ipv6())] {
-                Ok(socket) => {
-                    let sent = self.lan.as_mut().and_then(|lan| lan.send(address, message));
-                    sent.unwrap_or_else(|| socket.send(address, message))
-                        .map_err(|it| it.to_string())
-                }
-                Err(error) => Err(error.to_string()),
-            };
-            host.why = sent.err();
+        for index in 0..self.hosts.len() {
+            let Some(address) = self.hosts[index].address else { continue };
+            self.hosts[index].why = self.ping(address, request).err();
         }
+        let silent = self.hosts.iter().filter(|host| host.lost && !host.node);
+        let router = self.router.as_mut().and_then(|it| it.find(silent.map(|host| host.address)));
+        if let Some(router) = router.filter(|it| !self.board.whereabouts.is_the_peer(*it)) {
+            // The hosts behind it report the error.
+            let _ = self.ping(router, request);
+        }
+    }
+
+    fn ping(&mut self, address: IpAddr, request: EchoReply) -> Result<(), String> {
+        let socket = self.sockets[usize::from(address.is_ipv6())].as_ref();
+        let socket = socket.map_err(ToString::to_string)?;
+        let mut buffer = [0; MESSAGE_MAX];
+        let message = echo::request(&mut buffer, address, self.mark, request);
+        let sent = self.lan.as_mut().and_then(|lan| lan.send(address, message));
+        sent.unwrap_or_else(|| socket.send(address, message)).map_err(|it| it.to_string())
+    }
+
+    /// 1 if the router counts for a reference, and has replied since then; otherwise 0.
+    fn substitutes(&self, since: u64) -> u8 {
+        let has_replied = self.router.as_ref().is_some_and(|it| it.has_replied_since(since));
+        u8::from(has_replied).min(self.apart)
     }
 
     fn receive(&mut self) {
@@ -288,6 +304,9 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         let asked = self.sequence.wrapping_sub(reply.sequence) < u16::MAX / 2;
         if !asked || reply.sent < self.began || age > self.dead {
             return;
+        }
+        if let Some(router) = &mut self.router {
+            router.note_reply(from, reply.sent);
         }
         for host in self.hosts.iter_mut().filter(|host| host.address == Some(from)) {
             host.answered = Some(now);
@@ -332,12 +351,12 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             self.told = Some(reached);
             (self.tell)(GuardFinding::Reached(reached));
         }
-        self.judge_apart(known);
+        self.judge_apart(known, now);
         self.confirm();
     }
 
     /// The same without the two nodes themselves. `known`: of each reference, whether it answers.
-    fn judge_apart(&mut self, known: bool) {
+    fn judge_apart(&mut self, known: bool, now: u64) {
         let (mut reached, mut apart) = (0, 0);
         for (index, reference) in self.references.iter_mut().enumerate() {
             let before = reference.apart;
@@ -360,6 +379,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             reached += u8::from(reference.apart && answered);
         }
         self.apart = apart;
+        let reached = self.substitutes(now.saturating_sub(self.dead)).max(reached);
         if known && self.told_apart.replace((reached, apart)) != Some((reached, apart)) {
             (self.tell)(GuardFinding::Apart(reached, apart));
         }
@@ -367,16 +387,17 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
 
     /// Reports how many references have replied in this probe round.
     fn confirm(&mut self) {
-        let Some((asking, since, told)) = &mut self.asked else { return };
+        let Some((asking, since, told)) = self.asked else { return };
         let confirmed = |index: &usize| {
             let mut hosts = self.hosts.iter().filter(|host| host.reference == *index && !host.node);
             let apart = self.references[*index].apart;
-            apart && hosts.any(|host| host.confirmed.is_some_and(|sent| sent >= *since))
+            apart && hosts.any(|host| host.confirmed.is_some_and(|sent| sent >= since))
         };
         let count = (0..self.references.len()).filter(confirmed).count();
-        let count = u8::try_from(count).unwrap_or(u8::MAX);
-        if std::mem::replace(told, count) != count {
-            (self.tell)(GuardFinding::Confirmed(*asking, count));
+        let count = u8::try_from(count).unwrap_or(u8::MAX).max(self.substitutes(since));
+        if told != count {
+            self.asked = Some((asking, since, count));
+            (self.tell)(GuardFinding::Confirmed(asking, count));
         }
     }
 

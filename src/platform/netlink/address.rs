@@ -118,6 +118,12 @@ impl IfAddress {
     pub fn is_the_machines(&self) -> bool {
         self.lifetime.valid > Self::RENEWED
     }
+
+    /// Whether another address is in its subnet.
+    pub fn subnet_contains(&self, other: IpAddr) -> bool {
+        let subnet = |address| super::TableRoute::new(address, self.prefix).to();
+        self.address.is_ipv4() == other.is_ipv4() && subnet(self.address) == subnet(other)
+    }
 }
 
 impl fmt::Display for IfAddress {

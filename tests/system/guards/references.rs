@@ -88,6 +88,29 @@ fn an_isolated_node_takes_nothing_over() {
 }
 
 #[test]
+fn a_node_that_boots_alone_needs_the_router_but_not_the_internet() {
+    for hosts in ["\"192.0.2.53\"", "\"provider.invalid\""] {
+        let pair = Pair::off(Setup { hosts, initial_dead: ms(1_000), ..Setup::default() });
+        pair.lab.node("pi").power_cut().unwrap();
+        pair.isolate("laptop", true);
+        pair.start("laptop");
+        pair.complains("laptop", &["web is not taken over", "none of its reference hosts"]);
+        let route = ["ip", "route", "add", "default", "via", "10.77.0.254"];
+        let (exit, output) = pair.lab.node("laptop").run(route, ms(5_000)).unwrap();
+        assert_eq!(exit, latido_lab::Exit::Code(0), "{output}");
+        wait::never(pair.setup.dead * 3, "an owner", || pair.holders().pop()).unwrap();
+
+        pair.isolate("laptop", false);
+        pair.owned("laptop");
+        pair.answered_by("laptop");
+        pair.reaches("laptop", 0);
+        pair.wait_status("laptop", "it serves", |status| {
+            (status["groups"][0]["health"]["state"] == "serving").then_some(())
+        });
+    }
+}
+
+#[test]
 fn a_takeover_after_a_power_cut_is_not_held_back_by_references() {
     let pair = Pair::running(Setup::default());
     pair.lab.node("pi").power_cut().unwrap();

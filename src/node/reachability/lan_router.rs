@@ -1,0 +1,55 @@
+//! The LAN's router as a substitute for the reference hosts behind it.
+//!
+//! A node that has never heard its peer takes nothing until a reference host shows that it is
+//! connected. After a blackout the Internet may stay down for hours. A reply from the router on the
+//! way to such a host shows as much about the LAN as one from the host would.
+use latido_config::NodeConfig;
+use latido_platform::netlink::NetlinkSocket;
+use std::net::{IpAddr, Ipv4Addr};
+
+/// Stands for a host whose name cannot be resolved. Only its route is looked up (RFC 5737).
+const OUTSIDE: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 1));
+
+pub(super) struct LanRouter {
+    floating: Vec<IpAddr>,
+    netlink: NetlinkSocket,
+    address: Option<IpAddr>,
+    /// When the latest request was sent that it has answered, in microseconds.
+    confirmed: Option<u64>,
+}
+
+impl LanRouter {
+    pub(super) fn of(config: &NodeConfig) -> Option<LanRouter> {
+        let floating = config.addresses().map(|it| it.address).collect();
+        let netlink = NetlinkSocket::open().ok()?;
+        Some(LanRouter { floating, netlink, address: None, confirmed: None })
+    }
+
+    /// Finds the router that leads to one of these hosts, in the subnet of a floating address.
+    /// Routes come late at a boot, so this is repeated for each ping.
+    pub(super) fn find(
+        &mut self,
+        mut hosts: impl Iterator<Item = Option<IpAddr>>,
+    ) -> Option<IpAddr> {
+        let own = self.netlink.addresses().unwrap_or_default();
+        self.address = hosts.find_map(|host| {
+            let router = self.netlink.route_to(host.unwrap_or(OUTSIDE), None).ok()??.gateway?;
+            let mut networks = own.iter().filter(|own| own.subnet_contains(router));
+            let is_lan =
+                networks.any(|own| self.floating.iter().any(|it| own.subnet_contains(*it)));
+            is_lan.then_some(router)
+        });
+        self.address
+    }
+
+    pub(super) fn note_reply(&mut self, from: IpAddr, sent: u64) {
+        if self.address == Some(from) {
+            self.confirmed = self.confirmed.max(Some(sent));
+        }
+    }
+
+    /// Whether it has answered a request that was sent at this time or later.
+    pub(super) fn has_replied_since(&self, time: u64) -> bool {
+        self.confirmed.is_some_and(|sent| sent >= time)
+    }
+}
