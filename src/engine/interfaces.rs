@@ -4,13 +4,13 @@
 //! It runs on a separate thread, because the kernel may be slow to respond. Only changes are sent
 //! to the engine.
 use super::home_networks::HomeNetworks;
-use latido_config::{AddressConfig, NodeConfig, ResourceSpec};
+use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
 use latido_core::id::{GroupId, JobId, LinkId, NodeId};
 use latido_core::replica::Replica;
 use latido_core::time::Duration;
 use latido_node::resource::Orders;
 use latido_platform::mailbox::Sender;
-use latido_platform::netlink::{NetChange, NetlinkMonitor, NetlinkSocket};
+use latido_platform::netlink::{Interface, NetChange, NetlinkMonitor, NetlinkSocket};
 use latido_platform::thread;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::io;
@@ -27,7 +27,7 @@ pub(super) enum SensorEvent {
     /// A direct link lost its carrier while its interface is up: the peer has no power, or the
     /// cable is unplugged.
     CarrierLost(LinkId),
-    /// The interface of a link was removed: its socket is bound to nothing.
+    /// The interface of a link was removed, renamed or changed: the link must be opened again.
     Gone(LinkId),
     /// A step in outdating a DRBD resource.
     Disk(latido_core::outdating::Step),
@@ -70,6 +70,19 @@ struct WatchedLink {
     direct: bool,
     /// The last reported carrier state.
     carrier: bool,
+    /// Its frames contain the MAC address that the interface had when the link was opened.
+    is_raw: bool,
+    /// The interface that had the name last time.
+    card: Option<Interface>,
+}
+
+impl WatchedLink {
+    /// Notes the interface that has its name now. True: a socket for the earlier one is useless.
+    fn replace_card(&mut self, card: Option<&Interface>) -> bool {
+        let identity = |it: &Interface| (it.index, it.mac.filter(|_| self.is_raw));
+        let before = std::mem::replace(&mut self.card, card.cloned());
+        before.is_some_and(|before| Some(identity(&before)) != card.map(identity))
+    }
 }
 
 struct CarrierWatcher {
@@ -97,7 +110,8 @@ pub(super) fn watch(
 ) -> io::Result<()> {
     let watched = |link: &latido_config::Link| {
         let interface = link.medium.interface()?.to_owned();
-        Some(WatchedLink { interface, direct: link.direct, carrier: true })
+        let is_raw = matches!(link.medium, Medium::Ethernet { .. });
+        Some(WatchedLink { interface, direct: link.direct, carrier: true, is_raw, card: None })
     };
     let mut watch = CarrierWatcher {
         links: config.links.iter().map(watched).collect(),
@@ -152,10 +166,11 @@ fn addresses(group: &latido_config::GroupConfig) -> Vec<(AddressConfig, Option<u
 impl CarrierWatcher {
     /// Reports that the interface `name` was removed.
     fn gone(&mut self, name: &str) {
-        for (index, link) in self.links.iter().enumerate() {
+        for (index, link) in self.links.iter_mut().enumerate() {
             if let (Some(link), Some(id)) = (link, LinkId::new(index))
                 && link.interface == name
             {
+                link.card = None;
                 self.sender.put(SensorEvent::Gone(id));
             }
         }
@@ -188,13 +203,16 @@ impl CarrierWatcher {
         let carrier = |name: &str| known.iter().any(|link| link.name == name && link.carrier);
         for (index, link) in self.links.iter_mut().enumerate() {
             let (Some(link), Some(id)) = (link, LinkId::new(index)) else { continue };
+            let card = known.iter().find(|known| known.name == link.interface);
+            if link.replace_card(card) {
+                self.sender.put(SensorEvent::Gone(id));
+            }
             let now = carrier(&link.interface);
             if std::mem::replace(&mut link.carrier, now) == now {
                 continue;
             }
             // An interface that was set down or removed implies nothing about the peer.
-            let on = known.iter().any(|known| known.name == link.interface && known.up);
-            let lost = !now && link.direct && on;
+            let lost = !now && link.direct && card.is_some_and(|card| card.up);
             let sense =
                 if lost { SensorEvent::CarrierLost(id) } else { SensorEvent::Carrier(id, now) };
             if !self.sender.put(sense) {

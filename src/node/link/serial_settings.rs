@@ -3,7 +3,8 @@
 use crate::logging::log_node_event;
 use latido_messages::msg;
 use rustix::fd::BorrowedFd;
-use rustix::io::Result;
+use rustix::fs::{fstat, stat};
+use rustix::io::{Errno, Result};
 use rustix::termios::{OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
 use std::time::{Duration, Instant};
 
@@ -31,11 +32,17 @@ impl SerialSettings {
     }
 
     /// Restores them if a check is due and they differ. This may block.
+    ///
+    /// Fails if the port's name now leads to another adapter, so that the link is opened again.
     pub(super) fn keep(&mut self, port: BorrowedFd<'_>) -> Result<()> {
         if self.checked.elapsed().as_secs() < CHECK_SECONDS.into() {
             return Ok(());
         }
         self.checked = Instant::now();
+        let open = fstat(port)?;
+        if stat(&self.device).is_ok_and(|named| named.st_rdev != open.st_rdev) {
+            return Err(Errno::NODEV);
+        }
         if essence(&tcgetattr(port)?) == essence(&self.wanted) {
             return Ok(());
         }

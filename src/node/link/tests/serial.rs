@@ -193,6 +193,17 @@ fn the_terminal_is_read_before_the_engine_asks_for_a_frame() {
 }
 
 #[test]
+fn a_port_whose_name_leads_to_another_adapter_is_lost() {
+    let (dir, mut old, new) = (TempDir::new(), Line::new(), Line::new());
+    let name = dir.path("by-id");
+    std::os::unix::fs::symlink(std::mem::replace(&mut old.device, name.clone()), &name).unwrap();
+    let mut port = open(&old, 115_200);
+    std::fs::remove_file(&name).unwrap();
+    std::os::unix::fs::symlink(&new.device, &name).unwrap();
+    assert_eq!(await_frame(&mut port), Err(LossCause::HangUp));
+}
+
+#[test]
 fn a_line_that_is_hung_up_is_lost() {
     let line = Line::new();
     let mut port = open(&line, 115_200);
