@@ -22,7 +22,7 @@ problem-group-failed = { $group } has failed on this node{ $why ->
     }. Fix it, then run `latido resource clear { $group }`
 problem-group-unable = { $group } cannot run on this node: an interface for its addresses is missing, down,
     without carrier, or waiting for its own address. Check its name in the configuration, the LAN cable and
-    DHCP.
+    DHCP. If this node has moved to another subnet, name the address's `interface`.
 problem-group-no-candidate = { $group } is not running on any node: none is available. Check the problems
     below, failed starts and standby.
 problem-group-minority = { $group } is not running on any node: no quorum ({ $votes } of { $voters } votes,

@@ -23,7 +23,7 @@ problem-group-failed = { $group } ha fallado en este nodo{ $why ->
     }. Corríjalo y después ejecute `latido resource clear { $group }`
 problem-group-unable = { $group } no puede funcionar en este nodo: una interfaz de sus direcciones falta, está
     apagada, no tiene portadora o espera su dirección propia. Revise su nombre en la configuración, el cable
-    de la red local y el DHCP.
+    de la red local y el DHCP. Si el nodo ha cambiado de subred, indique la `interface` de la dirección.
 problem-group-no-candidate = { $group } no se ejecuta en ningún nodo: no hay ninguno disponible. Revise los
     problemas de abajo, los arranques fallidos y las reservas.
 problem-group-minority = { $group } no se ejecuta en ningún nodo: hay { $votes } de { $voters } votos y hacen

@@ -21,6 +21,10 @@ pub(super) enum StatusSource {
     Agent,
     /// Old scripts may never report "running".
     Script,
+    /// A script that starts a daemon, so that no process means no service.
+    DaemonScript,
+    /// A script without the action `status`.
+    Nothing,
 }
 
 /// The newest status.
@@ -69,18 +73,20 @@ pub(super) enum Liveness {
     Unknown,
 }
 
-/// `has_processes`: all processes that it had at its last good status are still there.
+/// `has_processes`: a unit still has all the processes of its last good status; a script has any.
 pub(super) fn judge(
     source: StatusSource,
     status: LastStatus,
     record: StatusRecord,
     has_processes: bool,
 ) -> Liveness {
-    use StatusSource::{Agent, Program, Script, Systemd};
+    use StatusSource::{Agent, DaemonScript, Program, Script, Systemd};
+    // Two signs agree, so the status is believed even if it has never reported "running".
+    let has_died = source == DaemonScript && status == LastStatus::Down && !has_processes;
     let tries = match (source, record.seen) {
         (Program | Systemd, _) | (_, SeenRunning::SinceStart) => 0,
-        (_, SeenRunning::BeforeStart) => RESTART_TRIES,
-        (_, SeenRunning::Never) => FIRST_START_TRIES,
+        (_, SeenRunning::Never) if !has_died => FIRST_START_TRIES,
+        _ => RESTART_TRIES,
     };
     match (status, source) {
         (LastStatus::Runs, _) => Liveness::Running,
@@ -88,8 +94,8 @@ pub(super) fn judge(
         // systemd does not answer while it is being upgraded.
         (LastStatus::Missing, Systemd) if has_processes => Liveness::Running,
         _ if record.bad < tries => Liveness::Starting(PAUSES.nth(record.bad)),
-        (_, Agent | Script) if record.is_useless() => Liveness::Unknown,
-        (_, Systemd | Script) if record.bad == tries => Liveness::Starting(CONFIRM),
+        (_, Agent | Script | DaemonScript) if record.is_useless() && !has_died => Liveness::Unknown,
+        (_, Systemd | Script | DaemonScript) if record.bad == tries => Liveness::Starting(CONFIRM),
         _ => Liveness::Failed,
     }
 }
@@ -122,6 +128,12 @@ mod tests {
             (Script, Down, BeforeStart, 7, false, Failed),
             (Script, Down, SinceStart, 0, false, Starting(CONFIRM)),
             (Script, Missing, SinceStart, 1, true, Failed),
+            // Or if its daemon has no process either.
+            (DaemonScript, Down, Never, 0, false, Starting(PAUSES.first)),
+            (DaemonScript, Down, Never, 7, false, Failed),
+            (DaemonScript, Down, Never, 50, false, Failed),
+            (DaemonScript, Down, Never, 50, true, Unknown),
+            (DaemonScript, Missing, Never, 50, false, Unknown),
             (Agent, Down, SinceStart, 0, true, Failed),
         ] {
             let found = judge(source, status, StatusRecord { seen, bad }, has_processes);

@@ -251,8 +251,23 @@ pub(super) fn knows_status(path: &Path) -> bool {
         let passes_on = has(&["$@", "$*", "$1"]) && has(&["exec ", "init.d/", "resource.d/"]);
         passes_on || has(&["status", "init-d-script", "init-functions", "openrc-run", "rc.common"])
     };
+    code_lines(&text).any(knows)
+}
+
+/// Whether a script keeps track of a process, and can report on it. A script for a single action
+/// may always report "stopped", so that it is always started.
+pub(super) fn starts_daemon(path: &Path) -> bool {
+    let text = text_of(path).unwrap_or_default().to_ascii_lowercase();
+    let has =
+        |words: &[&str]| code_lines(&text).any(|it| words.iter().any(|word| it.contains(word)));
+    has(&["status"])
+        && has(&["start-stop-daemon", "pidfile", ".pid", "pidof", "pgrep"])
+        && has(&["running", "status_of_proc", "--status", "kill -0"])
+}
+
+fn code_lines(script: &str) -> impl Iterator<Item = &str> {
     let is_comment = |line: &&str| line.starts_with('#') && !line.starts_with("#!");
-    text.lines().map(str::trim_start).filter(|line| !is_comment(line)).any(knows)
+    script.lines().map(str::trim_start).filter(move |line| !is_comment(line))
 }
 
 /// The beginning of a script, if it is text.

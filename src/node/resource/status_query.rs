@@ -1,6 +1,6 @@
 //! The periodic query of a resource's status, whose program runs beside the worker.
 use super::liveness::StatusSource;
-use super::script::{ScriptKind, ScriptStatus};
+use super::script::{ScriptKind, ScriptStatus, starts_daemon};
 use super::status::ResourceHealth;
 use super::systemd::{SystemdService, UnitState};
 use super::worker::Worker;
@@ -43,12 +43,13 @@ pub(super) fn status_source(kind: &ResourceSpec) -> StatusSource {
     match kind {
         ResourceSpec::Run(_) => StatusSource::Program,
         ResourceSpec::Ocf(_) => StatusSource::Agent,
-        ResourceSpec::Service { .. } | ResourceSpec::Script { .. }
-            if ScriptKind::locate(kind).is_ok_and(|it| it.unit().is_some()) =>
-        {
-            StatusSource::Systemd
-        }
-        _ => StatusSource::Script,
+        _ => match ScriptKind::locate(kind) {
+            Ok(program) if program.unit().is_some() => StatusSource::Systemd,
+            Ok(ScriptKind::Script { path, .. }) if starts_daemon(&path) => {
+                StatusSource::DaemonScript
+            }
+            _ => StatusSource::Script,
+        },
     }
 }
 
@@ -109,7 +110,7 @@ impl Worker {
         let resource = &self.group.resources[index];
         let label = self.label(resource);
         if self.is_mute(resource) {
-            (self.watched[index].mute, self.watched[index].next) = (true, None);
+            (self.watched[index].source, self.watched[index].next) = (StatusSource::Nothing, None);
             return if self.up {
                 self.board(index, ResourceHealth::Runs)
             };

@@ -27,6 +27,16 @@ use rustix::fd::{AsFd, BorrowedFd};
 use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
+/// What the status of a resource has shown while its group does not run here.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum StandbyState {
+    /// It has not reported "stopped" yet. Some scripts always report "running".
+    Unconfirmed,
+    Stopped,
+    /// It was stopped, and runs now.
+    Stray,
+}
+
 /// What is known of a resource while its group runs here.
 pub(super) struct WatchedResource {
     /// What its start has started.
@@ -36,25 +46,20 @@ pub(super) struct WatchedResource {
     pub(super) unit_history: ServiceHistory,
     /// Since when systemd has reported that it is starting.
     pub(super) starting_since: Option<Instant>,
-    source: StatusSource,
+    pub(super) source: StatusSource,
     /// Processes whose end is news.
     pub(super) heads: Vec<WatchedProcess>,
     /// Their command lines: after a restart by hand, they belong to no family of ours.
     head_lines: Vec<Vec<OsString>>,
     /// All of them have ended since it last said that it runs.
     replaced: bool,
-    /// Its script does not know `status`.
-    pub(super) mute: bool,
     /// It has said that it runs, and none of its processes was found.
     headless: bool,
     /// When it is asked next.
     pub(super) next: Option<Instant>,
     pub(super) asking: Option<PendingStatus>,
     record: StatusRecord,
-    /// Its status has said that it does not run, since it was stopped.
-    denied: bool,
-    /// It runs although its group does not.
-    stray: bool,
+    standby: StandbyState,
     pub(super) restarts: Restarts,
     /// The program in the foreground, and what it prints.
     pub(super) main: Option<Child>,
@@ -83,13 +88,11 @@ impl WatchedResource {
             heads: Vec::new(),
             head_lines: Vec::new(),
             replaced: false,
-            mute: false,
             headless: false,
             next: None,
             asking: None,
             record: StatusRecord::default(),
-            denied: false,
-            stray: false,
+            standby: StandbyState::Unconfirmed,
             restarts: Restarts::default(),
             main: None,
             output: None,
@@ -115,12 +118,13 @@ impl WatchedResource {
         (self.unit_history, self.starting_since) = (ServiceHistory::default(), None);
         self.source = status_source(&resource.kind);
         (self.headless, self.replaced) = (false, false);
-        (self.stray, self.denied, self.hit) = (false, false, false);
+        (self.standby, self.hit) = (StandbyState::Unconfirmed, false);
         self.resume(monitoring);
         self.run = clock::now().micros();
         let (is_asked, has_spoken) =
             (monitoring.every.is_some(), self.record.seen != SeenRunning::Never);
-        self.serving.begin(resource.checks.len(), is_asked && has_spoken);
+        let will_speak = has_spoken || self.source == StatusSource::DaemonScript;
+        self.serving.begin(resource.checks.len(), is_asked && will_speak);
         // A unit's start succeeds even if its program exits at once.
         if is_asked && self.source == StatusSource::Systemd {
             self.serving.runs = self.serving.state == ServingState::Adopted;
@@ -142,7 +146,7 @@ impl WatchedResource {
     pub(super) fn end(&mut self, monitoring: &Monitoring) {
         self.rest();
         self.record = StatusRecord::default();
-        (self.stray, self.denied, self.units) = (false, false, Vec::new());
+        (self.standby, self.units) = (StandbyState::Unconfirmed, Vec::new());
         self.restarts.rest();
         self.serving.end();
         (self.excused, self.head_lines) = (false, Vec::new());
@@ -152,7 +156,9 @@ impl WatchedResource {
 
     /// It was just asked, and has said that it does not run.
     pub(super) fn deny(&mut self) {
-        self.denied = true;
+        if self.standby == StandbyState::Unconfirmed {
+            self.standby = StandbyState::Stopped;
+        }
     }
 
     /// Nothing is asked of it, until it is begun with again.
@@ -214,9 +220,12 @@ impl WatchedResource {
 
     /// Kills what runs of it, as far as it is known.
     pub(super) fn kill(&mut self) {
-        let runs = self.families().any(|family| !family.is_empty());
-        self.hit |= runs;
+        self.hit |= self.has_processes();
         self.families().for_each(Family::kill);
+    }
+
+    fn has_processes(&self) -> bool {
+        self.families().any(|family| !family.is_empty())
     }
 
     /// What runs of it, whoever has started it.
@@ -235,7 +244,7 @@ impl WatchedResource {
                 msg!(watched_by_latido)
             }
             (None, ..) => msg!(watched_by_nothing),
-            _ if self.mute => msg!(watched_by_no_status),
+            _ if self.source == StatusSource::Nothing => msg!(watched_by_no_status),
             (_, false, true) => msg!(watched_by_both),
             (_, false, false) => msg!(watched_by_processes),
             (_, true, true) => msg!(watched_by_status),
@@ -338,12 +347,17 @@ impl Worker {
         }
         let watched = &mut self.watched[index];
         watched.record.bad = record.bad.saturating_add(why.is_some().into());
-        match judge(source, status, record, !watched.heads.is_empty()) {
+        let has_processes = match source {
+            StatusSource::DaemonScript => watched.has_processes(),
+            _ => !watched.heads.is_empty(),
+        };
+        match judge(source, status, record, has_processes) {
             Liveness::Running => self.says_it_runs(index),
             Liveness::Starting(pause) => {
                 watched.next = Some(Instant::now() + pause);
                 if watched.record.is_useless() {
                     // Shows that nothing monitors it.
+                    watched.serving.runs |= source == StatusSource::DaemonScript;
                     self.board(index, ResourceHealth::Runs);
                 }
             }
@@ -423,14 +437,16 @@ impl Worker {
             None | Some(StatusResult::Failed(_) | StatusResult::Unknown(_)) => {}
             Some(StatusResult::Starting | StatusResult::Unpromoted) => {}
             Some(StatusResult::Stopped(_)) => {
-                self.watched[index].denied = true;
-                if std::mem::take(&mut self.watched[index].stray) {
+                let standby = &mut self.watched[index].standby;
+                if std::mem::replace(standby, StandbyState::Stopped) == StandbyState::Stray {
                     self.board(index, ResourceHealth::Stopped);
                 }
             }
-            // What always says that it runs says nothing.
-            Some(StatusResult::Runs) if self.watched[index].denied => self.found_stray(index),
-            Some(StatusResult::Runs) => {}
+            Some(StatusResult::Runs) => {
+                if self.watched[index].standby != StandbyState::Unconfirmed {
+                    self.found_stray(index);
+                }
+            }
         }
     }
 
@@ -445,7 +461,8 @@ impl Worker {
                 return;
             }
         }
-        if !std::mem::replace(&mut self.watched[index].stray, true) {
+        if self.watched[index].standby != StandbyState::Stray {
+            self.watched[index].standby = StandbyState::Stray;
             self.log(Level::Warning, index, &msg!(resource_stray));
             self.board(index, ResourceHealth::Stray);
         }

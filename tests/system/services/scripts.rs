@@ -3,6 +3,10 @@ use crate::world::{Scene, group_of};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
+const CLUSTER: &str = "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n\
+    initial_dead = \"3s\"\n\n[quorum]\nrule = \"assume-dead\"\n\n[keys]\nfile = \"keys\"\n\n\
+    [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n";
+
 /// Each script's start action and the expected log text.
 const SCRIPTS: [(&str, &str, &[&str]); 6] = [
     ("endless", "sleep 300", &["timed out and was killed"]),
@@ -26,11 +30,7 @@ fn each_mistake_of_a_script_is_told_in_one_line() {
         )
     };
     let groups: String = SCRIPTS.iter().map(group).collect();
-    scene.toml(&format!(
-        "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n\
-         initial_dead = \"3s\"\n\n[quorum]\nrule = \"assume-dead\"\n\n[keys]\nfile = \"keys\"\n\n\
-         [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n{groups}"
-    ));
+    scene.toml(&format!("{CLUSTER}{groups}"));
     for (name, body, _) in SCRIPTS {
         let file = format!("resource.d/{name}");
         let text = format!("#!/bin/sh\ncase $1 in start) {body};; status) exit 3;; esac\n");
@@ -61,4 +61,32 @@ fn each_mistake_of_a_script_is_told_in_one_line() {
         assert_eq!(failed, 1, "{name}: {log}");
     }
     assert!(log.len() < 1 << 20, "what a script prints does not fill the disk: {}", log.len());
+}
+
+#[test]
+fn a_daemon_that_dies_at_its_first_start_is_moved_and_a_single_action_is_left_alone() {
+    let scene = Scene::pair();
+    let group = |name| {
+        format!(
+            "[[group]]\nname = \"{name}\"\n\
+             resources = [{{ script = \"{{dir}}/init.d/{name}\", restarts = 1 }}]\n"
+        )
+    };
+    scene.toml(&[CLUSTER.to_owned(), group("daemon"), group("action")].concat());
+    for (node, daemon) in [("pi", "false"), ("laptop", "sleep 300")] {
+        let script = format!(
+            "#!/bin/sh\nfile={{dir}}/run/daemon.pid\ncase $1 in\n\
+             start) {daemon} >/dev/null 2>&1 & echo $! >$file;;\n\
+             stop) kill $(cat $file); rm -f $file;;\n\
+             status) kill -0 $(cat $file) || exit 3;;\nesac\n"
+        );
+        scene.write(node, "init.d/daemon", &script);
+        let action = "#!/bin/sh\ncase $1 in start) echo >>{dir}/starts;; status) exit 3;; esac\n";
+        scene.write(node, "init.d/action", action);
+    }
+    scene.start_all();
+    scene.logged("pi", 0, &["daemon/", "status reports it is not running"]);
+    scene.settled("daemon", "laptop");
+    scene.settled("action", "pi");
+    assert_eq!(fs::read_to_string(scene.lab.node("pi").dir().join("starts")).unwrap(), "\n");
 }
