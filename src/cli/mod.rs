@@ -210,6 +210,10 @@ enum CliCommand {
     /// Panic, to test that a symbol file resolves this program's backtraces.
     #[command(hide = true)]
     Panic,
+    /// Test that the TLS ciphers work on this processor.
+    #[cfg(feature = "desk")]
+    #[command(hide = true)]
+    TlsTest,
 }
 
 /// The daemon to connect to.
@@ -256,6 +260,8 @@ pub fn main() -> ExitCode {
         CliCommand::Agent { protocol } => remote::agent::run(protocol),
         CliCommand::PortTest(command) => port_test::run(&command),
         CliCommand::Panic => panic!("`latido panic` was called"),
+        #[cfg(feature = "desk")]
+        CliCommand::TlsTest => u8::from(latido_web::test_tls().map_err(complain).is_err()).into(),
         CliCommand::Switchover(args) => switchover::run(&args),
         CliCommand::Run(args) => run::run(&args),
         CliCommand::Engine(args) => run::engine(&args),

@@ -39,6 +39,7 @@ mod routes;
 mod server;
 mod state;
 mod tls;
+mod tls_test;
 mod trust;
 mod view;
 mod watches;
@@ -48,6 +49,7 @@ pub use ddns::{ASKED_AGAIN, NameReport, names_told};
 pub use login::hash;
 pub use notify::{OpenIncident, open_notices, way_labels};
 pub use tls::certificate_problem;
+pub use tls_test::test_tls;
 
 use engine::EngineClient;
 use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
