@@ -59,7 +59,7 @@ pub(super) struct AdoptArgs {
     /// Install this latido.toml, such as the edited output of `latido migrate`
     #[arg(long, value_name = "FILE", conflicts_with = "undo")]
     config: Option<PathBuf>,
-    /// Latido built for a peer of another architecture
+    /// Latido for another processor, or the directory of a release or build
     #[arg(long, value_name = "FILE")]
     program: Vec<PathBuf>,
     /// Run the tests and show the plan, but change nothing

@@ -48,7 +48,7 @@ pub(super) struct PairArgs {
     /// The name of a new cluster [default: both host names]
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,
-    /// Latido built for a machine of another architecture; may be repeated
+    /// Latido for another processor, or the directory of a release or build; may be repeated
     #[arg(long, value_name = "FILE")]
     program: Vec<PathBuf>,
     /// Do not send test frames to serial ports; use this if a UPS or another device is attached

@@ -9,6 +9,7 @@ mod firewalls;
 mod hosts;
 mod inspection;
 mod link_probe;
+mod program_search;
 mod protocol;
 mod session;
 mod shell;

@@ -2,12 +2,14 @@
 //!
 //! All of it uses one ssh connection, so ssh asks for a password once. Every line that the shell
 //! evaluates is a constant of this file, apart from the program's size.
-use super::{Destination, PROGRAM, THIS_PROGRAM, protocol};
+use super::program_search::{BuildTarget, belongs_to, programs_in, targets_for};
+use super::{Destination, PROGRAM, THIS_PROGRAM, progress, protocol};
+use crate::cli::complain;
 use latido_platform::user::User;
 use latido_platform::{permissions, terminal};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
 /// Evaluates only marked lines, so a password that sudo does not read is never run. It contains
@@ -35,7 +37,7 @@ pub(super) struct RemoteShell {
 
 impl RemoteShell {
     /// Starts the agent at `destination`, or on this machine. Also returns whether the program is
-    /// installed there. If not, it runs this program or one of `programs`.
+    /// installed there. If not, it uploads one, preferably of `programs`.
     pub(super) fn start_agent(
         destination: Option<&Destination>,
         programs: &[PathBuf],
@@ -103,7 +105,7 @@ impl RemoteShell {
                 return self.run(&format!("exec sudo -Skp '' {LOOP}\n{password}")).map(drop);
             }
             why = output.lines().next().unwrap_or_default().to_owned();
-            crate::cli::complain(&why);
+            complain(&why);
         }
         Err(format!(
             "cannot become root on {} ({why}): log in as root, or as a user who may use sudo. To \
@@ -112,43 +114,79 @@ impl RemoteShell {
         ))
     }
 
-    /// Sets `$p` to a copy of the program. The copy is unlinked first, so it is never left behind.
-    fn upload(&mut self, programs: &[PathBuf]) -> Result<(), String> {
+    /// Uploads the first program that works there: one of `named`, this one, or one from the
+    /// current directory.
+    fn upload(&mut self, named: &[PathBuf]) -> Result<(), String> {
         let (machine, label) = (self.run("uname -m")?.1, self.label.clone());
-        let (target, elf_machines) = target_of(&machine);
-        for path in programs.iter().chain([&THIS_PROGRAM.into()]) {
-            let bytes = std::fs::read(path)
-                .map_err(|error| format!("cannot read {}: {error}", path.display()))?;
-            let Some(elf_machine) = crate::setup::card::elf_machine(&bytes) else {
-                return Err(format!(
-                    "{} is not a Linux program: give `--program` the release's file \
-                     latido-VERSION-{target}, not an archive or a package",
-                    path.display()
-                ));
-            };
-            if !elf_machines.contains(&elf_machine) {
-                continue;
-            }
-            let create = "f=$(mktemp -p /var/tmp) && exec 4>$f 3<$f && chmod 700 $f && rm $f";
-            let full = || format!("cannot write to /var/tmp on {label}: is the disk full?");
-            if !self.run(&format!("p=/proc/self/fd/3; {create}"))?.0 {
-                return Err(full());
-            }
-            let size = bytes.len();
-            self.send(format!("latido-run head -c {size} >&4 || exit; exec 4>&-\n").as_bytes())?;
-            let sent = self.send(&bytes).and_then(|()| self.result());
-            sent.map_err(|lost| format!("{lost}, or {}", full()))?;
-            if self.has_agent()? {
+        let targets = targets_for(&machine);
+        let expand =
+            |it: &PathBuf| if it.is_dir() { programs_in(it, targets) } else { vec![it.clone()] };
+        for path in named.iter().flat_map(expand) {
+            if self.try_program(&path, targets)? {
+                progress(format_args!("{label} ({machine}): using {}", path.display()));
                 return Ok(());
             }
-            let output = self.run("$p --version 2>&1")?.1;
-            crate::cli::complain(format_args!("the uploaded program fails on {label}: {output}"));
         }
+        if self.try_program(Path::new(THIS_PROGRAM), targets)? {
+            progress(format_args!("{label} ({machine}): using a copy of this program"));
+            return Ok(());
+        }
+        let user = sudo_user().map_or(rustix::process::getuid().as_raw(), |user| user.uid);
+        for path in programs_in(Path::new("."), targets) {
+            let name = path.display();
+            if !belongs_to(user, &std::path::absolute(&path).unwrap_or_default()) {
+                complain(format_args!(
+                    "{name} is skipped, because another user can change it: if you trust it, \
+                     name it with `--program`"
+                ));
+            } else if self.try_program(&path, targets)? {
+                let version = self.run("$p --version")?.1;
+                if version.split_whitespace().any(|word| word == env!("CARGO_PKG_VERSION")) {
+                    progress(format_args!("{label} ({machine}): using {name}"));
+                    return Ok(());
+                }
+                complain(format_args!("{name} is skipped, because it is {version}: rebuild it"));
+            }
+        }
+        let target = targets.first().map_or("TARGET", |it| it.name);
         Err(format!(
             "Latido is not installed on {label}, and no program here runs on that machine \
-             ({machine}). Install Latido's package there. Or run `packaging/build-all {target}` in \
-             Latido's sources, then `latido pair` with `--program target/{target}/release/latido`"
+             ({machine}). Install Latido's package there. Or run `packaging/release {target}` in \
+             Latido's sources, then repeat this command in that directory, or with \
+             `--program DIRECTORY`"
         ))
+    }
+
+    /// Sets `$p` to a copy of a program, and returns whether that works there. The copy is unlinked
+    /// first, so it is never left behind.
+    fn try_program(&mut self, path: &Path, targets: &[BuildTarget]) -> Result<bool, String> {
+        let (name, label) = (path.display(), self.label.clone());
+        let bytes = std::fs::read(path).map_err(|error| format!("cannot read {name}: {error}"))?;
+        let Some(elf_machine) = crate::setup::card::elf_machine(&bytes) else {
+            let target = targets.first().map_or("TARGET", |it| it.name);
+            return Err(format!(
+                "{name} is not a Linux program: give `--program` the release's file \
+                 latido-VERSION-{target}, not an archive or a package"
+            ));
+        };
+        if !targets.iter().any(|target| target.elf_machine == elf_machine) {
+            return Ok(false);
+        }
+        let create = "f=$(mktemp -p /var/tmp) && exec 4>$f 3<$f && chmod 700 $f && rm $f";
+        let full = || format!("cannot write to /var/tmp on {label}: is the disk full?");
+        if !self.run(&format!("p=/proc/self/fd/3; {create}"))?.0 {
+            return Err(full());
+        }
+        let size = bytes.len();
+        self.send(format!("latido-run head -c {size} >&4 || exit; exec 4>&-\n").as_bytes())?;
+        let sent = self.send(&bytes).and_then(|()| self.result());
+        sent.map_err(|lost| format!("{lost}, or {}", full()))?;
+        let works = self.has_agent()?;
+        if !works {
+            let output = self.run("$p --version 2>&1")?.1;
+            complain(format_args!("the uploaded program fails on {label}: {output}"));
+        }
+        Ok(works)
     }
 
     fn has_agent(&mut self) -> Result<bool, String> {
@@ -191,16 +229,4 @@ fn sudo_user() -> Option<User> {
     let direct = command.split(' ').next()?.ends_with("/latido");
     let name = std::env::var("SUDO_USER").ok().filter(|_| direct)?;
     User::find(&name, None).ok().filter(|_| rustix::process::geteuid().is_root())
-}
-
-/// The Rust target for `uname -m`, and the ELF machines that such a kernel may run.
-fn target_of(machine: &str) -> (&'static str, &'static [u16]) {
-    use crate::setup::card::{AARCH64, ARM, X86_64};
-    match machine {
-        "x86_64" => ("x86_64-unknown-linux-musl", &[X86_64]),
-        "aarch64" => ("aarch64-unknown-linux-musl", &[AARCH64, ARM]),
-        "armv7l" | "armv8l" => ("armv7-unknown-linux-musleabihf", &[ARM]),
-        "armv6l" => ("arm-unknown-linux-musleabihf", &[ARM]),
-        _ => ("TARGET", &[]),
-    }
 }

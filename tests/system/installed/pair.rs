@@ -33,8 +33,12 @@ fn unlike_machines_are_paired_survive_a_power_cut_and_get_a_new_node() {
     let before = [&laptop, &pi].map(traces);
     let shown = laptop.succeeds(&format!("{PAIR} --dry-run"));
     assert_eq!([&laptop, &pi].map(traces), before);
+    assert!(shown.contains("using a copy of this program"), "{shown}");
 
-    let said = laptop.succeeds(PAIR);
+    let build = format!("/opt/target/{}-unknown-linux-musl/release/latido", std::env::consts::ARCH);
+    laptop.does(&format!("install -D /usr/bin/latido {build}"));
+    let said = laptop.succeeds(&format!("{PAIR} --program /opt"));
+    assert!(said.contains(&format!("using {build}")), "{said}");
     assert!(
         said.contains("web moved to pi") && said.contains("http://192.168.0.20:7694/"),
         "{said}"
@@ -108,7 +112,12 @@ fn a_failed_or_interrupted_run_leaves_nothing_and_can_be_repeated() {
     pi.block("udp dport 694");
     laptop.fails(PAIR, "Allow UDP port 694");
     pi.does("nft flush ruleset; printf '#!/bin/sh\\necho aarch64\\n' | install /dev/stdin /usr/local/bin/uname");
-    laptop.fails(PAIR, "--program target/aarch64-unknown-linux-musl/release/latido");
+    laptop.fails(PAIR, "packaging/release aarch64-unknown-linux-musl");
+    let build = "target/aarch64-unknown-linux-musl/release/latido";
+    laptop.does(&format!("install -D -o nobody /etc/hosts /tmp/{build}"));
+    laptop.fails(&format!("cd /tmp; {PAIR}"), "is skipped, because another user can change it");
+    laptop.does(&format!("chown ana /tmp/{build}"));
+    laptop.fails(&format!("cd /tmp; {PAIR}"), &format!("{build} is not a Linux program"));
     pi.does("rm /usr/local/bin/uname");
     laptop.fails(&format!("{PAIR} --program /etc/hosts"), "/etc/hosts is not a Linux program");
     unchanged();
