@@ -1,16 +1,17 @@
 //! The floating addresses without `interface` in whose subnet this node has had its own address.
 //!
-//! Such an address never follows a default route: when a laptop's cable is unplugged, that leads to
-//! its Wi-Fi, which may be in another network. The list survives a boot without the cable.
+//! Such an address follows no other route: when a laptop's cable is unplugged, those lead to a VPN,
+//! or to Wi-Fi in another network. The list survives a boot without the cable.
 use latido_config::{Durability, NodeConfig, StateFile};
-use latido_node::resource::is_own_address;
-use latido_platform::netlink::{IfAddress, NetlinkSocket};
+use latido_node::resource::cards_in_subnet;
+use latido_platform::netlink::NetlinkSocket;
 use std::net::IpAddr;
 use std::path::Path;
 
 pub(super) struct HomeNetworks {
     file: StateFile<Vec<IpAddr>>,
     addresses: Vec<IpAddr>,
+    misplaced: Vec<IpAddr>,
 }
 
 impl HomeNetworks {
@@ -18,21 +19,39 @@ impl HomeNetworks {
         let file = StateFile::lines(state_dir.join("home-networks"), 0o644, Durability::Process);
         let mut addresses = file.load().unwrap_or_default();
         addresses.retain(|known| config.addresses().any(|it| it.address == *known));
-        HomeNetworks { file: file.creating_directory(), addresses }
+        HomeNetworks { file: file.creating_directory(), addresses, misplaced: Vec::new() }
     }
 
     pub(super) fn contains(&self, address: IpAddr) -> bool {
         self.addresses.contains(&address)
     }
 
-    /// Adds an address if the machine is in its subnet now. A route would not prove that: it may
-    /// belong to another floating address.
-    pub(super) fn learn(&mut self, netlink: &mut NetlinkSocket, address: IpAddr) {
-        let is_beside = |own: &IfAddress| {
-            is_own_address(own) && own.address != address && own.subnet_contains(address)
-        };
-        if self.contains(address) || !netlink.addresses().is_ok_and(|it| it.iter().any(is_beside)) {
+    /// Whether an address was put on another card before this node knew its subnet.
+    pub(super) fn is_misplaced(&self, address: IpAddr) -> bool {
+        self.misplaced.contains(&address)
+    }
+
+    /// Adds an address if the machine is in its subnet now. `held`: the card that has it.
+    pub(super) fn learn(
+        &mut self,
+        netlink: &mut NetlinkSocket,
+        address: IpAddr,
+        held: Option<u32>,
+    ) {
+        self.misplaced.retain(|it| *it != address || held.is_some());
+        if self.contains(address) {
             return;
+        }
+        let cards = cards_in_subnet(netlink, address);
+        if cards.is_empty() {
+            return;
+        }
+        if held.is_some_and(|card| !cards.contains(&card)) {
+            log::warn!(
+                "{address} is not on the card that is now in its subnet: restart Latido unless \
+                 another node takes over"
+            );
+            self.misplaced.push(address);
         }
         self.addresses.push(address);
         if let Err(error) = self.file.write(&self.addresses) {

@@ -8,7 +8,7 @@ use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
 use latido_core::id::{GroupId, JobId, LinkId, NodeId};
 use latido_core::replica::Replica;
 use latido_core::time::Duration;
-use latido_node::resource::Orders;
+use latido_node::resource::{Orders, home_card};
 use latido_platform::mailbox::Sender;
 use latido_platform::netlink::{Interface, NetChange, NetlinkMonitor, NetlinkSocket};
 use latido_platform::thread;
@@ -229,8 +229,10 @@ impl CarrierWatcher {
                 None => {
                     // A suspended address stays with its interface, whatever the routes say.
                     let held = orders.interface_of(id, address.address);
+                    homes.learn(netlink, address.address, held);
                     *found = held.or_else(|| interface_towards(netlink, homes, address, *found));
-                    known.iter().any(|link| Some(link.index) == *found && link.carrier)
+                    !homes.is_misplaced(address.address)
+                        && known.iter().any(|link| Some(link.index) == *found && link.carrier)
                 }
             };
             // One uplink is enough, and none is needed if clients arrive elsewhere. Internet access
@@ -250,19 +252,18 @@ impl CarrierWatcher {
     }
 }
 
-/// The interface to which the route to an address leads; `before`: what was found last time.
+/// The interface that an address would go on; `before`: what was found last time.
 fn interface_towards(
     netlink: &mut NetlinkSocket,
-    homes: &mut HomeNetworks,
+    homes: &HomeNetworks,
     address: &AddressConfig,
     before: Option<u32>,
 ) -> Option<u32> {
-    homes.learn(netlink, address.address);
     match netlink.route_to(address.address, None) {
         // While this machine has the address, its route is local, so the earlier result is used. A
         // restarted engine has none, and uses the interface that has the address.
         Ok(Some(route)) if route.local => before.or_else(|| interface_with(netlink, address)),
-        Ok(Some(route)) if route.prefix == 0 && homes.contains(address.address) => None,
+        Ok(_) if homes.contains(address.address) => home_card(netlink, address.address),
         Ok(route) => route.map(|route| route.index),
         Err(error) => {
             log::warn!("cannot look up the route to {}: {error}", address.address);

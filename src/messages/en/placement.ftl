@@ -8,7 +8,7 @@ placement-reason = { $reason ->
         [blocked] one of its resources could not be stopped
         [no-quorum] { $node } has no quorum
         [old-data] the data on { $node } is not up to date
-        [no-network] { $node } has no carrier, or lacks an interface or a kernel module
+        [no-network] { $node } has no carrier, or lacks an interface, its address or a kernel module
         [required-check] a required check fails on { $node }
         [retry-pause] it has just failed to start on { $node }
         [unavailable] { $node } reports that it cannot run it

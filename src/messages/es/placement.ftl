@@ -8,7 +8,7 @@ placement-reason = { $reason ->
         [blocked] no se pudo detener uno de sus recursos
         [no-quorum] { $node } no tiene quórum
         [old-data] los datos de { $node } no están al día
-        [no-network] { $node } no tiene portadora, o le falta una interfaz o un módulo del núcleo
+        [no-network] { $node } no tiene portadora, o le falta una interfaz, su dirección o un módulo del núcleo
         [required-check] falla una comprobación obligatoria en { $node }
         [retry-pause] acaba de fallar su arranque en { $node }
         [unavailable] { $node } indica que no puede ejecutarlo

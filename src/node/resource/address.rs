@@ -171,7 +171,7 @@ pub(super) fn among(all: &[IfAddress], wanted: &latido_config::AddressConfig) ->
 }
 
 /// Finds interface and prefix: as configured, else where the address is already, else from the
-/// routing table.
+/// machine's own addresses and routes.
 pub(super) fn resolve(
     socket: &mut NetlinkSocket,
     wanted: &latido_config::AddressConfig,
@@ -235,8 +235,8 @@ fn find_link(
             Err(error) => Err(kernel_error(error)),
         };
     }
-    let index = match places.first() {
-        Some(place) => place.index,
+    let index = match places.first().map(|place| place.index).or_else(|| home_card(socket, ip)) {
+        Some(index) => index,
         None => match socket.route_to(ip, None).map_err(kernel_error)? {
             Some(route) => route.index,
             None => {
@@ -256,6 +256,29 @@ fn find_link(
         Ok(None) => Err(msg!(address_interface_vanished, index)),
         Err(error) => Err(kernel_error(error)),
     }
+}
+
+/// The interfaces on which the machine has an own address in the subnet of `ip`. A route would not
+/// prove that: it may belong to a VPN, or to another floating address.
+pub fn cards_in_subnet(socket: &mut NetlinkSocket, ip: IpAddr) -> Vec<u32> {
+    let is_beside = |own: &IfAddress| {
+        super::is_own_address(own) && own.address != ip && own.subnet_contains(ip)
+    };
+    socket
+        .addresses()
+        .unwrap_or_default()
+        .into_iter()
+        .filter(is_beside)
+        .map(|it| it.index)
+        .collect()
+}
+
+/// The one of those that a floating address goes on: preferably the one that the kernel would use.
+pub fn home_card(socket: &mut NetlinkSocket, ip: IpAddr) -> Option<u32> {
+    let cards = cards_in_subnet(socket, ip);
+    let usual = socket.route_to(ip, None).ok().flatten().map(|route| route.index);
+    let usual = usual.filter(|index| cards.contains(index));
+    usual.or_else(|| cards.into_iter().find(|index| leads_to(socket, ip, *index)))
 }
 
 /// Whether the address belongs to a network of the interface.

@@ -54,6 +54,7 @@ mod tests;
 
 pub use address::OwnAddress;
 pub use address::adopt_addresses;
+pub use address::{cards_in_subnet, home_card};
 pub use announce::send as announce;
 pub use environment::environment;
 pub use leftover::{Leftovers, is_same};

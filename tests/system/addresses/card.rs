@@ -10,11 +10,16 @@ fn ip(scene: &Scene, node: &str, line: &str) {
 const WIFI: &str = "route add default via 10.78.0.254 dev eth1 onlink";
 
 fn running(address: &str) -> Scene {
+    let scene = configured(address);
+    scene.start_and_settle();
+    scene
+}
+
+fn configured(address: &str) -> Scene {
     let scene = Scene::pair();
     let config = PAIR.replace("10.77.0.100/24\", interface = \"eth0", address);
     scene.toml(&config);
     NODES.iter().for_each(|node| ip(&scene, node, WIFI));
-    scene.start_and_settle();
     scene
 }
 
@@ -29,6 +34,8 @@ fn an_address_waits_for_its_network_also_after_a_boot() {
     scene.lab.node("laptop").power_on().expect("it is off");
     ip(&scene, "laptop", "-4 address flush dev eth0");
     ip(&scene, "laptop", WIFI);
+    // A VPN's route is no way into the LAN either.
+    ip(&scene, "laptop", "route add 10.77.0.0/16 dev eth1");
     scene.start("laptop");
     scene.met();
     assert!(!switchover(&scene, "pi"));
@@ -50,4 +57,18 @@ fn a_routed_address_follows_the_default_route() {
         assert!(switchover(&scene, from));
         scene.settled(GROUP, to);
     }
+}
+
+#[test]
+fn an_address_leaves_the_default_route_when_its_network_appears() {
+    let scene = configured("10.77.0.100/24");
+    ip(&scene, "pi", "-4 address flush dev eth0");
+    scene.start_and_settle();
+    ip(&scene, "pi", "address add 10.77.0.1/24 dev eth0");
+    scene.wait("the address on a card in the LAN", || {
+        let show = |node| scene.lab.node(node).run("ip address show eth0".split(' '), SOON).ok();
+        NODES.into_iter().filter_map(show).find(|(_, shown)| shown.contains("10.77.0.100/"))
+    });
+    scene.wait("pi to be fit", || (scene.latido("pi", &["takeover"]).0 == 0).then_some(()));
+    ip(&scene, "pi", "address delete 10.77.0.100/24 dev eth0");
 }
