@@ -16,7 +16,7 @@ health-starting = it is starting{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }
-health-no-answer = { $resource } has not passed its check since its start{ $node ->
+health-no-answer = { $resource } has not worked since its start{ $node ->
         [none] {""}
        *[other] {" "}on { $node }
     }

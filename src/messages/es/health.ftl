@@ -16,7 +16,7 @@ health-starting = está arrancando{ $node ->
         [none] {""}
        *[other] {" "}en { $node }
     }
-health-no-answer = { $resource } no ha superado su comprobación desde que arrancó{ $node ->
+health-no-answer = { $resource } no ha funcionado desde que arrancó{ $node ->
         [none] {""}
        *[other] {" "}en { $node }
     }

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 /// The pause before a bad status is checked again: somebody may be restarting the service.
 pub(super) const CONFIRM: Duration = Duration::from_millis(150);
+/// A process that an init script leaves behind for less than this is no daemon.
+pub(super) const DAEMON_AGE: Duration = Duration::from_secs(5);
 /// How often a script's status may be bad after its first start before it is no longer believed.
 const FIRST_START_TRIES: u32 = 8;
 /// How often it may be bad after a restart before the restart has failed.
@@ -24,7 +26,7 @@ pub(super) enum StatusSource {
     /// A script that starts a daemon, so that no process means no service.
     DaemonScript,
     /// A script without the action `status`.
-    Nothing,
+    Processes,
 }
 
 /// The newest status.
@@ -80,11 +82,12 @@ pub(super) fn judge(
     record: StatusRecord,
     has_processes: bool,
 ) -> Liveness {
-    use StatusSource::{Agent, DaemonScript, Program, Script, Systemd};
+    use StatusSource::{Agent, DaemonScript, Processes, Program, Script, Systemd};
     // Two signs agree, so the status is believed even if it has never reported "running".
     let has_died = source == DaemonScript && status == LastStatus::Down && !has_processes;
     let tries = match (source, record.seen) {
-        (Program | Systemd, _) | (_, SeenRunning::SinceStart) => 0,
+        (Program, _) | (_, SeenRunning::SinceStart) => 0,
+        (Systemd, _) if status != LastStatus::Missing => 0,
         (_, SeenRunning::Never) if !has_died => FIRST_START_TRIES,
         _ => RESTART_TRIES,
     };
@@ -95,7 +98,9 @@ pub(super) fn judge(
         (LastStatus::Missing, Systemd) if has_processes => Liveness::Running,
         _ if record.bad < tries => Liveness::Starting(PAUSES.nth(record.bad)),
         (_, Agent | Script | DaemonScript) if record.is_useless() && !has_died => Liveness::Unknown,
-        (_, Systemd | Script | DaemonScript) if record.bad == tries => Liveness::Starting(CONFIRM),
+        (_, Systemd | Script | DaemonScript | Processes) if record.bad == tries => {
+            Liveness::Starting(CONFIRM)
+        }
         _ => Liveness::Failed,
     }
 }
@@ -121,6 +126,9 @@ mod tests {
             (Systemd, LastStatus::Starting, SinceStart, 1, false, Starting(STARTING_POLL)),
             (Systemd, Missing, SinceStart, 1, true, Running),
             (Systemd, Missing, SinceStart, 1, false, Failed),
+            (Systemd, Missing, Never, 1, false, Starting(PAUSES.nth(1))),
+            (Systemd, Missing, Never, 9, false, Failed),
+            (Processes, Down, SinceStart, 1, false, Failed),
             // A script only after it has reported "running".
             (Script, Down, Never, 0, false, Starting(PAUSES.first)),
             (Script, Down, Never, 8, false, Unknown),

@@ -254,15 +254,22 @@ pub(super) fn knows_status(path: &Path) -> bool {
     code_lines(&text).any(knows)
 }
 
-/// Whether a script keeps track of a process, and can report on it. A script for a single action
-/// may always report "stopped", so that it is always started.
-pub(super) fn starts_daemon(path: &Path) -> bool {
-    let text = text_of(path).unwrap_or_default().to_ascii_lowercase();
-    let has =
-        |words: &[&str]| code_lines(&text).any(|it| words.iter().any(|word| it.contains(word)));
-    has(&["status"])
-        && has(&["start-stop-daemon", "pidfile", ".pid", "pidof", "pgrep"])
-        && has(&["running", "status_of_proc", "--status", "kill -0"])
+/// Whether a script keeps track of a process or ends one, unlike a script for a single action.
+pub(super) fn controls_daemon(path: &Path) -> bool {
+    mentions(path, &["start-stop-daemon", "pidfile", ".pid", "pidof", "pgrep", "kill"])
+}
+
+/// Whether its status can also report on that process. Some always report "stopped", so that they
+/// are always started.
+pub(super) fn reports_on_daemon(path: &Path) -> bool {
+    controls_daemon(path)
+        && mentions(path, &["status"])
+        && mentions(path, &["running", "status_of_proc", "--status", "kill -0"])
+}
+
+fn mentions(script: &Path, words: &[&str]) -> bool {
+    let text = text_of(script).unwrap_or_default().to_ascii_lowercase();
+    code_lines(&text).any(|line| words.iter().any(|word| line.contains(word)))
 }
 
 fn code_lines(script: &str) -> impl Iterator<Item = &str> {

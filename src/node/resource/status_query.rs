@@ -1,12 +1,13 @@
 //! The periodic query of a resource's status, whose program runs beside the worker.
-use super::liveness::StatusSource;
-use super::script::{ScriptKind, ScriptStatus, starts_daemon};
+use super::liveness::{DAEMON_AGE, SeenRunning, StatusSource};
+use super::script::{ScriptKind, ScriptStatus, controls_daemon, reports_on_daemon};
 use super::status::ResourceHealth;
 use super::systemd::{SystemdService, UnitState};
 use super::worker::Worker;
 use latido_api::Level;
 use latido_config::ResourceSpec;
 use latido_messages::{Message, msg};
+use latido_platform::clock;
 use latido_platform::output::ScriptOutput;
 use latido_platform::process::{Child, ChildExit};
 use latido_platform::process_tree::WatchedProcess;
@@ -45,7 +46,7 @@ pub(super) fn status_source(kind: &ResourceSpec) -> StatusSource {
         ResourceSpec::Ocf(_) => StatusSource::Agent,
         _ => match ScriptKind::locate(kind) {
             Ok(program) if program.unit().is_some() => StatusSource::Systemd,
-            Ok(ScriptKind::Script { path, .. }) if starts_daemon(&path) => {
+            Ok(ScriptKind::Script { path, .. }) if reports_on_daemon(&path) => {
                 StatusSource::DaemonScript
             }
             _ => StatusSource::Script,
@@ -83,6 +84,7 @@ impl Worker {
             }
             ResourceSpec::Address(_) | ResourceSpec::Ipvs(_) => None,
             ResourceSpec::Run(_) => Some(self.look_at_program(index)),
+            _ if self.is_mute(&self.group.resources[index]) => self.look_at_processes(index),
             _ => {
                 self.ask(index, limit);
                 None
@@ -105,16 +107,38 @@ impl Worker {
         StatusResult::Stopped(self.how_it_ended(index).unwrap_or_else(|| msg!(resource_ended)))
     }
 
+    /// The status of a script without that action: its daemon's processes, if it has one.
+    fn look_at_processes(&mut self, index: usize) -> Option<StatusResult> {
+        self.watched[index].source = StatusSource::Processes;
+        let script = ScriptKind::locate(&self.group.resources[index].kind);
+        if self.up
+            && matches!(script, Ok(ScriptKind::Script { path, .. }) if controls_daemon(&path))
+        {
+            let watched = &mut self.watched[index];
+            let is_known = watched.record.seen != SeenRunning::Never;
+            let age = Duration::from_micros(clock::now().micros().saturating_sub(watched.run));
+            if !is_known && age < DAEMON_AGE {
+                watched.ask_within(DAEMON_AGE.saturating_sub(age));
+                return None;
+            }
+            self.look_for_heads(index);
+            if !self.watched[index].heads.is_empty() {
+                return Some(StatusResult::Runs);
+            } else if is_known {
+                return Some(StatusResult::Stopped(msg!(resource_ended)));
+            }
+        }
+        self.watched[index].next = None;
+        if self.up {
+            self.board(index, ResourceHealth::Runs);
+        }
+        None
+    }
+
     /// Asks for the status of a resource.
     fn ask(&mut self, index: usize, limit: Duration) {
         let resource = &self.group.resources[index];
         let label = self.label(resource);
-        if self.is_mute(resource) {
-            (self.watched[index].source, self.watched[index].next) = (StatusSource::Nothing, None);
-            return if self.up {
-                self.board(index, ResourceHealth::Runs)
-            };
-        }
         let asked = ScriptKind::locate(&resource.kind).and_then(|program| {
             let (child, pipe) = self
                 .launch(Some(index), &program, "status", limit)

@@ -58,7 +58,7 @@ pub(super) struct WatchedResource {
     /// When it is asked next.
     pub(super) next: Option<Instant>,
     pub(super) asking: Option<PendingStatus>,
-    record: StatusRecord,
+    pub(super) record: StatusRecord,
     standby: StandbyState,
     pub(super) restarts: Restarts,
     /// The program in the foreground, and what it prints.
@@ -244,7 +244,8 @@ impl WatchedResource {
                 msg!(watched_by_latido)
             }
             (None, ..) => msg!(watched_by_nothing),
-            _ if self.source == StatusSource::Nothing => msg!(watched_by_no_status),
+            (_, _, true) if self.source == StatusSource::Processes => msg!(watched_by_processes),
+            _ if self.source == StatusSource::Processes => msg!(watched_by_no_status),
             (_, false, true) => msg!(watched_by_both),
             (_, false, false) => msg!(watched_by_processes),
             (_, true, true) => msg!(watched_by_status),
@@ -349,7 +350,7 @@ impl Worker {
         watched.record.bad = record.bad.saturating_add(why.is_some().into());
         let has_processes = match source {
             StatusSource::DaemonScript => watched.has_processes(),
-            _ => !watched.heads.is_empty(),
+            _ => !watched.heads.is_empty() || watched.headless,
         };
         match judge(source, status, record, has_processes) {
             Liveness::Running => self.says_it_runs(index),

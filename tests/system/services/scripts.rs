@@ -1,5 +1,5 @@
 //! Typical script mistakes: each produces one clear log line and has no other effect.
-use crate::world::{Scene, group_of};
+use crate::world::{SOON, Scene, group_of};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
@@ -61,6 +61,26 @@ fn each_mistake_of_a_script_is_told_in_one_line() {
         assert_eq!(failed, 1, "{name}: {log}");
     }
     assert!(log.len() < 1 << 20, "what a script prints does not fill the disk: {}", log.len());
+}
+
+#[test]
+fn the_daemon_of_a_script_without_status_is_restarted() {
+    let scene = Scene::pair();
+    let group = "[[group]]\nname = \"old\"\nresources = [{ script = \"{dir}/resource.d/old\" }]\n";
+    scene.toml(&format!("{CLUSTER}{group}"));
+    let script = "#!/bin/sh\ncase $1 in\nstart) sleep 300 >/dev/null 2>&1 & echo $! >{dir}/pid;;\n\
+                  stop) kill $(cat {dir}/pid); exit 0;;\nesac\n";
+    scene.write("pi", "resource.d/old", script);
+    scene.start("pi");
+    scene.wait("its processes to be monitored", || {
+        scene.latido("pi", &["resource", "list"]).1.contains("its processes").then_some(())
+    });
+    let pi = scene.lab.node("pi");
+    let pid = || fs::read_to_string(pi.dir().join("pid")).unwrap();
+    let first = pid();
+    pi.run(["kill", first.trim()], SOON).unwrap();
+    scene.logged("pi", 0, &["old/", "it has exited"]);
+    scene.wait("another daemon", || (pid() != first).then_some(()));
 }
 
 #[test]

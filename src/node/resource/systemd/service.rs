@@ -1,18 +1,19 @@
 //! The state of a service, from the properties of its unit and of the units that it consists of.
 use super::{LOOK_UP, UnitProperties, show, show_command};
+use crate::resource::liveness::DAEMON_AGE;
+use crate::resource::script::{controls_daemon, knows_status};
 use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use latido_platform::process_tree::Family;
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 const PROPERTIES: &str = "Id,Type,RemainAfterExit,ActiveState,SubState,Result,ExecMainStatus,\
                           NRestarts,ConditionResult,ConditionTimestampMonotonic,TriggeredBy,\
-                          ConsistsOf,ControlGroup,InvocationID,Job";
+                          ConsistsOf,ControlGroup,InvocationID,Job,SourcePath";
 /// So many restarts by systemd within this time mean that a service does not stay up.
 const CRASH_LOOP: (u32, Duration) = (3, Duration::from_secs(60));
-/// A process that an init script leaves behind for less than this is no daemon.
-const DAEMON_AGE: Duration = Duration::from_secs(5);
 /// How much of a unit's journal is quoted, in characters.
 const QUOTE_MAX: usize = 400;
 
@@ -153,7 +154,7 @@ impl ServiceHistory {
         }
         // The unit that systemd generates for an init script stays active without its daemon.
         match (unit.value("Type"), unit.value("SubState")) {
-            ("forking", "running") => _ = self.forked.get_or_insert(now),
+            ("forking", "running") if may_have_daemon(unit) => _ = self.forked.get_or_insert(now),
             ("forking", "exited") if self.forked.is_some_and(|at| now - at >= DAEMON_AGE) => {
                 return Some(msg!(script_unit_empty, name));
             }
@@ -161,6 +162,12 @@ impl ServiceHistory {
         }
         None
     }
+}
+
+/// False for an init script for a single action, whose processes are background jobs.
+fn may_have_daemon(unit: &UnitProperties) -> bool {
+    let script = Path::new(unit.value("SourcePath"));
+    knows_status(script) || controls_daemon(script)
 }
 
 fn is_live(unit: &UnitProperties) -> bool {

@@ -35,6 +35,27 @@ fn healthy_units_of_every_kind_raise_no_alarm() {
 }
 
 #[test]
+fn neither_a_background_job_nor_a_silent_systemd_is_a_failure() {
+    let job = "Type=forking\nRemainAfterExit=yes\nGuessMainPID=no\nExecStart=/opt/job start\n\
+               [Unit]\nSourcePath=/opt/job";
+    let nodes = with_units(&[("job", job), ("once", "Type=oneshot\nExecStart=true")]);
+    let systemctl = "#!/bin/sh\ncase \"$*\" in *show*once*)\n\
+                     [ ! -e /silent ] || { echo >>/silent; exit 1; };; esac\n\
+                     exec /usr/bin/systemctl \"$@\"\n";
+    for node in &nodes {
+        node.write("/opt/job", "#!/bin/sh\n(sleep 8; touch /done) &\n");
+        node.write("/usr/local/bin/systemctl", systemctl);
+        node.does("chmod +x /opt/job /usr/local/bin/systemctl");
+    }
+    start(&nodes, Naming::Toml, &["job", "once"]);
+    let pi = &nodes[0];
+    pi.does("touch /silent");
+    pi.until("both", || pi.run("test -e /done -a $(wc -l </silent) -ge 2").code == Some(0));
+    pi.does("rm /silent");
+    assert_left_alone(pi);
+}
+
+#[test]
 fn a_unit_that_systemd_restarts_for_ever_is_moved() {
     let text = "ExecStart=sh -c 'sleep .4; test -e /broken || exec sleep infinity; exit 1'\n\
                 Restart=always\nRestartSec=0\n[Unit]\nStartLimitIntervalSec=0";
