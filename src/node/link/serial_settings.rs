@@ -5,7 +5,9 @@ use latido_messages::msg;
 use rustix::fd::BorrowedFd;
 use rustix::fs::{fstat, stat};
 use rustix::io::{Errno, Result};
-use rustix::termios::{OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
+use rustix::termios::{
+    Action, OptionalActions, SpecialCodeIndex, Termios, tcflow, tcgetattr, tcsetattr,
+};
 use std::time::{Duration, Instant};
 
 /// The kernel does not report such a change, so the settings are compared at this interval.
@@ -43,6 +45,8 @@ impl SerialSettings {
         if stat(&self.device).is_ok_and(|named| named.st_rdev != open.st_rdev) {
             return Err(Errno::NODEV);
         }
+        // Whether output was suspended cannot be read.
+        tcflow(port, Action::OOn)?;
         if essence(&tcgetattr(port)?) == essence(&self.wanted) {
             return Ok(());
         }

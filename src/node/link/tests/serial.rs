@@ -115,6 +115,19 @@ fn settings_that_another_program_has_changed_are_restored() {
 }
 
 #[test]
+fn output_that_another_program_has_suspended_is_resumed() {
+    let line = Line::new();
+    let other = rustix::fs::open(&line.device, OFlags::RDWR | OFlags::NOCTTY, 0.into()).unwrap();
+    rustix::termios::tcflow(&other, rustix::termios::Action::OOff).unwrap();
+    drop(other);
+    let mut port = open(&line, 115_200);
+    latido_testing::wait_for(PATIENCE, "output", || {
+        port.send(&frame(1, 64));
+        line.read().pop()
+    });
+}
+
+#[test]
 fn any_speed_is_set_and_told() {
     for baud in [9600, 12_345, 250_000, 3_000_000] {
         assert_eq!(open(&Line::new(), baud).bits_per_second(), Some(baud));
