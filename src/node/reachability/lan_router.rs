@@ -2,8 +2,9 @@
 //!
 //! A node that has never heard its peer takes nothing until a reference host shows that it is
 //! connected. After a blackout the Internet may stay down for hours. A reply from the router on the
-//! way to such a host shows as much about the LAN as one from the host would.
-use latido_config::NodeConfig;
+//! way to such a host shows as much about the LAN as one from the host would. It also keeps an
+//! owner whose peer is silent from reporting that it is isolated.
+use latido_config::{NodeConfig, micros};
 use latido_platform::netlink::NetlinkSocket;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -12,6 +13,8 @@ const OUTSIDE: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 1));
 
 pub(super) struct LanRouter {
     floating: Vec<IpAddr>,
+    /// The dead time of a peer, in microseconds.
+    dead: u64,
     netlink: NetlinkSocket,
     address: Option<IpAddr>,
     /// When the latest request was sent that it has answered, in microseconds.
@@ -22,7 +25,8 @@ impl LanRouter {
     pub(super) fn of(config: &NodeConfig) -> Option<LanRouter> {
         let floating = config.addresses().map(|it| it.address).collect();
         let netlink = NetlinkSocket::open().ok()?;
-        Some(LanRouter { floating, netlink, address: None, confirmed: None })
+        let dead = micros(config.timing.dead);
+        Some(LanRouter { floating, dead, netlink, address: None, confirmed: None })
     }
 
     /// Finds the router that leads to one of these hosts, in the subnet of a floating address.
@@ -31,15 +35,20 @@ impl LanRouter {
         &mut self,
         mut hosts: impl Iterator<Item = Option<IpAddr>>,
     ) -> Option<IpAddr> {
-        let own = self.netlink.addresses().unwrap_or_default();
         self.address = hosts.find_map(|host| {
             let router = self.netlink.route_to(host.unwrap_or(OUTSIDE), None).ok()??.gateway?;
+            let own = self.netlink.addresses().ok()?;
             let mut networks = own.iter().filter(|own| own.subnet_contains(router));
             let is_lan =
                 networks.any(|own| self.floating.iter().any(|it| own.subnet_contains(*it)));
             is_lan.then_some(router)
         });
         self.address
+    }
+
+    /// It counts once the peer is overdue, which was last heard at that time (0: never).
+    pub(super) fn counts(&self, heard_at: u64, now: u64) -> bool {
+        heard_at == 0 || now >= heard_at + self.dead / 2
     }
 
     pub(super) fn note_reply(&mut self, from: IpAddr, sent: u64) {

@@ -37,7 +37,6 @@ pub(super) struct Pinger<T> {
     /// For IPv4 and IPv6, or why there is none.
     sockets: [io::Result<IcmpSocket>; 2],
     pub(super) lan: Option<LanSender>,
-    /// Until the peer is heard for the first time.
     pub(super) router: Option<LanRouter>,
     hosts: Vec<Host>,
     references: Vec<Reference>,
@@ -149,7 +148,6 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             self.shared.pinger.clear();
             self.look_up();
             self.tell_apart();
-            self.router.take_if(|_| self.board.whereabouts.heard_at() != 0);
             self.receive();
             let now = clock::now().micros();
             self.heed(now);
@@ -379,7 +377,11 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             reached += u8::from(reference.apart && answered);
         }
         self.apart = apart;
-        let reached = self.substitutes(now.saturating_sub(self.dead)).max(reached);
+        // While the nodes hear each other, they compare the hosts themselves.
+        if self.router.as_ref().is_some_and(|it| it.counts(self.board.whereabouts.heard_at(), now))
+        {
+            reached = self.substitutes(now.saturating_sub(self.dead)).max(reached);
+        }
         if known && self.told_apart.replace((reached, apart)) != Some((reached, apart)) {
             (self.tell)(GuardFinding::Apart(reached, apart));
         }
@@ -394,7 +396,11 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
             apart && hosts.any(|host| host.confirmed.is_some_and(|sent| sent >= since))
         };
         let count = (0..self.references.len()).filter(confirmed).count();
-        let count = u8::try_from(count).unwrap_or(u8::MAX).max(self.substitutes(since));
+        let mut count = u8::try_from(count).unwrap_or(u8::MAX);
+        // A peer that has reached those hosts may still do so, through another router.
+        if self.board.whereabouts.heard_at() == 0 {
+            count = count.max(self.substitutes(since));
+        }
         if told != count {
             self.asked = Some((asking, since, count));
             (self.tell)(GuardFinding::Confirmed(asking, count));

@@ -107,6 +107,13 @@ fn a_node_that_boots_alone_needs_the_router_but_not_the_internet() {
         pair.wait_status("laptop", "it serves", |status| {
             (status["groups"][0]["health"]["state"] == "serving").then_some(())
         });
+
+        pair.lab.node("pi").power_on().unwrap();
+        pair.start("pi");
+        pair.met();
+        pair.lab.node("pi").power_cut().unwrap();
+        pair.complains("laptop", &["pi is dead"]);
+        pair.wait_status("laptop", "not isolated", |it| (it["cut_off"] != true).then_some(()));
     }
 }
 
