@@ -122,7 +122,7 @@ fn output_that_another_program_has_suspended_is_resumed() {
     drop(other);
     let mut port = open(&line, 115_200);
     latido_testing::wait_for(PATIENCE, "output", || {
-        port.send(&frame(1, 64));
+        let _ = port.send(&frame(1, 64));
         line.read().pop()
     });
 }
