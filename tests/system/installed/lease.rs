@@ -37,6 +37,16 @@ ExecStart=/usr/bin/env --ignore-signal=TERM sleep infinity
 [Install]
 WantedBy=multi-user.target
 ";
+/// Like Debian's `postgresql`.
+const UMBRELLA: &str = "[Unit]
+Wants=database@main.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/true
+[Install]
+WantedBy=multi-user.target
+";
 /// A third machine on the same network, for the witness: it is reached through `laptop`.
 const WITNESS: &str = "
 ip link set eth0 down; ip link set eth0 name cable; ip address flush dev cable
@@ -72,11 +82,22 @@ fn with_all_others(node: &Machine) {
 
 #[test]
 fn what_ignores_every_request_is_killed_before_its_lease_is_over() {
+    is_killed_in_time(DATABASE);
+}
+
+#[test]
+fn so_is_the_instance_of_a_unit_without_processes() {
+    is_killed_in_time(UMBRELLA);
+}
+
+fn is_killed_in_time(database: &str) {
+    let instance = format!("{DATABASE}[Unit]\nPartOf=database.service\nBefore=database.service\n");
     let keys = key_file();
     let files = [
         ("/etc/latido/latido.toml", CONFIG),
         ("/etc/latido/keys", &keys),
-        ("/usr/lib/systemd/system/database.service", DATABASE),
+        ("/usr/lib/systemd/system/database.service", database),
+        ("/usr/lib/systemd/system/database@.service", &instance),
     ];
     let [pi, laptop] = Machine::pair(["pi", "laptop"], &files);
     for node in [&laptop, &pi] {
@@ -94,7 +115,8 @@ fn what_ignores_every_request_is_killed_before_its_lease_is_over() {
         let said = laptop.does(command).split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(said.contains("systemctl disable database"), "{said}");
     }
-    laptop.does("systemctl disable database && systemctl kill --signal=KILL database");
+    laptop.does("systemctl disable database");
+    laptop.does("systemctl kill --signal=KILL 'database*'; systemctl stop database");
     laptop.until("rid of it", || alive(&laptop) == 0);
     moved(&pi, &laptop);
     with_all_others(&pi);

@@ -51,7 +51,9 @@ fn survives(server: &Server, naming: Naming) {
     pi.does(&format!("{} && {kill}", server.typo));
     until_served_by(&nodes, "laptop");
     pi.until("an answer from the peer", || pi.run(&client).code == Some(0));
-    assert!(log(pi).contains(server.reason), "{}", log(pi));
+    let log = log(pi);
+    assert!(log.contains(server.reason), "{log}");
+    log.lines().filter(|it| it.contains("outage of")).for_each(|it| println!("{name}: {it}"));
 
     laptop.does("latido stop --yes");
     let left =
@@ -115,7 +117,7 @@ servers! {
         reason: "bad option",
     }
     smbd {
-        client: "socat -T.2 -u TCP:$a:445 -",
+        client: "net time -S $a -s /dev/null",
         typo: "printf '[global]\\nsecurity = misspelt\\n' >>/etc/samba/smb.conf",
         reason: "smbd.service",
     }
