@@ -2,15 +2,17 @@
 use super::conflict_commands::ConflictCopy;
 use super::conflict_store::{place_in, walk};
 use super::differences::ChangedSide;
+use super::pattern::Patterns;
 use super::protocol::HeldFiles;
 use super::requests::{
     QueryKind, QueryReply, RestoreScope, RestoreStep, SavedFile, SyncQuery, ask,
 };
-use super::ssh;
-use latido_api::SyncSettings;
+use super::{databases, ssh};
 use latido_api::report::{GroupReport, Report};
+use latido_api::{Client, SyncSettings};
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
+use std::fs::Metadata;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -50,6 +52,15 @@ impl Conflicts {
     }
 }
 
+/// A summary of one node's files.
+#[derive(Debug, Default)]
+pub struct FileSurvey {
+    pub files: u64,
+    pub bytes: u64,
+    /// A file of each database, and its kind.
+    pub databases: Vec<(PathBuf, &'static str)>,
+}
+
 /// A file that a node lacks.
 #[derive(Clone, Debug, serde::Serialize)]
 pub struct PendingFile {
@@ -86,27 +97,34 @@ impl GroupFiles<'_> {
             .collect()
     }
 
-    /// How many files this node has in the group's directories, and their bytes.
-    pub fn count_here(&self) -> (u64, u64) {
-        let syncs = self.settings.syncs.iter().filter(|sync| sync.group == self.group.name);
-        let mut sum = (0, 0);
-        for root in syncs.flat_map(|sync| &sync.paths) {
-            walk(root, &mut |_, meta| {
-                sum = (sum.0 + u64::from(!meta.is_dir()), sum.1 + meta.len());
-            });
+    /// What this node has in the group's directories, apart from excluded files.
+    pub fn survey_here(&self) -> FileSurvey {
+        let mut found = FileSurvey::default();
+        for sync in self.settings.syncs.iter().filter(|sync| sync.group == self.group.name) {
+            let patterns = Patterns::new(&sync.exclude);
+            let mut add = |path: &Path, meta: &Metadata| {
+                if !meta.is_dir() && patterns.carry(&sync.paths, path, false) {
+                    (found.files, found.bytes) = (found.files + 1, found.bytes + meta.len());
+                    let kind = databases::kind_of(path, meta);
+                    found.databases.extend(kind.map(|kind| (path.to_owned(), kind)));
+                }
+            };
+            sync.paths.iter().for_each(|root| walk(root, &mut add));
         }
-        sum
+        found
     }
 
-    /// The node whose files the others get.
-    fn owner(&self) -> Result<&str, String> {
+    /// The node whose files the others get. An earlier restore may have changed that.
+    fn owner(&self) -> Result<String, String> {
         let name = &self.group.name;
         let none = || {
             format!(
                 "{name} is not running on any node, and files are restored on its owner: start it"
             )
         };
-        self.group.owner.as_deref().ok_or_else(none)
+        let now = Client::connect(&self.settings.runtime).and_then(|mut it| it.status());
+        let mut groups = now.map_err(|error| error.to_string())?.groups.into_iter();
+        groups.find(|group| group.name == *name).and_then(|group| group.owner).ok_or_else(none)
     }
 
     /// A node's conflicts that need a decision.
@@ -229,7 +247,7 @@ impl GroupFiles<'_> {
         steps: StepFn<'_>,
     ) -> Result<(), String> {
         self.ask(
-            self.owner()?,
+            &self.owner()?,
             QueryKind::Restore { from: from.to_owned(), which, dry },
             &mut |answer| {
                 if let QueryReply::Step(step, path) = answer {

@@ -3,7 +3,7 @@
 //!
 //! They lie in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such
 //! directory a [`BatchInfo`] says where it comes from.
-use super::duplicate::{dress, duplicate, flush_disk};
+use super::duplicate::{copy_apart, dress, duplicate, flush_disk};
 use super::known_versions::version;
 use latido_config::{Durability, FileSync, StateFile};
 use latido_platform::calendar::{Calendar, is_set};
@@ -295,6 +295,27 @@ impl Batch<'_> {
         path: &Path,
         given_up: &dyn Fn() -> bool,
     ) -> Result<(), SaveError> {
+        self.put_by(path, &|to| duplicate(path, to, given_up))
+    }
+
+    /// Saves a file that is not going to be replaced. Unlike others, its copy is kept all the same.
+    pub(super) fn put_snapshot(
+        &mut self,
+        path: &Path,
+        given_up: &dyn Fn() -> bool,
+    ) -> Result<(), SaveError> {
+        let before = self.put.len();
+        let done =
+            self.put_by(path, &|to| copy_apart(path, to, given_up)).and_then(|()| self.flush());
+        self.put.truncate(before);
+        done
+    }
+
+    fn put_by(
+        &mut self,
+        path: &Path,
+        copy: &dyn Fn(&Path) -> io::Result<()>,
+    ) -> Result<(), SaveError> {
         let failed = SaveError::Failed;
         let meta = fs::symlink_metadata(path).map_err(failed)?;
         let room = room_of(&meta);
@@ -308,7 +329,7 @@ impl Batch<'_> {
         if meta.is_dir() {
             return dress_parents(&dir, &path.join("x")).map_err(failed);
         }
-        match dress_parents(&dir, path).and_then(|()| duplicate(path, &to, given_up)) {
+        match dress_parents(&dir, path).and_then(|()| copy(&to)) {
             Ok(()) => {
                 self.bytes += room;
                 let then = (meta.ino(), version(path, &meta));

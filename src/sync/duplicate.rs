@@ -27,6 +27,11 @@ pub(super) fn duplicate(from: &Path, to: &Path, given_up: &dyn Fn() -> bool) -> 
         Err(error) if is_for_a_copy(&error) => {}
         Err(error) => return Err(error),
     }
+    copy_apart(from, to, given_up)
+}
+
+/// The same as [`duplicate`], but always a copy: later writes to `from` do not change it.
+pub(super) fn copy_apart(from: &Path, to: &Path, given_up: &dyn Fn() -> bool) -> io::Result<()> {
     let meta = fs::symlink_metadata(from)?;
     let done = copy(from, to, &meta, given_up).and_then(|()| dress(from, to, &meta));
     if done.as_ref().is_err_and(|error| error.kind() != io::ErrorKind::AlreadyExists) {

@@ -11,6 +11,7 @@ mod apply;
 mod cluster_requests;
 mod conflict_commands;
 mod conflict_store;
+mod databases;
 mod differences;
 mod duplicate;
 mod error_messages;

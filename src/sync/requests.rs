@@ -150,10 +150,9 @@ fn ask_there(
     line: &[u8],
     hear: &mut dyn FnMut(&[u8]),
 ) -> Result<String, String> {
-    let words = ssh::words(settings, node, &ssh::addresses(settings, report, node))?;
+    let words = ssh::unshared_words(settings, node, &ssh::addresses(settings, report, node))?;
     let mut command = Command::new("ssh");
-    // It must not become the shared master connection, which would outlive this request.
-    command.args(words.iter().skip(1)).args(["-o", "ControlMaster=no", node, "ask"]);
+    command.args(words.iter().skip(1)).args([node, "ask"]);
     let mut last = String::new();
     let run = || -> std::io::Result<OutputEnd> {
         let flags = rustix::fs::MemfdFlags::CLOEXEC;

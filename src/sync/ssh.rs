@@ -108,19 +108,40 @@ pub(super) fn words(
     node: &str,
     addresses: &[String],
 ) -> Result<Vec<String>, Message> {
+    let mut words = command(settings, node)?;
+    let shared = identity::shared_socket(settings, node);
+    if shared.is_none_or(|socket| UnixStream::connect(socket).is_err()) {
+        words.extend(host_option(node, addresses)?);
+    }
+    Ok(words)
+}
+
+/// The same as [`words`] for a connection of its own. The shared one ends with each term.
+pub(super) fn unshared_words(
+    settings: &SyncSettings,
+    node: &str,
+    addresses: &[String],
+) -> Result<Vec<String>, Message> {
+    let mut words = command(settings, node)?;
+    words.extend(host_option(node, addresses)?);
+    words.extend(["-o", "ControlPath=none"].map(str::to_owned));
+    Ok(words)
+}
+
+fn command(settings: &SyncSettings, node: &str) -> Result<Vec<String>, Message> {
     if !is_known(settings, node) {
         return Err(unknown(settings, node));
     }
     identity::lay_out(settings)?;
     let file = settings.place.join("ssh_config").display().to_string();
-    let mut words = vec!["ssh".to_owned(), "-F".to_owned(), file];
-    let shared = identity::shared_socket(settings, node);
-    if shared.is_none_or(|socket| UnixStream::connect(socket).is_err()) {
-        let stream = connect(addresses).map_err(|why| why.say(node, true))?;
-        let peer = stream.peer_addr().map_err(|why| msg!(sync_peer_gone, node, why))?;
-        words.extend(["-o".to_owned(), format!("HostName={}", host(peer))]);
-    }
-    Ok(words)
+    Ok(vec!["ssh".to_owned(), "-F".to_owned(), file])
+}
+
+/// The option that names the first of these addresses that answers.
+fn host_option(node: &str, addresses: &[String]) -> Result<[String; 2], Message> {
+    let stream = connect(addresses).map_err(|why| why.say(node, true))?;
+    let peer = stream.peer_addr().map_err(|why| msg!(sync_peer_gone, node, why))?;
+    Ok(["-o".to_owned(), format!("HostName={}", host(peer))])
 }
 
 /// An address as `HostName` has it, where a `%` begins something else.

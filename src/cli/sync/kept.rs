@@ -25,6 +25,7 @@ Examples:
 
 PATH is a file's original path, the path of its copy, or a parent directory. --restore works on any
 node. It uses the node with the newest copies, and restores the latest version of each file.
+The group is stopped meanwhile.
 
 Exit codes: 0 success, 1 refused or failed";
 
@@ -209,7 +210,8 @@ fn restore(args: &SyncKeptArgs, path: &Path, runtime_dir: &Path) -> Result<Strin
     if let Some(first) = blocked.first() {
         return Err(CommandError::Failed(format!(
             "{} not restored, such as {first}: found a file or link instead of a directory, or \
-             vice versa. Move it away on the owner, then run the command again",
+             vice versa. Move it away on the owner, then run the command again. A database's \
+             journal cannot be restored without a copy of its database",
             count(blocked.len() as u64)
         )));
     }

@@ -19,6 +19,8 @@ Run this on any node. Without options, it shows what needs a decision and change
 --merge      Take each file that only one side changed from that side. If both changed a file, the
              version being served is kept, and the other remains a conflict copy.
 
+If files change, the group is stopped meanwhile and then started again.
+
 Both options save files before overwriting or deleting them: see `latido sync kept`. On a terminal,
 they show the changes and ask for confirmation. To keep the files being served, run
 `latido sync kept --acknowledge --all-nodes`.
@@ -76,6 +78,7 @@ pub(super) fn run(args: &SyncResolveArgs, runtime: &Path) -> Result<String, Comm
         Ok((done.map_err(CommandError::Failed)?, !run.steps.is_empty()))
     };
     if !args.dry_run && !args.yes && is_terminal() && decide(true)?.1 {
+        show(&format!("{} is stopped while its files are changed\n", files.group.name));
         confirm()?;
     }
     Ok(decide(args.dry_run)?.0)
@@ -214,6 +217,9 @@ impl Resolution<'_> {
             if other.held > 0 && !self.dry {
                 files.confirm(&other.node)?;
             }
+        }
+        if [RestoreStep::Both, RestoreStep::Unsaved].iter().any(|it| self.steps.contains_key(it)) {
+            return self.conclude(&format!("{name} does not have all the files of {node}"));
         }
         if must_choose || !self.steps.is_empty() {
             return self.conclude(&format!("{name} has the files of {node}"));

@@ -1,6 +1,7 @@
 //! Conflict copies, created before files are overwritten or deleted. A file that cannot be saved is
 //! left unchanged.
 use super::super::conflict_store::{Batch, SaveError};
+use super::super::databases;
 use super::super::differences::{ChangedSide, FileDifference};
 use super::super::known_versions::version;
 use super::super::rsync::{ItemChange, RsyncError, RsyncItem, RsyncScope, item};
@@ -136,8 +137,33 @@ impl<'a> Applier<'a> {
         let alike: BTreeSet<&PathBuf> = alike.iter().collect();
         wanted.retain(|(name, _)| !alike.contains(name) || differing.contains(*name));
         wanted
-            .into_iter()
-            .try_for_each(|(name, reason)| self.save(saving, &root.join(name), reason))
+            .iter()
+            .try_for_each(|(name, reason)| self.save(saving, &root.join(name), *reason))?;
+        // Otherwise a database may have been replaced already, without a record of that.
+        if diverged {
+            wanted.iter().for_each(|(name, _)| self.save_database_of(saving, root, name));
+        }
+        Ok(())
+    }
+
+    /// Saves the database of a saved journal, even if both sides have the same. The journal is
+    /// useless once the owner has written to that database.
+    fn save_database_of(&self, saving: &mut StepCopies<'_>, root: &Path, journal: &Path) {
+        let name = databases::database_of(journal);
+        let path = root.join(name);
+        if name == journal || saving.sides.iter().any(|(saved, _)| *saved == path) {
+            return;
+        }
+        let Some(meta) = here(root, name) else { return };
+        let is_replaced =
+            |it: &FileDifference| it.path.0 == path && it.version == Some(version(&path, &meta));
+        if databases::kind_of(&path, &meta).is_some()
+            && !self.differences.read().iter().any(is_replaced)
+        {
+            // Without this copy, the journal is not restored.
+            let _ = saving.undo.put_snapshot(&path, &|| self.rsync.halt.is_said());
+            saving.sides.push((path, ChangedSide::There));
+        }
     }
 
     /// The files among `names` whose content the owner's version would replace.

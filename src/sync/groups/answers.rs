@@ -4,17 +4,21 @@ use super::super::conflict_store::{
 };
 use super::super::differences::Differences;
 use super::super::protocol::{HeldFiles, WirePath};
-use super::super::requests::{QueryKind, QueryReply, SavedFile, SyncQuery};
-use super::super::restore::RestoreJob;
+use super::super::requests::{QueryKind, QueryReply, RestoreScope, SavedFile, SyncQuery};
+use super::super::restore::{RestoreJob, while_stopped};
 use super::{SyncGroup, SyncGroups, SyncMode};
 use latido_api::Client;
 use latido_api::replica::new_epoch;
 use latido_core::replica::Replica;
+use latido_platform::thread::lock;
 use std::collections::BTreeSet;
 use std::path::{Component, Path};
+use std::time::Duration;
 
 /// Maximum number of missing paths listed per node.
 const PENDING_MAX: usize = 10_000;
+/// How long a group stays stopped while restored files are sent to the peers.
+const SENDING: Duration = Duration::from_secs(5);
 
 impl SyncGroups {
     /// Answers a query from `node`, which may be this one.
@@ -32,7 +36,6 @@ impl SyncGroups {
         let Some(part) = self.part(group).filter(may) else {
             return Err(format!("{me} is not configured to send the files of {group} to {node}"));
         };
-        let not_owner = || format!("{me} no longer owns {group}: try again");
         match &question.what {
             QueryKind::Conflicts => part.list(say),
             QueryKind::Held => say(part.held()),
@@ -41,7 +44,7 @@ impl SyncGroups {
             QueryKind::Choose(decisions) => self.choose(part, *decisions),
             QueryKind::Forget(places) => part.forget(places),
             QueryKind::Pending => {
-                let outbox = part.outbox().ok_or_else(not_owner)?;
+                let outbox = part.outbox().ok_or_else(|| self.not_owner(part))?;
                 for (node, path, bytes, age) in outbox.pending(PENDING_MAX) {
                     say(QueryReply::Pending {
                         node,
@@ -52,16 +55,43 @@ impl SyncGroups {
                 }
             }
             QueryKind::Restore { from, which, dry } => {
-                let outbox = part.outbox().ok_or_else(not_owner)?;
-                let report = Client::connect(&self.settings.runtime).and_then(|mut it| it.status());
-                let report = report.map_err(|error| error.to_string())?;
-                let owns = || if outbox.is_closed() { Err(not_owner()) } else { Ok(()) };
-                let (cluster, sync) = ((&self.settings, &report), &part.sync);
-                RestoreJob { cluster, sync, from, owns: &owns }.run(which, *dry, say)?;
+                self.restore(part, (from, which), *dry, say)?
             }
         }
         part.count_conflicts();
         Ok(())
+    }
+
+    fn not_owner(&self, part: &SyncGroup) -> String {
+        format!("{} no longer owns {}: try again", self.settings.node, part.sync.group)
+    }
+
+    /// Restores what the node `from` has lost, while the group is stopped.
+    fn restore(
+        &self,
+        part: &SyncGroup,
+        (from, which): (&str, &RestoreScope),
+        dry: bool,
+        say: &mut dyn FnMut(QueryReply),
+    ) -> Result<(), String> {
+        let _alone = lock(&part.restoring);
+        let (runtime, sync) = (&self.settings.runtime, &part.sync);
+        let report = Client::connect(runtime).and_then(|mut it| it.status());
+        let report = report.map_err(|error| error.to_string())?;
+        // A group that a person is stopping must not be started afterwards.
+        let is_wanted = report.groups.iter().any(|it| it.name == sync.group && !it.stopped_by_hand);
+        let outbox = part.outbox().filter(|_| is_wanted).ok_or_else(|| self.not_owner(part))?;
+        let owns = || if outbox.is_closed() { Err(self.not_owner(part)) } else { Ok(()) };
+        let job = RestoreJob { cluster: (&self.settings, &report), sync, from, owns: &owns };
+        if dry || !job.changes_files(which)? {
+            return job.run(which, true, say);
+        }
+        while_stopped(runtime, &sync.group, || {
+            let done = job.run(which, false, say);
+            // Without the changes in its record, this copy would not count as the newest one.
+            outbox.flush(SENDING, &|| false);
+            done
+        })
     }
 
     /// Makes this node's copy authoritative, at an administrator's request.

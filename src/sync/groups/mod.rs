@@ -58,6 +58,8 @@ struct SyncGroup {
     state: Mutex<SyncGroupState>,
     /// The length of the list of differences, and how many deleted files it names.
     undeleted: Mutex<(u64, u64)>,
+    /// Held during a restore, so that another one cannot start the group meanwhile.
+    restoring: Mutex<()>,
 }
 
 #[derive(Default)]
@@ -162,6 +164,7 @@ impl SyncGroups {
                 recorder: Arc::new(RecordWriter::open(sync, &settings.place, &settings.runtime)),
                 state: Mutex::default(),
                 undeleted: Mutex::default(),
+                restoring: Mutex::default(),
             }
         });
         SyncGroups { parts: parts.collect(), settings, notes: Mutex::default() }

@@ -4,7 +4,7 @@ use crate::world::NODES;
 use std::fs;
 
 /// Both nodes serve, and do not hear each other.
-fn split(files: &Files) {
+pub(super) fn split(files: &Files) {
     files.part(true);
     files.scene.wait_status("laptop", "it takes over", |status| {
         (status["groups"][0]["local"] == "running").then_some(())

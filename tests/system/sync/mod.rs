@@ -2,6 +2,7 @@
 //! sshd.
 mod away;
 mod conflicts;
+mod databases;
 mod days;
 mod measure;
 mod newest;

@@ -69,6 +69,18 @@ impl Files {
         files
     }
 
+    /// A pair that is set up, with one more resource in its group.
+    pub(crate) fn with_resource(resource: &str) -> Files {
+        let files = Files::stopped("manual", "");
+        let config = CONFIG.replace("{failback}", "manual");
+        files.scene.toml(&config.replace("]\n[metrics]", &format!("{resource}]\n[metrics]")));
+        files.scene.start_all();
+        files.scene.settled("ftp", "pi");
+        files.set_up();
+        files.settled("pi");
+        files
+    }
+
     /// A pair that is set up, each node with one disk of 8 MiB for its files and its state, and
     /// with a web server in the group, too. From now on this thread has mounts of its own.
     pub(crate) fn on_small_disks(failback: &str) -> (Files, Site) {

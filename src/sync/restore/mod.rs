@@ -1,21 +1,25 @@
 //! Restoration, on the owner, of what a node has lost when the owner's files replaced its own. What
 //! that displaces is saved in its turn.
+mod plan;
+mod stopped_group;
+
+pub(super) use stopped_group::while_stopped;
+
 use super::apply::here;
 use super::conflict_commands::{put_back, refuse_links};
 use super::conflict_store::{ConflictStore, place_in};
-use super::differences::{ChangedSide, FileDifference};
 use super::known_versions::version;
 use super::protocol::WirePath;
 use super::requests::{
     QueryKind, QueryReply, RestoreScope, RestoreStep, SavedFile, SyncQuery, ask,
 };
 use super::rsync::{Lane, Rsync, RsyncError};
-use super::ssh;
 use super::subprocess::Halt;
+use super::{databases, ssh};
 use latido_api::SyncSettings;
 use latido_api::report::Report;
 use latido_config::FileSync;
-use std::collections::BTreeMap;
+use plan::{ServedFile, is_change, plan};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Mutex;
@@ -34,67 +38,16 @@ pub(super) struct RestoreJob<'a> {
     pub(super) owns: &'a dyn Fn() -> Result<(), String>,
 }
 
-/// What is done with each path, and the version that is restored.
-type RestorePlan<'a> = BTreeMap<&'a Path, (RestoreStep, Option<&'a SavedFile>)>;
-
-/// What to do about the files that another node has saved. `now`: this node's version of a file.
-fn plan<'a>(
-    (saved, differences): (&'a [SavedFile], &'a [FileDifference]),
-    which: &RestoreScope,
-    now: &dyn Fn(&Path) -> Option<u64>,
-) -> RestorePlan<'a> {
-    let named = |file: &SavedFile| match which {
-        RestoreScope::Below(WirePath(path)) => {
-            let place = || place_in(&file.batch.0, &file.path.0);
-            file.path.0.starts_with(path) || place().starts_with(path)
-        }
-        RestoreScope::All | RestoreScope::Merge => !file.reviewed,
-    };
-    // Reviewed copies may be files that an earlier restore replaced.
-    let any_new = saved.iter().any(|file| named(file) && !file.undo && !file.reviewed);
-    let wanted = |file: &&SavedFile| named(file) && !(any_new && file.reviewed);
-    // They come oldest first: the last version of each counts.
-    let last = |undo: bool| -> BTreeMap<&Path, &SavedFile> {
-        let files = saved.iter().filter(|file| file.undo == undo).filter(wanted);
-        files.map(|file| (file.path.0.as_path(), file)).collect()
-    };
-    let (conflicts, undo, mut plan) = (last(false), last(true), RestorePlan::new());
-    let sides: BTreeMap<&Path, &FileDifference> =
-        differences.iter().map(|one| (one.path.0.as_path(), one)).collect();
-    for (path, file) in conflicts {
-        let here = now(path);
-        let one_sided = sides.get(path).is_some_and(|it| {
-            matches!(it.side, ChangedSide::Here | ChangedSide::LostThere) && it.version == here
-        });
-        let restored = *which != RestoreScope::Merge || here.is_none() || one_sided;
-        plan.insert(
-            path,
-            (if restored { RestoreStep::Restore } else { RestoreStep::Both }, Some(file)),
-        );
-    }
-    for (path, difference) in sides {
-        let (here, file) = (now(path), undo.get(path).copied());
-        let step = match (difference.side, which) {
-            (_, RestoreScope::Below(_)) | (ChangedSide::Here | ChangedSide::LostThere, _) => {
-                continue;
-            }
-            (ChangedSide::DeletedHere | ChangedSide::CreatedThere, _) if here.is_none() => continue,
-            (ChangedSide::DeletedHere, RestoreScope::Merge) if here != difference.version => {
-                RestoreStep::Both
-            }
-            (ChangedSide::DeletedHere, _) | (ChangedSide::CreatedThere, RestoreScope::All) => {
-                RestoreStep::Delete
-            }
-            (ChangedSide::There, RestoreScope::All) if file.is_some() => RestoreStep::Restore,
-            (ChangedSide::There, RestoreScope::All) => RestoreStep::Unsaved,
-            (ChangedSide::There | ChangedSide::CreatedThere, RestoreScope::Merge) => continue,
-        };
-        plan.entry(path).or_insert((step, file));
-    }
-    plan
-}
-
 impl RestoreJob<'_> {
+    /// Whether a run would change any file. Fails as [`RestoreJob::run`] does.
+    pub(super) fn changes_files(&self, which: &RestoreScope) -> Result<bool, String> {
+        let mut changes = false;
+        self.run(which, true, &mut |reply| {
+            changes |= matches!(reply, QueryReply::Step(step, _) if is_change(step));
+        })?;
+        Ok(changes)
+    }
+
     /// Reports each step, and performs it unless this is a `dry` run.
     ///
     /// # Errors
@@ -112,14 +65,20 @@ impl RestoreJob<'_> {
             QueryReply::Difference(one) if self.is_copied(&one.path.0) => differences.push(one),
             _ => {}
         })?;
-        let now = |path: &Path| Some(version(path, &self.found(path)?));
+        let now = |path: &Path| {
+            let meta = self.found(path)?;
+            let is_database = databases::kind_of(path, &meta).is_some();
+            Some(ServedFile { version: version(path, &meta), is_database })
+        };
         let plan = plan((&saved, &differences), which, &now);
         // Delete first: those files may block the ones being restored.
         let (restored, others): (Vec<_>, Vec<_>) =
             plan.into_iter().partition(|(_, (step, _))| *step == RestoreStep::Restore && !dry);
         let deleted = others.iter().filter(|(_, (step, _))| *step == RestoreStep::Delete && !dry);
-        self.delete(&deleted.map(|(path, _)| *path).collect::<Vec<_>>())?;
-        others.iter().for_each(|(path, (step, _))| say(QueryReply::Step(*step, (*path).into())));
+        self.delete(&deleted.map(|(path, _)| path.as_path()).collect::<Vec<_>>())?;
+        others
+            .iter()
+            .for_each(|(path, (step, _))| say(QueryReply::Step(*step, path.as_path().into())));
         let files = restored.into_iter().filter_map(|(_, it)| it.1);
         let (mut files, clashes): (Vec<&SavedFile>, _) =
             files.partition(|file| self.has_room(&file.path.0));
@@ -235,53 +194,4 @@ fn remove_empty(dir: &Path) -> bool {
 
 fn not_done(path: &Path, error: &io::Error) -> String {
     format!("{}: {error}; check that path, then run the command again", path.display())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_merge_takes_what_one_side_changed_and_keeping_a_node_takes_all_of_it() {
-        let name = |name: &str| WirePath(Path::new("/www").join(name));
-        let saved = |file: &str, undo| SavedFile {
-            path: name(file),
-            batch: WirePath("/kept/1".into()),
-            at: 0.0,
-            bytes: 1,
-            why: String::new(),
-            reviewed: false,
-            undo,
-        };
-        let mut files =
-            ["new", "edited", "both", "edited since"].map(|it| saved(it, false)).to_vec();
-        files.push(saved("theirs", true));
-        let differences = [
-            ("edited", ChangedSide::Here, 1),
-            ("edited since", ChangedSide::Here, 2),
-            ("deleted", ChangedSide::DeletedHere, 1),
-            ("theirs", ChangedSide::There, 1),
-            ("too big", ChangedSide::There, 1),
-            ("created", ChangedSide::CreatedThere, 1),
-        ]
-        .map(|(file, side, version)| FileDifference {
-            path: name(file),
-            side,
-            version: Some(version),
-        });
-        let now = |path: &Path| (!path.ends_with("new")).then_some(1);
-        let steps = |which: RestoreScope| -> Vec<String> {
-            let plan = plan((&files, &differences), &which, &now);
-            plan.iter().map(|(path, (step, _))| format!("{step:?} {}", path.display())).collect()
-        };
-        assert_eq!(
-            steps(RestoreScope::Merge).join(", ").replace("/www/", ""),
-            "Both both, Delete deleted, Restore edited, Both edited since, Restore new"
-        );
-        assert_eq!(
-            steps(RestoreScope::All).join(", ").replace("/www/", ""),
-            "Restore both, Delete created, Delete deleted, Restore edited, Restore edited since, \
-             Restore new, Restore theirs, Unsaved too big"
-        );
-    }
 }
