@@ -22,6 +22,7 @@ mod history;
 mod link_stats;
 mod orders;
 pub mod own_links;
+mod port_users;
 mod quorum;
 pub mod report;
 mod resources;

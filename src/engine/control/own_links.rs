@@ -1,4 +1,5 @@
-//! The network interfaces of this node's links, and what keeps them from carrying frames.
+//! The interfaces and ports of this node's links, and what keeps them from carrying frames.
+use super::port_users::PortUsers;
 use latido_config::Medium;
 use latido_messages::{Message, msg};
 use latido_platform::netlink::{Interface, NetlinkSocket};
@@ -12,9 +13,37 @@ pub fn takes_all(master: &Interface) -> bool {
     master.kind.as_deref().is_some_and(|kind| TAKES.contains(&kind))
 }
 
+/// What a link uses on this machine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LinkInterface {
+    /// A network interface.
+    Card(LinkCard),
+    /// A serial port.
+    Port(PortUsers),
+}
+
+impl LinkInterface {
+    pub(super) fn of(link: &latido_config::Link) -> Option<LinkInterface> {
+        let port = || PortUsers::of(link).map(LinkInterface::Port);
+        LinkCard::of(link).map(LinkInterface::Card).or_else(port)
+    }
+
+    pub(super) fn is_direct(&self) -> bool {
+        matches!(self, LinkInterface::Card(card) if card.direct)
+    }
+
+    /// Why it cannot receive frames; `None` if no problem is known.
+    pub(super) fn obstacle(&self) -> Option<Message> {
+        match self {
+            LinkInterface::Card(card) => card.obstacle(),
+            LinkInterface::Port(port) => port.obstacle(),
+        }
+    }
+}
+
 /// What a link requires of the local interface.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LinkInterface {
+pub struct LinkCard {
     interface: String,
     /// Peers send to the interface's own address: IPv4 (true) or IPv6.
     address: Option<bool>,
@@ -22,9 +51,9 @@ pub struct LinkInterface {
     direct: bool,
 }
 
-impl LinkInterface {
+impl LinkCard {
     /// The requirements of a link; `None` if it uses no interface.
-    pub(super) fn of(link: &latido_config::Link) -> Option<LinkInterface> {
+    fn of(link: &latido_config::Link) -> Option<LinkCard> {
         let address = match &link.medium {
             Medium::Unicast { peers, .. } => {
                 peers.iter().find_map(|peer| peer.parse().ok()).map(|peer: IpAddr| peer.is_ipv4())
@@ -32,15 +61,10 @@ impl LinkInterface {
             _ => None,
         };
         let interface = link.medium.interface()?.to_owned();
-        Some(LinkInterface { interface, address, direct: link.direct })
+        Some(LinkCard { interface, address, direct: link.direct })
     }
 
-    pub(super) fn is_direct(&self) -> bool {
-        self.direct
-    }
-
-    /// Why the interface cannot receive frames; `None` if no problem is known.
-    pub(super) fn obstacle(&self) -> Option<Message> {
+    fn obstacle(&self) -> Option<Message> {
         let name = &self.interface;
         let mut socket = NetlinkSocket::open().ok()?;
         let link = socket.link(name).ok()?;

@@ -21,6 +21,7 @@ link-baud-inexact = { $device } does not support { $baud } baud; the nearest is 
 link-baud-inexact-fix = choose a speed that both ends support, such as 115200
 link-settings-restored = another program has changed the settings of { $device }; they are restored.
     If this repeats, find it with `fuser -v { $device }`
+link-port-shared = { $name } (process { $pid }) has { $device } open too: stop that program
 link-limits-fix = raise the limit of open files (`ulimit -n`) or of threads (`ulimit -u`)
 link-not-serial = { $device } is not a serial device
 link-not-serial-fix = use a device such as /dev/ttyUSB0, /dev/ttyS0 or /dev/serial0

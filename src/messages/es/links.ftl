@@ -21,6 +21,7 @@ link-baud-inexact = { $device } no admite { $baud } baudios; lo más cercano es 
 link-baud-inexact-fix = elija una velocidad que admitan los dos extremos, como 115200
 link-settings-restored = otro programa ha cambiado los ajustes de { $device }; se han restablecido.
     Si se repite, búsquelo con `fuser -v { $device }`
+link-port-shared = { $name } (proceso { $pid }) también tiene abierto { $device }: detenga ese programa
 link-limits-fix = aumente el límite de archivos abiertos (`ulimit -n`) o de hilos (`ulimit -u`)
 link-not-serial = { $device } no es un dispositivo serie
 link-not-serial-fix = indique un dispositivo como /dev/ttyUSB0, /dev/ttyS0 o /dev/serial0

@@ -5,7 +5,7 @@
 //! `n_tty_poll`: `tty_buffer_flush_work`). That worker has ordinary priority: on a busy machine it
 //! took up to 350 ms, and for so long the engine would send no heartbeat on any link. So the engine
 //! reads a pipe, which never makes it wait.
-use super::serial_settings::{CHECK_SECONDS, SerialSettings};
+use super::serial_settings::{CHECK_SECONDS, SerialSettings, release};
 use latido_platform::{sched, tty};
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
@@ -55,7 +55,9 @@ impl SerialReader {
                 let _ = sched::realtime(priority);
             }
             let gathered = if at_once { 1 } else { GATHERED };
-            let Err(errno) = carry(&port, settings, &told, &out, gathered) else { return };
+            let ended = carry(&port, settings, &told, &out, gathered);
+            release(tty::descriptor(&port), &port.name().unwrap_or_default());
+            let Err(errno) = ended else { return };
             failed.store(errno.raw_os_error(), Ordering::Release);
         };
         let thread = Some(latido_platform::thread::start("serial", STACK, work)?);

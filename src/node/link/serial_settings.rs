@@ -2,6 +2,7 @@
 //! them, as `stty` in a boot script or a probe for modems does.
 use crate::logging::log_node_event;
 use latido_messages::msg;
+use latido_platform::tty;
 use rustix::fd::BorrowedFd;
 use rustix::fs::{fstat, stat};
 use rustix::io::{Errno, Result};
@@ -45,9 +46,10 @@ impl SerialSettings {
         if stat(&self.device).is_ok_and(|named| named.st_rdev != open.st_rdev) {
             return Err(Errno::NODEV);
         }
+        let had_discipline = tty::set_discipline(port, tty::N_TTY).unwrap_or(false);
         // Whether output was suspended cannot be read.
         tcflow(port, Action::OOn)?;
-        if essence(&tcgetattr(port)?) == essence(&self.wanted) {
+        if !had_discipline && essence(&tcgetattr(port)?) == essence(&self.wanted) {
             return Ok(());
         }
         if self.warned.is_none_or(|at| at.elapsed() >= WARNING_PAUSE) {
@@ -56,6 +58,14 @@ impl SerialSettings {
             log_node_event(latido_api::Level::Warning, message);
         }
         tcsetattr(port, OptionalActions::Now, &self.wanted)
+    }
+}
+
+/// Restores the line discipline of a port that this node is giving up. With another one, writes
+/// fail, and so would the next attempt to open it.
+pub(super) fn release(port: BorrowedFd<'_>, device: &str) {
+    if tty::set_discipline(port, tty::N_TTY).unwrap_or(false) {
+        log_node_event(latido_api::Level::Warning, msg!(link_settings_restored, device));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Serial lines that are full, slow, absent, or unplugged.
 use super::scene::{Pair, Path, Setup};
-use crate::world::ms;
+use crate::world::{SOON, ms};
 use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
@@ -21,6 +21,25 @@ fn an_unplugged_adapter_is_told_and_comes_back() {
     pair.settled("pi");
     still.check();
     theirs.never("node pi is");
+}
+
+#[test]
+fn a_line_discipline_is_removed_and_another_program_on_a_silent_port_is_named() {
+    let pair = Pair::running(Setup::default());
+    let ours = pair.mark("pi");
+    let sh = |line: &str| {
+        let (exit, output) = pair.node("pi").run(["sh", "-c", line], SOON).expect("a shell");
+        assert_eq!(exit, latido_lab::Exit::Code(0), "{output}");
+    };
+    // 27 is N_NULL, which every kernel has. ldattach stays, and keeps the port open.
+    sh(&format!("ldattach 27 {}/ttyUSB0", pair.node("pi").dir().display()));
+    ours.wait("another program has changed the settings");
+    pair.serial_is("pi", "up");
+    pair.serial_is("laptop", "up");
+    pair.node("laptop").power_cut().unwrap();
+    pair.wait_status("pi", "it names the program", |status| {
+        status["links"].to_string().contains("ldattach (process").then_some(())
+    });
 }
 
 #[test]
