@@ -2,6 +2,7 @@
 use super::report::{GroupReport, NodeReport, Report};
 use super::states::Mismatch;
 use crate::span_message;
+use latido_core::Rule;
 use latido_core::time::Duration;
 use latido_messages::{Message, ids, msg};
 use serde::{Deserialize, Serialize};
@@ -134,7 +135,13 @@ fn reference_problem(report: &Report) -> Option<Message> {
                 None => one.name.clone(),
             };
             let silent = apart(report).filter(|one| one.reached == Some(false));
-            msg!(references_silent, names = Message::join(silent.map(name), ", "))
+            let names = Message::join(silent.map(name), ", ");
+            match ours {
+                0 if report.quorum.rule == Rule::AssumeDead => {
+                    msg!(references_all_silent, names)
+                }
+                _ => msg!(references_silent, names),
+            }
         }
     })
 }

@@ -60,6 +60,8 @@ references-none = { $reached }: the fault is local, or all of them are off. Chec
     and switch.
 references-silent = unreachable reference hosts: { $names }. Check them; if no node reaches them, no group
     moves because of this.
+references-all-silent = unreachable reference hosts: { $names }. No node reaches any, so a standby that is cut off
+    now would take over. Add a host in the LAN, such as the router.
 reference-reached = reachable for { $since }{ $rtt ->
         [none] {""}
        *[other] , round trip { $rtt }

@@ -60,6 +60,8 @@ references-none = { $reached }: el fallo es local, o están todos apagados. Revi
     de este nodo.
 references-silent = hosts de referencia inaccesibles: { $names }. Revíselos; si ningún nodo los alcanza,
     ningún grupo se mueve por ello.
+references-all-silent = hosts de referencia inaccesibles: { $names }. Ningún nodo alcanza ninguno, así que un nodo en
+    espera que quedara aislado ahora tomaría el control. Añada un host de la LAN, como el router.
 reference-reached = accesible desde hace { $since }{ $rtt ->
         [none] {""}
        *[other] , ida y vuelta { $rtt }

@@ -54,7 +54,12 @@ fn a_reference_that_comes_and_goes_moves_nothing() {
     pair.reaches("laptop", 0);
     pair.wait_status("pi", "which reference is silent", |status| {
         let mut problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
-        problems.find(|one| one.contains("unreachable reference hosts: 10.77.0.254")).map(drop)
+        problems
+            .find(|one| {
+                one.contains("unreachable reference hosts: 10.77.0.254")
+                    && one.contains("a standby that is cut off now")
+            })
+            .map(drop)
     });
     wait::never(settle + ms(1_500), "a move", || {
         let holders = pair.holders();
