@@ -201,10 +201,15 @@ fn show_all(names: &[&str]) -> Option<Vec<UnitProperties>> {
 /// The end of what a unit has printed in its last run.
 fn last_words(unit: &UnitProperties) -> Option<String> {
     let run = format!("_SYSTEMD_INVOCATION_ID={}", unit.values("InvocationID").next()?);
-    let mut command = Command::new("journalctl");
-    command.args(["--quiet", "--output=cat", "--lines=4", &run]);
-    let printed = printed_by(command, LOOK_UP)?.replace(char::is_control, " ");
-    Some(printed.trim().chars().take(QUOTE_MAX).collect::<String>()).filter(|it| !it.is_empty())
+    let read = |selection: &[&str]| {
+        let mut command = Command::new("journalctl");
+        command.args(["--quiet", "--output=cat", "--lines=4"]).args(selection);
+        let printed = printed_by(command, LOOK_UP)?.replace(char::is_control, " ");
+        Some(printed.trim().chars().take(QUOTE_MAX).collect::<String>()).filter(|it| !it.is_empty())
+    };
+    // Lines that journald reads only after the run has ended have no invocation ID.
+    let whole = format!("_SYSTEMD_UNIT={}", unit.values("Id").next()?);
+    read(&[&run]).or_else(|| read(&[&whole, "--since=-5s"]))
 }
 
 #[cfg(test)]
