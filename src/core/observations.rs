@@ -32,7 +32,7 @@ pub enum Observation {
     Unconfirmed,
     /// A notify program has failed to make this node MASTER.
     NotifyFailed,
-    /// The hardware has a warning, such as a weak power supply.
+    /// The node has a warning, such as a weak power supply.
     Warning,
     /// The node repeats the group's checks from outside, while another node owns it.
     RepeatsChecks,

@@ -5,6 +5,7 @@ use super::interfaces::SensorEvent;
 use super::startup::Startup;
 use crate::control::Conditions;
 use crate::control::facts::Facts;
+use crate::observations::{Observations, Observer};
 use crate::supervisor;
 use latido_config::{Durability, NodeConfig, TrackedCheck, replace_file};
 use latido_core::id::GroupId;
@@ -69,14 +70,21 @@ fn start(
     };
     let needs: Vec<Vec<String>> = config.groups.iter().map(needs).collect();
     let (conditions, tracked) = (facts.conditions.clone(), facts.tracked.clone());
-    let mut told = (vec![(true, Tracking::Passing, false); needs.len()], false);
+    let observations = facts.obstacles.clone();
+    let mut told = (vec![(true, Tracking::Passing); needs.len()], false);
     // Before the first group is claimed.
-    pass_on(&conditions, (&needs, &tracked), &orders, &sender, &mut told);
+    pass_on(&conditions, (&needs, &tracked), &orders, (&sender, &observations), &mut told);
     thread::start("conditions", STACK, move || {
         let mut seen = 0;
         loop {
             seen = conditions.wait(seen);
-            if !pass_on(&conditions, (&needs, &tracked), &orders, &sender, &mut told) {
+            if !pass_on(
+                &conditions,
+                (&needs, &tracked),
+                &orders,
+                (&sender, &observations),
+                &mut told,
+            ) {
                 return;
             }
             if let Err(error) = replace_file(&file, &conditions.save(), 0o600, Durability::Process)
@@ -96,8 +104,8 @@ fn pass_on(
     conditions: &Conditions,
     (needs, tracked): (&[Vec<String>], &[TrackedCheck]),
     orders: &Orders,
-    sender: &Sender<SensorEvent>,
-    (suited, maintained): &mut (Vec<(bool, Tracking, bool)>, bool),
+    (sender, observations): (&Sender<SensorEvent>, &Observations),
+    (suited, maintained): &mut (Vec<(bool, Tracking)>, bool),
 ) -> bool {
     let now = conditions.maintained(clock::now()).is_some();
     if std::mem::replace(maintained, now) != now {
@@ -110,11 +118,10 @@ fn pass_on(
         let suits = conditions.suit(needs);
         let (tracking, since) = super::tracking::of_group(id.index(), tracked, conditions);
         let warns = conditions.is_bad(HEALTH) == Some(true);
-        let before = std::mem::replace(told, (suits, tracking, warns));
+        observations.set_bare(id.index(), (Observation::Warning, Observer::Hardware), warns);
+        let before = std::mem::replace(told, (suits, tracking));
         if before.0 != suits && !sender.put(SensorEvent::Suits(id, suits))
             || before.1 != tracking && !sender.put(SensorEvent::Tracked(id, tracking, since))
-            || before.2 != warns
-                && !sender.put(SensorEvent::Observed(id, Observation::Warning, warns))
         {
             return false;
         }

@@ -4,10 +4,13 @@
 //! It runs on a separate thread, because the kernel may be slow to respond. Only changes are sent
 //! to the engine.
 use super::home_networks::HomeNetworks;
+use super::observations::{Observations, Observer};
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
 use latido_core::id::{GroupId, JobId, LinkId, NodeId};
+use latido_core::observations::Observation;
 use latido_core::replica::Replica;
 use latido_core::time::Duration;
+use latido_messages::msg;
 use latido_node::resource::{Orders, home_card};
 use latido_platform::mailbox::Sender;
 use latido_platform::netlink::{Interface, NetChange, NetlinkMonitor, NetlinkSocket};
@@ -38,7 +41,7 @@ pub(super) enum SensorEvent {
     /// Those interfaces have the machine's own address, or floating ones no longer wait for it.
     OwnAddress(GroupId, bool),
     /// An observation about a group holds, or has ended.
-    Observed(GroupId, latido_core::observations::Observation, bool),
+    Observed(GroupId, Observation, bool),
     /// The kernel can run a group's virtual services, or cannot.
     Ipvs(GroupId, bool),
     /// What the load balancer shares with its peers.
@@ -95,6 +98,7 @@ struct CarrierWatcher {
     /// The interfaces could not be listed; that has to be tried again.
     failed: bool,
     sender: Sender<SensorEvent>,
+    observations: Observations,
 }
 
 /// Starts watching. Everything counts as connected until the first report says otherwise; that
@@ -106,7 +110,7 @@ pub(super) fn watch(
     config: &NodeConfig,
     state_dir: &Path,
     orders: Orders,
-    sender: Sender<SensorEvent>,
+    (sender, observations): (Sender<SensorEvent>, Observations),
 ) -> io::Result<()> {
     let watched = |link: &latido_config::Link| {
         let interface = link.medium.interface()?.to_owned();
@@ -121,6 +125,7 @@ pub(super) fn watch(
         netlink: NetlinkSocket::open()?,
         failed: false,
         sender,
+        observations,
     };
     // Changes of addresses matter only where an interface is found by its route. The lifetime of
     // our own addresses changes several times a second, and would wake this thread each time.
@@ -243,6 +248,14 @@ impl CarrierWatcher {
                 all &= now || place.0.spare;
                 any |= now;
             }
+            // A routed address cannot be told from one whose LAN has never been connected.
+            let guessed = addresses.iter().filter_map(|(it, found)| {
+                let card = &known.iter().find(|link| Some(link.index) == *found)?.name;
+                (!homes.contains(it.address))
+                    .then(|| msg!(warning_guessed_card, address = it.address, card))
+            });
+            let what = (Observation::Warning, Observer::Network);
+            self.observations.set(index, what, guessed.take(1).collect());
             let now = all && any;
             if std::mem::replace(told, now) != now && !self.sender.put(SensorEvent::Able(id, now)) {
                 return false;

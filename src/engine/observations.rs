@@ -19,6 +19,8 @@ pub(crate) enum Observer {
     Resources,
     /// The monitoring of this machine's own addresses and routes.
     Network,
+    /// The monitoring of `[health]`.
+    Hardware,
     /// The probe of a new owner's ports.
     Probe,
     /// The checks against another node.
@@ -51,9 +53,16 @@ impl fmt::Debug for Observations {
 }
 
 impl Observations {
-    /// From now on, changes go to the engine.
+    /// Sends what has been observed so far to the engine, and from now on each change.
     pub(crate) fn connect(&self, engine: Sender<SensorEvent>, outside: OutsideChecks) {
+        let all = lock(&self.0.reasons);
+        for ((group, what, _), reasons) in &*all {
+            if let Some(id) = GroupId::new(*group).filter(|_| !reasons.is_empty()) {
+                engine.put(SensorEvent::Observed(id, *what, true));
+            }
+        }
         let _ = self.0.engine.set(engine);
+        drop(all);
         self.0.outside.get_or_init(|| outside).announce(self);
     }
 

@@ -15,6 +15,7 @@ use super::{
 };
 use crate::control::facts::{Facts, takeovers};
 use crate::control::{CompanionReports, Conditions, Defects, LinkProblems, Server, ServerHooks};
+use crate::observations::Observations;
 use crate::supervisor;
 use latido_api::Level;
 use latido_api::report::Realtime;
@@ -109,13 +110,14 @@ impl Startup<'_> {
         let disks = self.companions(&facts, inputs.clone())?;
         self.observers(&facts, &resources, inputs.clone())?;
         facts.balancer = self.balancer(&resources, inputs.clone())?;
-        let Facts { files, copy, balancer, link_witnesses, .. } = facts.clone();
+        let Facts { files, copy, balancer, link_witnesses, obstacles, .. } = facts.clone();
         let (ring, clerk) = keys::connect().map_err(say("cannot create a queue"))?;
         let control = control((options, config, me), runtime, teller, facts, clerk, running);
         let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;
         let vouch = runtime.vouch().map_err(|error| error.to_string())?;
         let (cluster, leases) = self.born(settings, remembered.as_deref(), &vouch, leases)?;
-        let (cluster, wishes, flight) = self.take_charge(cluster, &resources, inputs.clone())?;
+        let (cluster, wishes, flight) =
+            self.take_charge(cluster, &resources, &inputs, obstacles)?;
         let parts = EngineParts {
             cluster,
             groups: config.groups.len(),
@@ -297,13 +299,15 @@ impl Startup<'_> {
         &self,
         mut cluster: Cluster,
         resources: &Resources,
-        senses: Sender<SensorEvent>,
+        sender: &Sender<SensorEvent>,
+        observations: Observations,
     ) -> Result<(RecordedCluster, AdminStopWriter, DumpSender), String> {
         let say = |error: io::Error| format!("cannot start a thread: {error}");
         let wishes = self.wishes(&mut cluster).map_err(say)?;
         if let Some(adoption) = self.adoption {
             adoption.accept(self.config, self.runtime.path(), &mut cluster)?;
         }
+        let senses = (sender.clone(), observations);
         // Not earlier: until they are adopted, the addresses look like the machine's own.
         interfaces::watch(self.config, &self.options.state_dir, resources.orders(), senses)
             .map_err(|error| format!("cannot monitor interfaces: {error}"))?;

@@ -155,7 +155,7 @@ fn warnings(id: GroupId, known: &GroupStatus, facts: &Facts) -> Vec<Message> {
     let GroupHealth { replacements, unconfirmed_by, reason, .. } = known.health;
     let group = facts.names.group(id);
     let others = |nodes| names(nodes, facts).into_iter().filter(|node| *node != facts.node);
-    let mut warnings = Vec::new();
+    let mut warnings = facts.obstacles.by(id.index(), Observation::Warning, Observer::Network);
     if reason != Some(HealthReason::Outside) {
         warnings.extend(facts.obstacles.by(
             id.index(),

@@ -19,6 +19,8 @@ standby-prerequisite-stopped = { $unit } would wait for { $needed }, which was s
 service-wait-ended = { $unit } does not wait any longer for { $target }; `systemctl list-jobs` shows what delays
     that target
 warning-not-ready = { $node } is not ready, and gets { $group } only in a takeover: see `latido status` there
+warning-guessed-card = this node has never been in the subnet of { $address }, so that address goes on { $card },
+    where clients may not reach it. Connect the LAN, or set its `interface`
 warning-replacement = { $node } is a new machine: { $group } returns to it only with `latido failback`
 health-outside = it does not answer from the network{ $node ->
         [none] {""}

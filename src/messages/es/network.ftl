@@ -20,6 +20,8 @@ service-wait-ended = { $unit } deja de esperar a { $target }; `systemctl list-jo
     objetivo
 warning-not-ready = { $node } no está preparado y solo recibe { $group } si falla su dueño: consulte allí
     `latido status`
+warning-guessed-card = este nodo nunca ha estado en la subred de { $address }, así que esa dirección va en
+    { $card }, donde quizá los clientes no la alcancen. Conecte la LAN o indique su `interface`
 warning-replacement = { $node } es una máquina nueva: { $group } solo vuelve a ella con `latido failback`
 health-outside = no responde desde la red{ $node ->
         [none] {""}

@@ -62,8 +62,9 @@ fn a_routed_address_follows_the_default_route() {
 #[test]
 fn an_address_leaves_the_default_route_when_its_network_appears() {
     let scene = configured("10.77.0.100/24");
-    ip(&scene, "pi", "-4 address flush dev eth0");
+    NODES.iter().for_each(|node| ip(&scene, node, "-4 address flush dev eth0"));
     scene.start_and_settle();
+    ip(&scene, "laptop", "address add 10.77.0.2/24 dev eth0");
     ip(&scene, "pi", "address add 10.77.0.1/24 dev eth0");
     scene.wait("the address on a card in the LAN", || {
         let show = |node| scene.lab.node(node).run("ip address show eth0".split(' '), SOON).ok();
@@ -71,4 +72,17 @@ fn an_address_leaves_the_default_route_when_its_network_appears() {
     });
     scene.wait("pi to be fit", || (scene.latido("pi", &["takeover"]).0 == 0).then_some(()));
     ip(&scene, "pi", "address delete 10.77.0.100/24 dev eth0");
+}
+
+#[test]
+fn a_node_that_has_never_seen_the_lan_says_so_and_leaves_the_group_to_one_that_has() {
+    let scene = configured("10.77.0.100/24");
+    ip(&scene, "pi", "-4 address flush dev eth0");
+    scene.start_all();
+    scene.settled(GROUP, "laptop");
+    assert_eq!(scene.lab.ownership().of(VIRTUAL).len(), 1, "it has never been on pi");
+    let warns = || scene.latido("pi", &["status"]).1.contains("never been in the subnet");
+    assert!(warns());
+    ip(&scene, "pi", "address add 10.77.0.1/24 dev eth0");
+    scene.wait("the end of the warning", || (!warns()).then_some(()));
 }
