@@ -18,7 +18,7 @@
 //! constants may change.
 //!
 //! The promise covers only this crate. The `latido-*` crates behind it have no stable interface.
-#![cfg_attr(not(feature = "std"), no_std)]
+#![cfg_attr(not(feature = "config"), no_std)]
 
 #[cfg(feature = "std")]
 #[doc(hidden)]

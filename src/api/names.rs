@@ -1,5 +1,5 @@
 //! The names of nodes, links and groups, by the core's numbers.
-use latido_config::{GroupConfig, NodeConfig};
+use latido_config::{GroupConfig, ToNodeConfig};
 use latido_core::id::{GroupId, LinkId, NodeId, Term};
 use latido_messages::{Message, msg};
 
@@ -22,7 +22,8 @@ pub struct Names {
 
 impl Names {
     /// Those of a configuration.
-    pub fn of(config: &NodeConfig) -> Names {
+    pub fn of(config: &impl ToNodeConfig) -> Names {
+        let config = &*config.to_node_config();
         let resources =
             |group: &GroupConfig| group.resources.iter().map(|it| it.name.clone()).collect();
         Names {

@@ -95,7 +95,7 @@ pub struct CheckArgs {
 
 /// The result of `latido check`.
 #[derive(Debug)]
-pub struct ConfigCheck {
+pub(crate) struct CheckedConfigs {
     /// Each configuration and its diagnostics.
     pub checked: Vec<(ConfigSource, Loaded)>,
     /// The differences between them.
@@ -108,11 +108,11 @@ pub struct ConfigCheck {
     pub notes: Vec<String>,
 }
 
-impl ConfigCheck {
+impl CheckedConfigs {
     /// Whether a node would fail to start or to find its peer. Errors that stop only one group do
     /// not count: the service manager runs this before each start, and the other groups must be
     /// served.
-    pub fn failed(&self) -> bool {
+    pub(crate) fn failed(&self) -> bool {
         let stops = |found: &Diagnostic| found.is_error() && !found.stops_group;
         !self.differences.is_empty()
             || self
@@ -123,7 +123,7 @@ impl ConfigCheck {
 
     /// Checks that this machine is a node. An unknown explicit `name` is an error; an unknown host
     /// name is only a warning, since the files may have been copied from another machine.
-    pub fn find_node(&mut self, name: Option<&str>) {
+    pub(crate) fn find_node(&mut self, name: Option<&str>) {
         let severity = if name.is_some() { Severity::Error } else { Severity::Warning };
         for (source, loaded) in &mut self.checked {
             let Some(config) = &loaded.config else { continue };
@@ -165,7 +165,7 @@ impl ConfigCheck {
     }
 
     /// The JSON output.
-    pub fn json(&self) -> serde_json::Value {
+    pub(crate) fn json(&self) -> serde_json::Value {
         let checked =
             self.checked.iter().map(|(source, loaded)| json_of(source, loaded, &self.gate));
         serde_json::json!({
@@ -178,7 +178,7 @@ impl ConfigCheck {
     }
 
     /// The text output, in colour if `styled`.
-    pub fn text(&self, styled: bool) -> String {
+    pub(crate) fn text(&self, styled: bool) -> String {
         let mut text = String::new();
         for (source, loaded) in &self.checked {
             for diagnostic in &loaded.diagnostics {
@@ -216,11 +216,7 @@ fn read(source: &ConfigSource, node: Option<&str>) -> Loaded {
 }
 
 /// Checks, and compares each configuration with the first.
-pub fn check(sources: Vec<ConfigSource>) -> ConfigCheck {
-    check_as(sources, None)
-}
-
-fn check_as(sources: Vec<ConfigSource>, node: Option<&str>) -> ConfigCheck {
+pub(crate) fn check_as(sources: Vec<ConfigSource>, node: Option<&str>) -> CheckedConfigs {
     let mut checked: Vec<(ConfigSource, Loaded)> =
         sources.into_iter().map(|source| (source.clone(), read(&source, node))).collect();
     let mut differing = Vec::new();
@@ -242,7 +238,7 @@ fn check_as(sources: Vec<ConfigSource>, node: Option<&str>) -> ConfigCheck {
         }
     }
     let (differences, cures) = differing.into_iter().map(|one| (one.what, one.cure)).unzip();
-    ConfigCheck { checked, differences, cures, gate: Tried::default(), notes: Vec::new() }
+    CheckedConfigs { checked, differences, cures, gate: Tried::default(), notes: Vec::new() }
 }
 
 /// Runs the command: 0, or 1 with errors.

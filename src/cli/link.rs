@@ -1,5 +1,5 @@
 //! `latido link test`: diagnosis of a heartbeat link.
-use crate::linktest::{self, LinkTestPlan, LinkVerdict};
+use crate::linktest::{self, LinkTest, LinkVerdict};
 use clap::Subcommand;
 use latido_api::report::Report;
 use latido_api::{Client, ClientError};
@@ -210,7 +210,7 @@ fn test(args: &LinkTestArgs) -> Result<LinkVerdict, LinkTestError> {
         },
     };
     let patience = Duration::from_secs(args.seconds.into());
-    Ok(linktest::test(&LinkTestPlan { link, config, patience })?)
+    Ok(linktest::run(&LinkTest { link, config, patience })?)
 }
 
 fn daemon(args: &LinkTestArgs) -> Result<Option<Report>, String> {

@@ -71,7 +71,8 @@ pub fn run(args: MigrateArgs) -> ExitCode {
     }
     let dir = args.ha_dir.unwrap_or_else(|| PathBuf::from(latido_config::HA_DIR));
     let loaded = load(&ConfigSource::Heartbeat(dir.clone()).with_scripts(args.prefer_scripts));
-    let Some(text) = convert(&dir, &loaded, args.keys.as_deref(), args.place.as_deref()) else {
+    let Some(text) = converted_text(&dir, &loaded, args.keys.as_deref(), args.place.as_deref())
+    else {
         print_all(&loaded.diagnostics);
         eprintln!("latido: {} has errors: correct them first", dir.display());
         return ExitCode::FAILURE;
@@ -103,7 +104,7 @@ pub fn run(args: MigrateArgs) -> ExitCode {
 ///
 /// `place` is the directory that `dir` was copied from. Without it, script paths point into `dir`,
 /// and a comment says so. If `dir` has no scripts, only the default directories are searched.
-pub fn convert(
+pub(crate) fn converted_text(
     dir: &Path,
     loaded: &Loaded,
     keys: Option<&Path>,

@@ -6,6 +6,7 @@
 //! from Heartbeat's `ha.cf`, `haresources` and `authkeys`.
 mod announcing;
 mod balance;
+mod borrowing;
 mod characters;
 mod check;
 mod checks;
@@ -60,6 +61,7 @@ mod write;
 
 pub use announcing::Announcing;
 pub use balance::{BalanceConfig, ConnectionSync, IpvsPart, RealServer, VirtualService};
+pub use borrowing::ToNodeConfig;
 pub use check::SERVICE_TIMEOUT;
 pub use check::{CONDITION_NAME, is_condition};
 pub use checks::{Check, CheckOptions, Protocol, Question};

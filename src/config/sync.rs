@@ -37,6 +37,10 @@ pub struct FileSync {
     /// Files are sent to each node at no more than so many KiB per second.
     #[serde(default)]
     pub bwlimit: Option<u32>,
+    /// Files about which status gives no warning (databases, mapped files, user IDs): patterns, as
+    /// in `exclude`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub no_warn: Vec<String>,
 }
 
 /// What a node does that cannot know whether another node has newer files.
@@ -73,6 +77,7 @@ impl FileSync {
             hosts: Vec::new(),
             when_unsure: WhenUnsure::Serve,
             bwlimit: None,
+            no_warn: Vec::new(),
         }
     }
 
@@ -104,6 +109,7 @@ impl FileSync {
             .changed("group", &*self.group, "")
             .put("paths", &self.paths)
             .list("exclude", &self.exclude)
+            .list("no_warn", &self.no_warn)
             .list("hosts", &self.hosts)
             .changed("full", self.full, FileSync::FULL)
             .changed("lag", self.lag, FileSync::LAG)

@@ -1,5 +1,5 @@
 //! Interpretation of a link test's findings, with advice.
-use super::LinkTestPlan;
+use super::LinkTest;
 use super::holder::{DeviceHolder, LineLevels};
 use super::probe::Findings;
 use latido_api::span;
@@ -83,7 +83,7 @@ pub(super) struct TestContext {
 }
 
 impl TestContext {
-    pub(super) fn new(plan: &LinkTestPlan) -> TestContext {
+    pub(super) fn new(plan: &LinkTest) -> TestContext {
         let baud = match &plan.link.medium {
             Medium::Serial { baud, .. } => Some(*baud),
             _ => None,

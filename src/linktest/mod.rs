@@ -38,7 +38,7 @@ const SPEEDS: [u32; 14] = [
 
 /// The parameters of a link test.
 #[derive(Clone, Debug)]
-pub struct LinkTestPlan {
+pub(crate) struct LinkTest {
     /// The link.
     pub link: Link,
     /// The configuration with the keys, and this node's index in it.
@@ -52,7 +52,7 @@ pub struct LinkTestPlan {
 ///
 /// # Errors
 /// A local problem prevents the test.
-pub fn test(plan: &LinkTestPlan) -> Result<LinkVerdict, String> {
+pub(crate) fn run(plan: &LinkTest) -> Result<LinkVerdict, String> {
     let mut scene = TestContext::new(plan);
     if let Medium::Serial { device, .. } = &plan.link.medium {
         if let Some(holder) = holder::of(device) {
@@ -83,7 +83,7 @@ pub fn test(plan: &LinkTestPlan) -> Result<LinkVerdict, String> {
 /// The baud rate at which frames arrive, if any. Only listens, because sending would cause noise.
 fn other_speed(
     scene: &TestContext,
-    plan: &LinkTestPlan,
+    plan: &LinkTest,
     probe: &mut LinkProbe,
     filter: &HeaderFilter,
 ) -> Result<Option<u32>, String> {
@@ -117,7 +117,7 @@ pub fn serial(device: &str, baud: u32) -> String {
     format!("[[link]]\nserial = {}\nbaud = {baud}\n", quoted(device))
 }
 
-impl LinkTestPlan {
+impl LinkTest {
     /// The time within which a peer is certain to send a frame.
     fn hearing(&self) -> Duration {
         let interval = |(config, _): &(NodeConfig, usize)| {

@@ -1,5 +1,5 @@
 //! Sending and receiving of test frames, and the findings.
-use super::LinkTestPlan;
+use super::LinkTest;
 use latido_config::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY};
 use latido_core::id::{Incarnation, LinkId, LinkSet, NodeId};
 use latido_core::limits::{FRAME_MAX, VOTERS_MAX};
@@ -73,7 +73,7 @@ pub(super) struct LinkProbe {
 }
 
 impl LinkProbe {
-    pub(super) fn new(plan: &LinkTestPlan) -> Result<LinkProbe, String> {
+    pub(super) fn new(plan: &LinkTest) -> Result<LinkProbe, String> {
         let incarnation =
             draw_incarnation().map_err(|error| format!("cannot get random numbers: {error}"))?;
         let config = plan.config.as_ref();

@@ -1,18 +1,27 @@
 //! The configuration: `latido.toml` or Heartbeat's files, read and checked by [`load`].
+mod loading;
+mod new_key;
+mod node;
+mod sync;
+
+pub use loading::{Loaded, load, load_for_another};
+pub(crate) use new_key::NewKey;
+pub use node::{NodeConfig, deaf_links, differences, disagreements, migrate, migrate_with_keys};
+pub use sync::{Copied, FileSync, read_copier};
+
 pub use latido_config::{
-    AddressConfig, Announcing, Bus, BusTiming, Check, ClusterKeys, ConfigSource, Copied, Copier,
-    Cost, Ddns, DdnsFamily, DdnsProvider, DeviceKind, DeviceOptions, Diagnostic, Direction,
-    Disagreement, ETHERTYPE, Failback, FenceDevice, Fencing, FileSync, Flow, GroupConfig, HA_DIR,
-    HealthLimits, Hooks, InlinedFile, KEYS_FILE, KeyFile, LATIDO_TOML, Link, LinkMismatch, Loaded,
-    Log, Login, Mac, Mail, Medium, Method, Metrics, Modem, Monitoring, Mount, Mqtt, NodeConfig,
-    Notify, NotifyMethod, Ocf, PAGE_PORT, PORT, Page, Panel, Parameters, Program, Protocol,
-    Question, References, Relay, Resource, ResourceSpec, Route, Rule, RunSpec, SERVICE_TIMEOUT,
-    SYNC_PORT, Security, SelfFence, SerialLine, ServedCluster, Severity, StopFailure, Stray,
-    TIMEOUT, TRIES, Timing, Tls, TsigAlgorithm, UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY,
-    UPLINK_CONDITION, Uplink, WatchdogConfig, WebConfig, Webhook, Wire, WitnessConfig, check_keys,
-    deaf_links, derive, differences, disagreements, format_duration, interface_of, key_file,
-    link_of, load, load_for_another, log_all, migrate, migrate_with_keys, name_hash,
-    parse_duration, plan_of, print_all, read_copier, tag_of,
+    AddressConfig, Announcing, Bus, BusTiming, Check, ClusterKeys, ConfigSource, Copier, Cost,
+    Ddns, DdnsFamily, DdnsProvider, DeviceKind, DeviceOptions, Diagnostic, Direction, Disagreement,
+    ETHERTYPE, Failback, FenceDevice, Fencing, Flow, GroupConfig, HA_DIR, HealthLimits, Hooks,
+    InlinedFile, KEYS_FILE, KeyFile, LATIDO_TOML, Link, LinkMismatch, Log, Login, Mac, Mail,
+    Medium, Method, Metrics, Modem, Monitoring, Mount, Mqtt, Notify, NotifyMethod, Ocf, PAGE_PORT,
+    PORT, Page, Panel, Parameters, Program, Protocol, Question, References, Relay, Resource,
+    ResourceSpec, Route, Rule, RunSpec, SERVICE_TIMEOUT, SYNC_PORT, Security, SelfFence,
+    SerialLine, ServedCluster, Severity, StopFailure, Stray, TIMEOUT, TRIES, Timing, Tls,
+    TsigAlgorithm, UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, UPLINK_CONDITION, Uplink,
+    WatchdogConfig, WebConfig, Webhook, Wire, WitnessConfig, check_keys, derive, format_duration,
+    interface_of, key_file, link_of, log_all, name_hash, parse_duration, plan_of, print_all,
+    tag_of,
 };
 
 #[doc(hidden)]
@@ -22,7 +31,7 @@ pub use latido_config::{
 
 renamed! {
     Address = latido_config::AddressConfig;
-    Config = latido_config::NodeConfig;
+    Config = NodeConfig;
     Deaf = latido_config::LinkMismatch;
     Desk = latido_config::WebConfig;
     Device = latido_config::FenceDevice;

@@ -1,10 +1,19 @@
 //! The client of the control socket: [`Client`], its requests and its reports.
+mod client;
+mod hooks;
+mod sync;
+
+pub use client::Client;
+#[doc(hidden)]
+pub use hooks::Hooks;
+pub use sync::SyncSettings;
+
 pub use latido_api::{
-    ChecksReport, Client, ClientError, ConditionReport, ControlReply, ControlRequest, DeskReport,
+    ChecksReport, ClientError, ConditionReport, ControlReply, ControlRequest, DeskReport,
     DeviceReport, DifferenceReport, EventsReport, FenceReport, HEARD, LastReport, LinesReport,
-    MeasuredReport, Order, Quality, RivalReport, SyncPeerReport, SyncReport, SyncRole,
-    SyncSettings, UNNAMED, UNSERVED, UNTOLD, UplinkReport, UplinkSettings, UplinkState,
-    UplinksReport, group_problem, problems, refusal,
+    MeasuredReport, Order, Quality, RivalReport, SyncPeerReport, SyncReport, SyncRole, UNNAMED,
+    UNSERVED, UNTOLD, UplinkReport, UplinkSettings, UplinkState, UplinksReport, group_problem,
+    problems, refusal,
 };
 
 #[doc(hidden)]
@@ -15,7 +24,6 @@ pub use latido_engine::control::{
 #[doc(hidden)]
 pub use latido_engine::control::{
     CompanionReports as Told, EnginePort as Port, LinkProblem as Trouble, LinkProblems as Troubles,
-    ServerHooks as Hooks,
 };
 
 renamed! {
@@ -42,7 +50,13 @@ pub mod checks {
 
 #[doc(hidden)]
 pub mod facts {
-    pub use latido_engine::control::facts::{Facts, GateFact, takeovers};
+    use crate::released::config::{NodeConfig, lease::Silencer};
+
+    pub use latido_engine::control::facts::{Facts, GateFact};
+
+    pub fn takeovers(config: &NodeConfig, silencer: Silencer) -> Vec<std::time::Duration> {
+        latido_engine::control::facts::takeovers(&config.inner(), silencer)
+    }
 }
 
 /// The released items of [`latido_api::quorum`].
@@ -59,7 +73,7 @@ pub mod report {
     };
 
     #[doc(hidden)]
-    pub use latido_engine::control::facts::{Facts, GateFact, takeovers};
+    pub use super::facts::{Facts, GateFact, takeovers};
     #[doc(hidden)]
     pub use latido_engine::control::report::report;
 }

@@ -19,6 +19,10 @@ macro_rules! renamed {
     )+};
 }
 
+#[cfg(feature = "config")]
+#[macro_use]
+mod copying;
+
 #[cfg(feature = "std")]
 #[doc(hidden)]
 pub mod board {
@@ -40,9 +44,20 @@ pub mod board {
     }
 
     pub mod doctor {
-        pub use crate::setup::doctor::{Finding, look};
+        use crate::released::config::NodeConfig;
+        use std::path::Path;
+
+        pub use crate::setup::doctor::Finding;
 
         pub use crate::setup::doctor::FindingLevel as Level;
+
+        pub fn look(
+            root: &Path,
+            profile: Option<&super::Profile>,
+            config: Option<&NodeConfig>,
+        ) -> Vec<Finding> {
+            crate::setup::doctor::look(root, profile, config.map(NodeConfig::inner).as_ref())
+        }
     }
 }
 
@@ -77,8 +92,10 @@ pub mod engine {
 #[cfg(feature = "std")]
 #[doc(hidden)]
 pub mod fence {
+    use super::config::NodeConfig;
+
     pub use latido_node::fence::{
-        DeviceState, FenceResult, FenceStatus, Fences, LastFence, NodeFencing, Test, missing,
+        DeviceState, FenceResult, FenceStatus, Fences, LastFence, NodeFencing, Test,
     };
 
     renamed! {
@@ -87,6 +104,10 @@ pub mod fence {
         NodeState = latido_node::fence::NodeFencing;
         Own = latido_node::fence::SelfFencer;
         Post = latido_node::fence::PowerMailbox;
+    }
+
+    pub fn missing(config: &NodeConfig) -> Vec<&str> {
+        latido_node::fence::missing(&config.fencing)
     }
 }
 
@@ -196,9 +217,11 @@ pub mod reference {
 #[cfg(feature = "std")]
 #[doc(hidden)]
 pub mod resource {
+    use super::config::NodeConfig;
+
     pub use latido_node::resource::{
-        JobResult, Leftovers, Orders, Resources, Roles, act, answer, described, is_same, missing,
-        own_address, processes_of, read_on, refuse_own, started_at_boot,
+        JobResult, Leftovers, Orders, Resources, Roles, act, answer, described, is_same,
+        processes_of, read_on,
     };
 
     pub use latido_node::resource::{DataPhase as Moment, ResourceHealth as Health};
@@ -213,6 +236,22 @@ pub mod resource {
         Step = latido_node::resource::GroupChange;
         Trouble = latido_node::resource::RepeatedFailure;
         Who<'a> = latido_node::resource::NodeContext<'a>;
+    }
+
+    pub fn missing(config: &NodeConfig) -> Vec<String> {
+        latido_node::resource::missing(&config.inner())
+    }
+
+    pub fn own_address(config: &NodeConfig) -> Result<Option<String>, String> {
+        latido_node::resource::own_address(&config.inner())
+    }
+
+    pub fn refuse_own(config: &NodeConfig) -> Result<(), String> {
+        latido_node::resource::refuse_own(&config.inner())
+    }
+
+    pub fn started_at_boot(config: &NodeConfig) -> Vec<(String, String)> {
+        latido_node::resource::started_at_boot(&config.inner())
     }
 }
 
@@ -239,9 +278,12 @@ pub mod runtime {
 #[cfg(feature = "std")]
 #[doc(hidden)]
 pub mod supervisor {
+    use super::config::NodeConfig;
+    use super::runtime::{NotedAddress, NotedService};
+
     pub use latido_engine::supervisor::{
-        EXIT_AGAIN, EXIT_BUSY, EXIT_CONFIG, EXIT_REFUSED, Release, addresses, guardian,
-        guardian_pid, is_gone, is_started_again, release_addresses, release_noted, run, services,
+        EXIT_AGAIN, EXIT_BUSY, EXIT_CONFIG, EXIT_REFUSED, Release, guardian, guardian_pid, is_gone,
+        is_started_again, release_noted, run,
     };
 
     pub use latido_engine::supervisor::SupervisorHooks as Hands;
@@ -250,6 +292,18 @@ pub mod supervisor {
         Guard = latido_engine::supervisor::LeaseGuard;
         Patience = latido_engine::supervisor::RestartPolicy;
         Plan = latido_engine::supervisor::SupervisorPlan;
+    }
+
+    pub fn addresses(config: &NodeConfig) -> Vec<NotedAddress> {
+        latido_engine::supervisor::addresses(&config.inner())
+    }
+
+    pub fn release_addresses(config: &NodeConfig) -> Result<Vec<String>, String> {
+        latido_engine::supervisor::release_addresses(&config.inner())
+    }
+
+    pub fn services(config: &NodeConfig) -> Vec<NotedService> {
+        latido_engine::supervisor::services(&config.inner())
     }
 }
 

@@ -104,7 +104,7 @@ fn a_migrated_copy_does_not_name_the_copy() {
     let dir = Dir::fixture("pi-and-laptop");
     let loaded = dir.load();
     let dirs = |place: Option<&Path>| {
-        let text = migrate::convert(&dir.0, &loaded, None, place).unwrap();
+        let text = migrate::convert(&dir.0, &loaded.clone().into(), None, place).unwrap();
         let path = dir.write("latido.toml", &text);
         let again = load(&ConfigSource::Latido(path));
         let ResourceSpec::Service { script_dirs, .. } = &good(&again).groups[0].resources[1].kind

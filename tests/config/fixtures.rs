@@ -190,7 +190,7 @@ fn every_good_one_survives_migration() {
         let loaded = dir.load();
         let config = good(&loaded);
         let keys = dir.write("keys", key_file(&config.keys));
-        let text = migrate::convert(&dir.0, &loaded, Some(&keys), None).unwrap();
+        let text = migrate::convert(&dir.0, &loaded.clone().into(), Some(&keys), None).unwrap();
         let path = dir.write("latido.toml", &text);
         let again = load(&ConfigSource::Latido(path));
         let mut back = good(&again).clone();

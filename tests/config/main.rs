@@ -21,6 +21,7 @@ mod providers;
 mod references;
 mod relays;
 mod released;
+mod released_copies;
 mod scripts;
 mod sync;
 mod toml;

@@ -207,6 +207,7 @@ kept_for = "168h"
 kept_mib = 512
 when_unsure = "wait"
 bwlimit = 2048
+no_warn = ["*.sqlite", "/cache/"]
 hosts = ["10.0.0.1", "b.lan"]
 [hooks]
 program = ["/bin/true", "x"]

@@ -15,7 +15,8 @@
 //!   and put the new thing into a new method or a new `#[non_exhaustive]` type.
 //! * **The program's own type must grow.** Only then, copy its released shape into `src/released`,
 //!   export the copy under all its released names, and convert wherever a released item takes or
-//!   returns it. `src/released/probe.rs` does so for `Records`.
+//!   returns it. `src/released/config` does so for `FileSync` and the types that contain it. Pin
+//!   the traits of a copy in `copies.rs`.
 //! * **A trait has a new required item.** Give it a default.
 //!
 //! # Reading and adding pins
@@ -162,6 +163,7 @@ mod board;
 mod cli;
 mod config;
 mod control;
+mod copies;
 mod core;
 mod desk;
 mod engine;

@@ -178,7 +178,7 @@ pub(in crate::cli) fn look(
             found.push(HostFinding::warning(word, message, why.cure));
         }
     }
-    for name in fence::missing(config) {
+    for name in fence::missing(&config.fencing) {
         let message = format!("fence program {name} is missing on this machine");
         found.push(HostFinding::warning(name, message, "install it: fencing fails without it"));
     }

@@ -82,6 +82,7 @@ pub(super) fn read(
             group: groups[group].name.value.clone(),
             paths,
             exclude: words("exclude", report),
+            no_warn: words("no_warn", report),
             full,
             lag,
             kept_for,

@@ -157,6 +157,7 @@ const KEYS: [(&str, &[&str]); 25] = [
             "hosts",
             "when_unsure",
             "bwlimit",
+            "no_warn",
         ],
     ),
     (

@@ -9,7 +9,7 @@ use latido_api::checks::PlacedCheck;
 use latido_api::report::{GateReport, Realtime, ResourceReport};
 use latido_api::states::{ResourceKind, StateWord};
 use latido_config::lease::Silencer;
-use latido_config::{NodeConfig, ResourceSpec, rule_name};
+use latido_config::{NodeConfig, ResourceSpec, ToNodeConfig, rule_name};
 use latido_core::Rule;
 use latido_core::id::NodeId;
 use latido_core::limits::LINKS_MAX;
@@ -181,11 +181,12 @@ impl Facts {
 
     /// What a configuration says. `silencer`: by what the leases are counted here.
     pub fn of(
-        config: &NodeConfig,
+        config: &impl ToNodeConfig,
         silencer: Silencer,
         realtime: Realtime,
         started: Instant,
     ) -> Facts {
+        let config = &*config.to_node_config();
         let source = config.source.path().display().to_string();
         let resources = |group: &latido_config::GroupConfig| {
             group

@@ -4,7 +4,7 @@
 //! What is not known counts against it. A node judges its own gate, clock and files; of the others
 //! it knows what their frames say, and `latido status` there says the rest.
 use latido_config::lease::{KERNEL_LIFETIME, Silencer};
-use latido_config::{NodeConfig, StopFailure, format_duration};
+use latido_config::{StopFailure, ToNodeConfig, format_duration};
 use latido_core::Rule;
 use latido_core::io::NodeState;
 use latido_messages::{Message, MessageTable, msg};
@@ -60,7 +60,8 @@ impl Default for Basis {
 
 impl Basis {
     /// What a configuration says, and by what the leases are counted.
-    pub fn of(config: &NodeConfig, silencer: Silencer) -> Basis {
+    pub fn of(config: &impl ToNodeConfig, silencer: Silencer) -> Basis {
+        let config = &*config.to_node_config();
         let resources = || config.groups.iter().flat_map(|group| &group.resources);
         let others = resources().filter(|resource| resource.outlasts_daemon());
         let reasons = config.fencing.devices.iter().filter_map(|device| device.why_no_proof());
@@ -84,7 +85,8 @@ impl Basis {
     }
 
     /// The judgement if everything works that is configured. `gate`: as far as it was tried.
-    pub fn as_configured(&self, config: &NodeConfig, gate: GateCoverage) -> Judgement {
+    pub fn as_configured(&self, config: &impl ToNodeConfig, gate: GateCoverage) -> Judgement {
+        let config = &*config.to_node_config();
         // The judgement is made as if this were the first node; any other gives the same result.
         let others = || config.nodes.iter().enumerate().skip(1);
         let names = others().map(|(_, name)| (name, false));

@@ -94,7 +94,7 @@ impl Server {
         path: &Path,
         facts: Facts,
         teller: Logger,
-        hooks: ServerHooks,
+        hooks: impl Into<ServerHooks>,
     ) -> io::Result<(Server, EnginePort)> {
         match std::fs::remove_file(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -108,7 +108,7 @@ impl Server {
             peer,
             facts,
             teller,
-            hooks,
+            hooks: hooks.into(),
             news,
             clients: Vec::new(),
             next: 0,

@@ -17,7 +17,7 @@ pub use self_fence::SelfFencer;
 pub use status::{DeviceState, FenceStatus, LastFence, NodeFencing, Test};
 pub use witness::PowerMailbox;
 
-use latido_config::NodeConfig;
+use latido_config::{Fencing, NodeConfig, ToNodeConfig};
 use latido_core::id::{JobId, NodeId};
 use latido_core::limits::VOTERS_MAX;
 use latido_messages::Message;
@@ -28,8 +28,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 
 /// The programs of a configuration's devices that are not on this machine.
-pub fn missing(config: &NodeConfig) -> Vec<&str> {
-    programs(config).filter(|name| program::locate(name).is_none()).collect()
+pub fn missing(fencing: &Fencing) -> Vec<&str> {
+    programs(fencing).filter(|name| program::locate(name).is_none()).collect()
 }
 
 /// The programs of devices and of `self_fence` that are not run because others than root can
@@ -45,8 +45,8 @@ pub fn rejected(config: &NodeConfig) -> Vec<(&str, Message)> {
     devices.chain(own).collect()
 }
 
-fn programs(config: &NodeConfig) -> impl Iterator<Item = &str> {
-    config.fencing.devices.iter().filter_map(|device| program::name(&device.kind))
+fn programs(fencing: &Fencing) -> impl Iterator<Item = &str> {
+    fencing.devices.iter().filter_map(|device| program::name(&device.kind))
 }
 
 /// Bytes of a thread's stack. Small, because all of it is locked into memory.
@@ -108,10 +108,11 @@ impl Fences {
     ///
     /// # Errors
     /// No thread or no eventfd is to be had.
-    pub fn start<R>(config: &NodeConfig, me: usize, report: R) -> io::Result<Fences>
+    pub fn start<R>(config: &impl ToNodeConfig, me: usize, report: R) -> io::Result<Fences>
     where
         R: Fn(FenceResult) + Clone + Send + 'static,
     {
+        let config = &*config.to_node_config();
         let board = FenceStatus::new(config, me);
         let (slots, threads, post) = (Default::default(), Vec::new(), Arc::default());
         let mut fences = Fences { slots, threads, board, post };

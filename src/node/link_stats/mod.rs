@@ -14,7 +14,7 @@ mod tests;
 pub use reader::QualityReader;
 
 use crate::run_dir::{self, Gaps, RuntimeDir};
-use latido_config::NodeConfig;
+use latido_config::{NodeConfig, ToNodeConfig};
 use latido_core::id::{LinkId, NodeId};
 use latido_core::limits::{LINKS_MAX, VOTERS_MAX};
 use latido_core::quality::{BUCKETS, Histogram, LinkQuality, PeerQuality, Reception};
@@ -104,10 +104,11 @@ impl StatsRecorder {
     /// The file cannot be made or mapped.
     pub fn open(
         runtime: &RuntimeDir,
-        config: &NodeConfig,
+        config: &impl ToNodeConfig,
         me: usize,
         now: Instant,
     ) -> Result<StatsRecorder, run_dir::RunDirError> {
+        let config = &*config.to_node_config();
         let layout = Layout::of(config, me);
         let gaps = Arc::new(runtime.gaps(layout.key(config), layout.words())?);
         gaps.set(STARTS, gaps.get(STARTS).saturating_add(1));

@@ -29,7 +29,7 @@ pub use diagnosis::{Diagnoser, Diagnoses, PeerDiagnosis, SilentPeer};
 pub use peer_identity::Origin;
 pub use status::{ReferenceState, ReferenceStatus};
 
-use latido_config::{Medium, NodeConfig, References, Rule, micros};
+use latido_config::{Medium, NodeConfig, References, Rule, ToNodeConfig, micros};
 use latido_core::id::{GroupId, GroupSet, LinkId};
 use latido_core::limits::{GROUPS_MAX, LINKS_MAX};
 use latido_core::time::{Duration, Instant};
@@ -158,7 +158,7 @@ impl Guards {
     /// # Errors
     /// Sockets (which need CAP_NET_RAW), descriptors or threads cannot be created.
     pub fn start(
-        config: &NodeConfig,
+        config: &impl ToNodeConfig,
         tell: impl Fn(GuardFinding) + Send + Clone + 'static,
     ) -> io::Result<Guards> {
         Guards::start_noting(config, None, tell)
@@ -169,10 +169,11 @@ impl Guards {
     /// # Errors
     /// As [`Guards::start`].
     pub fn start_noting(
-        config: &NodeConfig,
+        config: &impl ToNodeConfig,
         notes: Option<PathBuf>,
         tell: impl Fn(GuardFinding) + Send + Clone + 'static,
     ) -> io::Result<Guards> {
+        let config = &*config.to_node_config();
         let notes = ReferenceNotes::read(notes);
         let mut named = named(config);
         named.extend(notes.addresses());

@@ -65,7 +65,11 @@ struct Diagnosis<'a> {
 }
 
 /// Checks the system under `root`. `config` is the node's configuration, if known.
-pub fn look(root: &Path, profile: Option<&Profile>, config: Option<&NodeConfig>) -> Vec<Finding> {
+pub(crate) fn look(
+    root: &Path,
+    profile: Option<&Profile>,
+    config: Option<&NodeConfig>,
+) -> Vec<Finding> {
     diagnose(root, profile, config, false)
 }
 

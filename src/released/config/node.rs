@@ -1,0 +1,204 @@
+//! The released shape of a node's configuration, and the functions that take it.
+use super::lease::{Account, Silencer};
+use super::{
+    AddressConfig, ClusterKeys, ConfigSource, Disagreement, FenceDevice, Fencing, FileSync,
+    GroupConfig, HealthLimits, Hooks, Link, LinkMismatch, Log, Panel, Program, References,
+    Resource, Rule, StopFailure, Timing, Uplink, WatchdogConfig, WebConfig, Wire, monitor,
+};
+use latido_config::{BalanceConfig, NotifyProgram, ToNodeConfig, TrackedCheck};
+use latido_core::Outline;
+use std::borrow::Cow;
+use std::path::Path;
+use std::time::Duration;
+
+/// A validated configuration.
+#[derive(Clone, Debug, PartialEq)]
+pub struct NodeConfig {
+    /// Where it was read from.
+    pub source: ConfigSource,
+    /// The cluster's name, which distinguishes its frames from those of other clusters.
+    pub cluster: String,
+    /// Node names, lower-case and sorted; a node's index is its `NodeId`.
+    pub nodes: Vec<String>,
+    /// Names of the witnesses (voters that own no groups), in file order. Their `NodeId`s count
+    /// down from the highest.
+    pub witnesses: Vec<String>,
+    /// Timing of the failure detector.
+    pub timing: Timing,
+    /// The quorum rule, which decides who may own a group.
+    pub rule: Rule,
+    /// What happens when a resource cannot be stopped.
+    pub stop_failure: StopFailure,
+    /// Addresses are probed (RFC 5227) before they are taken from a silent node.
+    pub probe: bool,
+    /// Reference hosts, used to test this node's connectivity.
+    pub references: References,
+    /// Fence devices and self-fencing.
+    pub fencing: Fencing,
+    /// The watchdog, which resets this machine when the engine stops feeding it.
+    pub watchdog: Option<WatchdogConfig>,
+    /// Heartbeat wires, between the two nodes of a pair.
+    pub wires: Vec<Wire>,
+    /// LEDs and a button.
+    pub panel: Panel,
+    /// Limits beyond which this machine is unhealthy.
+    pub health: Option<HealthLimits>,
+    /// Hooks that run on events.
+    pub hooks: Option<Hooks>,
+    /// Programs that run alongside the daemon, regardless of group ownership.
+    pub programs: Vec<Program>,
+    /// Additional environment variables for scripts.
+    pub environment: Vec<(String, String)>,
+    /// The status page, metrics and notifications.
+    pub desk: WebConfig,
+    /// Files that are synchronised between the nodes of a group.
+    pub syncs: Vec<FileSync>,
+    /// Uplinks to the Internet, in order of preference.
+    pub uplinks: Vec<Uplink>,
+    /// Load balancing.
+    pub balance: BalanceConfig,
+    /// Watched services, excluding those added by `mon_cf`.
+    pub monitor: monitor::MonPlan,
+    /// Keys that authenticate the frames.
+    pub keys: ClusterKeys,
+    /// Heartbeat links, in the order of the file.
+    pub links: Vec<Link>,
+    /// Resource groups, in the order of the file.
+    pub groups: Vec<GroupConfig>,
+    /// Log destinations in addition to stderr.
+    pub log: Log,
+    /// Real-time priority (SCHED_RR, 1 to 99) of the engine; `None`: ordinary scheduling.
+    pub realtime: Option<u8>,
+    /// The [digest](NodeConfig::digest) of a file with per-node values, equal on all its nodes.
+    pub shared_digest: Option<u32>,
+}
+
+conversions! {
+    NodeConfig = latido_config::NodeConfig {
+        source, cluster, nodes, witnesses, timing, rule, stop_failure, probe, references, fencing,
+        watchdog, wires, panel, health, hooks, programs, environment, desk, uplinks, balance,
+        monitor, keys, links, groups, log, realtime, shared_digest
+    }
+    lists { syncs }
+}
+
+impl ToNodeConfig for NodeConfig {
+    fn to_node_config(&self) -> Cow<'_, latido_config::NodeConfig> {
+        Cow::Owned(self.inner())
+    }
+}
+
+impl NodeConfig {
+    pub(crate) fn inner(&self) -> latido_config::NodeConfig {
+        self.clone().into()
+    }
+
+    /// The names of all voters.
+    pub fn voters(&self) -> impl Iterator<Item = &str> {
+        self.nodes.iter().chain(&self.witnesses).map(String::as_str)
+    }
+
+    /// The number of voters that appear in only one of two configurations.
+    pub fn voters_apart(&self, other: &NodeConfig) -> usize {
+        self.inner().voters_apart(&other.inner())
+    }
+
+    /// The devices that switch `node`, in their order.
+    pub fn devices_of(&self, node: usize) -> impl Iterator<Item = &FenceDevice> {
+        self.fencing.devices.iter().filter(move |device| device.nodes.contains(&node))
+    }
+
+    /// The addresses of all groups.
+    pub fn addresses(&self) -> impl Iterator<Item = &AddressConfig> {
+        self.groups.iter().flat_map(|group| &group.resources).filter_map(Resource::address)
+    }
+
+    /// The notify programs that node number `me` calls for `group`.
+    pub fn notify_programs<'a>(&self, group: &'a GroupConfig, me: usize) -> Vec<&'a NotifyProgram> {
+        self.inner().notify_programs(group, me)
+    }
+
+    forward! {
+        /// The tag that identifies this cluster's frames, derived from its name only.
+        fn cluster_tag(&self) -> u32;
+        /// The digest of all cluster-wide settings. Equal on nodes with equal configuration files.
+        fn digest(&self) -> u32;
+        /// The digest of the list of voters.
+        fn voters_digest(&self) -> u32;
+        /// Whether `node` is power-cycled under `majority` when no node can reach it.
+        fn is_cycled(&self, node: usize) -> bool;
+        /// Whether `group` starts only once the other fenceable nodes are stopped or off. Its
+        /// resources may keep running there if the daemon is killed or hangs.
+        fn waits_for_power(&self, group: &GroupConfig) -> bool;
+        /// The longest time that fencing `node` takes, all devices failing but the last.
+        fn fence_time(&self, node: usize) -> Duration;
+        /// The same for the node that takes longest.
+        fn longest_fence(&self) -> Duration;
+        /// Which node this machine is: an index into [`NodeConfig::nodes`].
+        ///
+        /// That is `name` if given; else the first line of Heartbeat's `nodeinfo` file; else `uname
+        /// -n`. One of the two may have a domain that the other lacks. The error names the nodes
+        /// that exist.
+        fn local_node(&self, name: Option<&str>) -> Result<usize, String>;
+        /// As [`NodeConfig::local_node`]; the error is the name and where it comes from.
+        fn find_node(&self, name: Option<&str>) -> Result<usize, String>;
+        /// The longest time needed to stop `group`, so that no resource can run on two nodes.
+        ///
+        /// Addresses expire by themselves, at the end of the lease or of their lifetime. A graceful
+        /// stop that is still running at the end of the lease is aborted and the processes are
+        /// killed, so only the time to kill them counts.
+        fn stop_budget(&self, group: &GroupConfig, silencer: Silencer) -> Duration;
+        /// How long before the end of its lease this machine resets itself if `group` is not
+        /// stopped; `None`: it does not. An address needs no reset.
+        fn reset_budget(&self, group: &GroupConfig) -> Option<Duration>;
+        /// How long a grant of `group` binds a voter: dead, an interval, a round trip (counted as
+        /// an interval) and the time to stop, plus 2/98 of the lease for two clocks that may each
+        /// drift by 1 %.
+        ///
+        /// The same as [`latido_core::Config::lease`].
+        fn lease(&self, group: &GroupConfig, silencer: Silencer) -> Account;
+        /// The longest time from a power cut of the owner until another node starts `group`.
+        fn takeover(&self, group: &GroupConfig, silencer: Silencer) -> Account;
+        /// Which of the heartbeats `link` carries: every one, or every n-th if it is too slow.
+        fn every(&self, link: &Link) -> u8;
+        /// Bytes of a usual frame on a serial line.
+        fn frame_on_line(&self) -> u64;
+        /// What nodes with another file are told. Its text is kept for as long as the program runs:
+        /// an engine reads one file.
+        fn outline(&self) -> Outline;
+        /// Everything cluster-wide, a line each: what it costs, what it is, its value.
+        fn outline_text(&self) -> String;
+        /// The tracked checks of node number `me`.
+        fn tracked_checks(&self, me: usize) -> Vec<TrackedCheck>;
+        /// How long this machine's own reset takes, if it can reset itself.
+        fn reset_takes(&self) -> Option<Duration>;
+    }
+}
+
+/// What two nodes' configurations disagree on, one line each; empty if they can work together.
+pub fn differences(a: &NodeConfig, b: &NodeConfig) -> Vec<String> {
+    latido_config::differences(&a.inner(), &b.inner())
+}
+
+/// Like [`differences`], with a fix for each.
+pub fn disagreements(a: &NodeConfig, b: &NodeConfig) -> Vec<Disagreement> {
+    latido_config::disagreements(&a.inner(), &b.inner())
+}
+
+/// The links over which nodes with these two configurations cannot communicate.
+pub fn deaf_links(a: &NodeConfig, b: &NodeConfig) -> Vec<LinkMismatch> {
+    latido_config::deaf_links(&a.inner(), &b.inner())
+}
+
+/// The text of an equivalent `latido.toml`.
+///
+/// It names `/etc/latido/keys` as the key file (see [`super::key_file`]): a [`NodeConfig`] holds
+/// the keys, but not the path that they were read from.
+pub fn migrate(config: &NodeConfig) -> String {
+    latido_config::migrate(&config.inner())
+}
+
+/// The same, with the keys in another file.
+pub fn migrate_with_keys(config: &NodeConfig, keys: &Path) -> String {
+    latido_config::migrate_with_keys(&config.inner(), keys)
+}

@@ -1,0 +1,129 @@
+//! The released client, which returns released types.
+use super::report::Report;
+use super::watched::MonitorSettings;
+use super::{
+    ChecksReport, ClientError, ControlReply, ControlRequest, DeskReport, EventsReport,
+    MeasuredReport, Order, SyncSettings, UplinkSettings,
+};
+use crate::released::config::NewKey;
+use latido_api::balance::BalanceReport;
+use latido_api::checks::CompanionChecks;
+use latido_messages::Message;
+use std::fmt;
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::path::Path;
+use std::time::Duration;
+
+/// A connection to the daemon of one runtime directory.
+///
+/// A request fails with [`ClientError::Refused`] or [`ClientError::Lost`].
+pub struct Client(latido_api::Client);
+
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl Client {
+    fn inner(&mut self) -> &mut latido_api::Client {
+        &mut self.0
+    }
+
+    /// Connects to the daemon of this runtime directory.
+    ///
+    /// # Errors
+    /// [`ClientError::NotRunning`] or [`ClientError::NotPermitted`].
+    pub fn connect(runtime_dir: &Path) -> Result<Client, ClientError> {
+        latido_api::Client::connect(runtime_dir).map(Client)
+    }
+
+    /// Uses a connection that another process has opened.
+    pub fn inherited(stream: UnixStream) -> Client {
+        Client(latido_api::Client::inherited(stream))
+    }
+
+    /// The connection itself. No reply may be outstanding.
+    pub fn into_stream(self) -> UnixStream {
+        self.0.into_stream()
+    }
+
+    /// Restricts the connection for a network-facing process: it can then do little more than list
+    /// checks and report their results.
+    pub fn restricted(self) -> Result<OwnedFd, ClientError> {
+        self.0.restricted()
+    }
+
+    /// The same for the web companion: it can do what the status page offers.
+    pub fn restricted_to_desk(self) -> Result<OwnedFd, ClientError> {
+        self.0.restricted_to_desk()
+    }
+
+    /// Restricts the connection to what the named companion, such as `sync`, needs.
+    pub fn restricted_to(self, companion: &str) -> Result<OwnedFd, ClientError> {
+        self.0.restricted_to(companion)
+    }
+
+    /// The settings of the companion `sync`. Refused if they use a key that has no field here.
+    pub fn sync_settings(&mut self) -> Result<SyncSettings, ClientError> {
+        SyncSettings::try_from(self.0.sync_settings()?)
+            .map_err(|new| ClientError::Refused(ControlReply::no(new.to_string(), NewKey::CURE)))
+    }
+
+    forward! {
+        /// Events after this number, and whether there are more.
+        fn events(&mut self, since: u64, follow: bool) -> Result<EventsReport, ClientError>;
+        /// The settings of the web companion.
+        fn desk(&mut self) -> Result<DeskReport, ClientError>;
+        /// The settings of the companion `uplink`.
+        fn uplink_settings(&mut self) -> Result<UplinkSettings, ClientError>;
+        /// The settings of the companion `monitor`.
+        fn monitor_settings(&mut self) -> Result<MonitorSettings, ClientError>;
+        /// The next events on a following connection. An empty list is a keep-alive.
+        fn next_events(&mut self) -> Result<EventsReport, ClientError>;
+        /// The checks, and which of them should run now.
+        fn checks(&mut self) -> Result<ChecksReport, ClientError>;
+        /// Shows a problem in the status. Repeat it every second for as long as it lasts.
+        fn warn(&mut self, problem: &Message) -> Result<(), ClientError>;
+        /// Like [`checks`](Self::checks), with the checks of real servers.
+        fn all_checks(&mut self) -> Result<ChecksReport, ClientError>;
+        /// The same, with the checks that a standby repeats.
+        fn companion_checks(&mut self) -> Result<CompanionChecks, ClientError>;
+        /// The virtual services and their real servers.
+        fn balance(&mut self) -> Result<BalanceReport, ClientError>;
+        /// Sends a command. The reply confirms that it has begun; the status shows the outcome.
+        fn order(&mut self, order: Order, groups: &[String]) -> Result<ControlReply, ClientError>;
+        /// Sends a command about a node. Without `sure`, the reply only describes what it would do.
+        fn order_node(&mut self, order: Order, node: &str, sure: bool)
+            -> Result<ControlReply, ClientError>;
+        /// Reloads the configuration. `sure`: the caller has verified that the peers accept a key
+        /// change.
+        fn reload(&mut self, sure: bool) -> Result<ControlReply, ClientError>;
+        /// The same with a longer timeout: removed resources may take `patience` to stop.
+        fn reload_within(&mut self, sure: bool, patience: Duration)
+            -> Result<ControlReply, ClientError>;
+        /// Sends a request whose reply may take so long; `None`: the daemon sets the limit.
+        fn send_within(&mut self, request: &ControlRequest, patience: Option<Duration>)
+            -> Result<ControlReply, ClientError>;
+        /// Sends trial frames with this key to see which nodes accept it. The status shows the
+        /// result.
+        fn try_key(&mut self, key: u8) -> Result<ControlReply, ClientError>;
+        /// Runs a trial and returns the nodes that accept this key; `None`: it timed out.
+        fn who_accepts(&mut self, key: u8) -> Result<Option<Vec<String>>, ClientError>;
+        /// Sends a command about this machine. Without `sure`, the reply only describes what it
+        /// would do.
+        fn order_meant(&mut self, order: Order, sure: bool) -> Result<ControlReply, ClientError>;
+        /// Sends a request.
+        fn send(&mut self, request: &ControlRequest) -> Result<ControlReply, ClientError>;
+        /// The status as the daemon wrote it: one line of JSON.
+        fn status_line(&mut self) -> Result<String, ClientError>;
+        /// The status.
+        fn status(&mut self) -> Result<Report, ClientError>;
+        /// The status, as soon as the state of every link is known. Between nodes that have just
+        /// met it takes some heartbeats to know which links work.
+        fn settled_status(&mut self) -> Result<Report, ClientError>;
+        /// The heartbeat statistics.
+        fn measured(&mut self) -> Result<MeasuredReport, ClientError>;
+    }
+}

@@ -1,0 +1,41 @@
+//! Macros that connect a released copy with the program's own type.
+
+/// `From` inwards and `TryFrom` outwards, for a struct that was copied because of what it contains.
+/// The first fields are moved. Those in `lists` are vectors of other copies.
+macro_rules! conversions {
+    ($copy:ident = $inner:ty { $($same:ident),+ } lists { $($list:ident),+ }) => {
+        impl From<$copy> for $inner {
+            fn from(copy: $copy) -> Self {
+                Self {
+                    $($same: copy.$same,)+
+                    $($list: copy.$list.into_iter().map(Into::into).collect(),)+
+                }
+            }
+        }
+
+        impl TryFrom<$inner> for $copy {
+            type Error = crate::released::config::NewKey;
+
+            fn try_from(inner: $inner) -> Result<Self, Self::Error> {
+                $(let $list = inner.$list.into_iter().map(TryInto::try_into);)+
+                Ok(Self { $($same: inner.$same,)+ $($list: $list.collect::<Result<_, _>>()?,)+ })
+            }
+        }
+    };
+}
+
+/// Public methods that call the method of the same name on `self.inner()`.
+macro_rules! forward {
+    ($($(#[$doc:meta])* fn $name:ident(&self $(, $arg:ident: $type:ty)*) -> $out:ty;)+) => {$(
+        $(#[$doc])*
+        pub fn $name(&self $(, $arg: $type)*) -> $out {
+            self.inner().$name($($arg),*)
+        }
+    )+};
+    ($($(#[$doc:meta])* fn $name:ident(&mut self $(, $arg:ident: $type:ty)*) -> $out:ty;)+) => {$(
+        $(#[$doc])*
+        pub fn $name(&mut self $(, $arg: $type)*) -> $out {
+            self.inner().$name($($arg),*)
+        }
+    )+};
+}

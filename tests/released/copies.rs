@@ -1,0 +1,35 @@
+//! The traits and coercions that a copy in `src/released` could lose unnoticed.
+
+use std::fmt::Debug;
+use std::sync::{Arc, MutexGuard};
+
+use latido::{cli, config, control, linktest, tell};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// A type implements these traits.
+macro_rules! traits {
+    ($type:ty: $($trait:path),+) => {
+        const _: () = {
+            const fn check<T: $($trait +)+>() {}
+            check::<$type>();
+        };
+    };
+}
+
+traits!(cli::check::Outcome: Debug, Send, Sync);
+traits!(config::Config: Clone, Debug, PartialEq, Send, Sync);
+traits!(config::Copied: Clone, Debug, Send, Sync);
+traits!(config::FileSync: Clone, Debug, Eq, Send, Sync, Serialize, DeserializeOwned);
+traits!(config::Loaded: Clone, Debug, Send, Sync);
+traits!(control::Client: Debug, Send, Sync);
+traits!(control::Hooks: Send);
+traits!(control::SyncSettings: Clone, Debug, PartialEq, Send, Sync, Serialize, DeserializeOwned);
+traits!(linktest::Plan: Clone, Debug, Send, Sync);
+
+fn pointers_to_a_configuration_are_accepted() {
+    tell::Names::of(crate::any::<&&config::Config>());
+    tell::Names::of(crate::any::<&mut config::Config>());
+    tell::Names::of(crate::any::<&Arc<config::Config>>());
+    tell::Names::of(crate::any::<&MutexGuard<'_, config::Config>>());
+}
