@@ -14,7 +14,7 @@ const RECENT: usize = 4;
 struct Epoch {
     /// Random; zero: not known.
     id: u32,
-    /// Batches of writes.
+    /// Changed files, counted again in each batch of writes. Release 0.2.0 counts only batches.
     writes: u32,
 }
 
@@ -61,10 +61,33 @@ impl Generation {
 
     /// The generation after another write of its newest epoch.
     #[must_use]
-    pub fn with_write(mut self) -> Generation {
+    pub fn with_write(self) -> Generation {
+        self.with_writes(1)
+    }
+
+    /// The same for several.
+    #[must_use]
+    pub fn with_writes(mut self, count: u32) -> Generation {
         let [newest, ..] = &mut self.recent;
-        newest.writes = newest.writes.saturating_add(1);
+        newest.writes = newest.writes.saturating_add(count);
         self
+    }
+
+    /// How many writes of its named epochs `other` lacks.
+    pub(super) fn writes_beyond(&self, other: &Generation) -> u32 {
+        let lacked = |(epoch, back): (&Epoch, u32)| {
+            let theirs = other.at(self.depth.saturating_sub(back));
+            let shared = theirs.filter(|it| it.id == epoch.id).map(|it| it.writes);
+            (epoch.writes.saturating_sub(shared.unwrap_or(0)), shared.is_some())
+        };
+        let mut sum = 0_u32;
+        for (writes, is_shared) in self.recent.iter().zip(0..).map(lacked) {
+            sum = sum.saturating_add(writes);
+            if is_shared {
+                break;
+            }
+        }
+        sum
     }
 
     /// How this copy is related to `other`.

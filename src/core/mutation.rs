@@ -165,6 +165,33 @@ impl PlacementMutation {
         [Self::WishIsVeto, Self::ForgetsFailures, Self::WarningIsFault];
 }
 
+/// A mistake in the replication of files (docs/sync-design.md).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(u8)]
+pub enum FileMutation {
+    /// A cut ignores what changes while it is taken.
+    CutsOnce = 160,
+    /// A standby commits although a file was replaced before it was fetched.
+    CommitsUnverified,
+    /// A busy owner freezes no files, so that no cut stays intact.
+    NeverFreezes,
+    /// A version that the owner never had is deleted without a conflict copy.
+    DeletesUnsaved,
+    /// Rule 16: of two diverged copies, the served one wins, however little it has written.
+    IgnoresWeight,
+}
+
+impl FileMutation {
+    /// All of them.
+    pub const ALL: [FileMutation; 5] = [
+        Self::CutsOnce,
+        Self::CommitsUnverified,
+        Self::NeverFreezes,
+        Self::DeletesUnsaved,
+        Self::IgnoresWeight,
+    ];
+}
+
 /// Any deliberate mistake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AnyMutation {
@@ -172,6 +199,14 @@ pub enum AnyMutation {
     Safety(Mutation),
     /// One that costs availability.
     Placement(PlacementMutation),
+    /// One in the replication of files.
+    File(FileMutation),
+}
+
+impl From<FileMutation> for AnyMutation {
+    fn from(mutation: FileMutation) -> AnyMutation {
+        AnyMutation::File(mutation)
+    }
 }
 
 impl From<Mutation> for AnyMutation {
@@ -196,6 +231,7 @@ mod chosen {
     fn number(mutation: impl Into<AnyMutation>) -> u8 {
         match mutation.into() {
             AnyMutation::Safety(mutation) => mutation as u8, // cast: its number
+            AnyMutation::File(mutation) => mutation as u8,   // cast: its number
             AnyMutation::Placement(mutation) => mutation as u8, // cast: its number
         }
     }
@@ -205,18 +241,20 @@ mod chosen {
         CHOSEN.store(mutation.map_or(0, number), Ordering::Relaxed);
     }
 
-    pub(crate) fn on(mutation: impl Into<AnyMutation>) -> bool {
+    /// Whether this mistake is chosen.
+    pub fn on(mutation: impl Into<AnyMutation>) -> bool {
         CHOSEN.load(Ordering::Relaxed) == number(mutation)
     }
 }
 
 #[cfg(not(feature = "_mutate"))]
 mod chosen {
-    pub(crate) const fn on(_: impl Copy) -> bool {
+    /// Whether this mistake is chosen: never.
+    pub const fn on(_: impl Copy) -> bool {
         false
     }
 }
 
 #[cfg(feature = "_mutate")]
 pub use chosen::choose;
-pub(super) use chosen::on;
+pub use chosen::on;

@@ -4,7 +4,7 @@
 //! Whoever copies the files keeps a [`Replica`] on disk, changes it by the methods here, and gives
 //! it to the core with [`Input::Replica`](super::io::Input::Replica).
 use super::generation::{Generation, Relation};
-use super::mutation::{Mutation, on};
+use super::mutation::{FileMutation, Mutation, on};
 use core::cmp::Ordering;
 use serde::{Deserialize, Serialize};
 
@@ -136,6 +136,17 @@ impl Replica {
     /// receive that one's files.
     pub fn is_better_than(&self, other: &Replica) -> bool {
         self.order(other) == Some(Ordering::Greater)
+    }
+
+    /// Whether the copies have diverged, and this one has clearly more to lose. The margin keeps a
+    /// served copy in service when both have written about as much.
+    pub fn outweighs(&self, other: &Replica) -> bool {
+        let (ours, theirs) = (&self.generation, &other.generation);
+        ours.relation(theirs) == Relation::Diverged
+            && self.order(other).is_none()
+            && ours.writes_beyond(theirs)
+                > theirs.writes_beyond(ours).saturating_add(1).saturating_mul(2)
+            && !on(FileMutation::IgnoresWeight)
     }
 
     /// How good it is beside `other`; `None`: they have diverged, and the files alone do not say.

@@ -203,6 +203,7 @@ impl Cluster {
         if ours.yields {
             return false;
         }
+        let weighs = ours.weighs && theirs.weighs;
         let (serves, served) = (self.is_running_at(id, one), self.is_running_at(id, other));
         let (ours, theirs) = ((&ours.replica, ours.conceded), (&theirs.replica, theirs.conceded));
         match ours.0.order(theirs.0) {
@@ -212,7 +213,9 @@ impl Cluster {
                 last && !serves && !served && !on(Mutation::ForgetsLastOwner)
             }
             Some(order) => order == Ordering::Greater,
-            // Diverged: the side that serves clients goes on.
+            None if weighs && ours.0.outweighs(theirs.0) => true,
+            None if weighs && theirs.0.outweighs(ours.0) => false,
+            // About as much is at stake: the side that serves clients goes on.
             None if serves || served => !served,
             None => {
                 (!ours.1, ours.0.generation.length()) > (!theirs.1, theirs.0.generation.length())

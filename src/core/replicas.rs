@@ -27,6 +27,8 @@ pub(super) struct Announced {
     pub(super) forces: bool,
     /// It copies files before a switchover.
     pub(super) copying: bool,
+    /// Its release compares what diverged copies have written.
+    pub(super) weighs: bool,
     /// Counts the switchovers that it has called off.
     pub(super) refusals: u8,
 }
@@ -69,8 +71,8 @@ pub(super) struct Replicas {
 
 impl Announced {
     /// The flags, in the order of their bits.
-    fn flags(&mut self) -> [&mut bool; 11] {
-        let Announced { replica, yields, conceded, forces, copying, .. } = self;
+    fn flags(&mut self) -> [&mut bool; 12] {
+        let Announced { replica, yields, conceded, forces, copying, weighs, .. } = self;
         let Replica {
             provisional, last_owner, replicated, follows, sure, waits, conflicts, ..
         } = replica;
@@ -86,6 +88,7 @@ impl Announced {
             conceded,
             forces,
             copying,
+            weighs,
         ]
     }
 
@@ -158,6 +161,7 @@ impl Cluster {
         let steady = owned || self.groups[id.index()].is_up();
         let own = &mut self.replicas.groups[id.index()].of[self.config.me.index()];
         let own = own.get_or_insert_default();
+        own.weighs = true;
         let before = own.replica;
         let (sure, replicated) =
             (before.sure | replica.sure, before.replicated | replica.replicated);

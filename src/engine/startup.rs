@@ -110,14 +110,13 @@ impl Startup<'_> {
         let disks = self.companions(&facts, inputs.clone())?;
         self.observers(&facts, &resources, inputs.clone())?;
         facts.balancer = self.balancer(&resources, inputs.clone())?;
-        let Facts { files, copy, balancer, link_witnesses, obstacles, .. } = facts.clone();
+        let Facts { files, copy, balancer, link_witnesses, obstacles: seen, .. } = facts.clone();
         let (ring, clerk) = keys::connect().map_err(say("cannot create a queue"))?;
         let control = control((options, config, me), runtime, teller, facts, clerk, running);
         let (server, control, troubles) = control.map_err(say("cannot open the control socket"))?;
         let vouch = runtime.vouch().map_err(|error| error.to_string())?;
         let (cluster, leases) = self.born(settings, remembered.as_deref(), &vouch, leases)?;
-        let (cluster, wishes, flight) =
-            self.take_charge(cluster, &resources, &inputs, obstacles)?;
+        let (cluster, wishes, flight) = self.take_charge(cluster, &resources, &inputs, seen)?;
         let parts = EngineParts {
             cluster,
             groups: config.groups.len(),

@@ -9,6 +9,8 @@ use latido_core::Bar;
 use latido_core::id::{JobId, NodeId};
 use latido_core::io::Phase;
 use latido_core::replica::{Integrity, Replica};
+use latido_replication::file::{Arriving, Existing, Provenance, decide};
+use latido_replication::role::{self, CopyRole, RoleFacts};
 
 /// A set of writes, one bit each.
 pub(super) type Writes = u128;
@@ -48,6 +50,21 @@ pub(super) struct SimDisk {
     source: Option<usize>,
     /// When it last had everything.
     level_at: Option<u64>,
+}
+
+impl SimDisk {
+    /// Applies the sender's version of some files. Clients here only ever add files.
+    fn commit(&mut self, theirs: Writes, part: Writes) {
+        for (files, existing, arriving) in [
+            (self.files & !theirs & part, Existing::File(Provenance::Local), Arriving::Nothing),
+            (theirs & !self.files & part, Existing::Nothing, Arriving::File),
+        ] {
+            let decision = decide(existing, arriving, false);
+            let only = |applies: bool| if applies { files } else { 0 };
+            self.saved |= only(decision.save.is_some());
+            self.files = self.files & !only(decision.delete) | only(decision.install);
+        }
+    }
 }
 
 /// The files in a simulated cluster.
@@ -199,15 +216,24 @@ impl World {
             Bar::Better(node) => Some(node),
             Bar::NotWhole | Bar::Unsure => None,
         };
-        let wanted = group.copies.nodes.iter().any(|copy| better(*copy) == Some(me));
-        let source = group.owner.or(better(Some(own))).or(wanted.then_some(me));
+        let facts = RoleFacts {
+            me,
+            owner: group.owner,
+            is_stopped: group.local == Phase::Stopped,
+            better: better(Some(own)),
+            is_better: group.copies.nodes.iter().any(|copy| better(*copy) == Some(me)),
+        };
+        let role = role::choose(facts, |other| self.hears(node, other.index()));
         let disk = &mut self.data.disks[node];
-        if source == Some(me) {
-            (disk.sends, disk.source, disk.level_at) = (true, None, None);
-        } else if let Some(source) = source.filter(|_| group.local == Phase::Stopped) {
-            (disk.sends, disk.has_epoch) = (false, false);
-            if !self.copy_all(source.index(), node) {
-                self.connect(source.index(), node, own.yields);
+        match role {
+            CopyRole::Send => (disk.sends, disk.source, disk.level_at) = (true, None, None),
+            CopyRole::StopReceiving => disk.source = None,
+            CopyRole::Unchanged => {}
+            CopyRole::Receive(source) => {
+                (disk.sends, disk.has_epoch) = (false, false);
+                if !self.copy_all(source.index(), node) {
+                    self.connect(source.index(), node, own.yields);
+                }
             }
         }
     }
@@ -216,7 +242,7 @@ impl World {
     fn connect(&mut self, from: usize, to: usize, yields: bool) {
         self.data.disks[to].source = None;
         let (theirs, ours) = (self.data.disks[from].record, self.data.disks[to].record);
-        if !self.reaches(from, to) || ours.is_better_than(&theirs) && !yields {
+        if !self.reaches(from, to) || role::is_protected(&ours, &theirs, true) && !yields {
             return;
         }
         if theirs.integrity != Integrity::Complete {
@@ -231,8 +257,7 @@ impl World {
         disk.record.overwrite(&source.record);
         disk.incomplete |= !disk.record.integrity.is_whole();
         (disk.recorded, disk.recorded_at) = (disk.recorded & source.recorded, now);
-        disk.saved |= disk.files & !source.files & part;
-        disk.files = disk.files & !part | source.files & part;
+        disk.commit(source.files, part);
         (disk.source, disk.level_at) = (Some(from), None);
         self.trace.push(now, to, TraceLine::Files("begins to receive", disk.files));
     }
@@ -247,9 +272,9 @@ impl World {
         if !source.record.generation.contains(&disk.record.generation) {
             return false;
         }
-        disk.saved |= disk.files & !source.files;
         if (disk.files, disk.recorded) != (source.files, source.recorded) {
-            (disk.files, disk.recorded, disk.recorded_at) = (source.files, source.recorded, now);
+            disk.commit(source.files, Writes::MAX);
+            (disk.recorded, disk.recorded_at) = (source.recorded, now);
             self.trace.push(now, to, TraceLine::Files("has received", disk.files));
         }
         disk.record.received(&source.record);

@@ -8,12 +8,14 @@
 //! * [`network`], [`clock`], [`machine`]: the parts;
 //! * [`swarm`]: each seed draws its own settings and its own mix of faults;
 //! * [`data_swarm`]: the same for a group with files;
+//! * [`cut_swarm`]: a standby that follows an application's files;
 //! * [`order_swarm`]: the same for orders and failing services;
 //! * [`seats`]: candidates for a witness's seat, and their etcd.
 
 mod availability;
 mod checker;
 pub mod clock;
+pub mod cut_swarm;
 mod data;
 mod data_checker;
 pub mod data_swarm;

@@ -1,17 +1,21 @@
 //! Cluster-wide user requests about one group's files: `latido sync resolve`, `pending` and `kept`.
+use super::area::{FAT, file_system_of};
 use super::conflict_commands::ConflictCopy;
 use super::conflict_store::{place_in, walk};
 use super::differences::ChangedSide;
+use super::hazards::FileHazards;
 use super::pattern::Patterns;
 use super::protocol::HeldFiles;
 use super::requests::{
     QueryKind, QueryReply, RestoreScope, RestoreStep, SavedFile, SyncQuery, ask,
 };
-use super::{databases, ssh};
+use super::{open_files, ssh};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, SyncSettings};
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
+use latido_messages::{Message, msg};
+use std::collections::BTreeSet;
 use std::fs::Metadata;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -57,8 +61,10 @@ impl Conflicts {
 pub struct FileSurvey {
     pub files: u64,
     pub bytes: u64,
-    /// A file of each database, and its kind.
-    pub databases: Vec<(PathBuf, &'static str)>,
+    /// What cannot be copied faithfully.
+    pub warnings: Vec<Message>,
+    /// The users and groups that own files, with their IDs.
+    pub accounts: BTreeSet<String>,
 }
 
 /// A file that a node lacks.
@@ -102,14 +108,29 @@ impl GroupFiles<'_> {
         let mut found = FileSurvey::default();
         for sync in self.settings.syncs.iter().filter(|sync| sync.group == self.group.name) {
             let patterns = Patterns::new(&sync.exclude);
+            let hazards = FileHazards::search(sync, &open_files::mapped());
+            let fat = sync
+                .paths
+                .iter()
+                .filter(|it| file_system_of(it).is_some_and(|it| FAT.contains(&it)));
+            found.warnings.extend(
+                hazards.warnings.into_iter().chain(fat.map(|path| msg!(sync_target_lossy, path))),
+            );
+            found
+                .accounts
+                .extend(hazards.accounts.iter().map(|it| format!("{} ({})", it.name, it.id)));
             let mut add = |path: &Path, meta: &Metadata| {
                 if !meta.is_dir() && patterns.carry(&sync.paths, path, false) {
                     (found.files, found.bytes) = (found.files + 1, found.bytes + meta.len());
-                    let kind = databases::kind_of(path, meta);
-                    found.databases.extend(kind.map(|kind| (path.to_owned(), kind)));
                 }
             };
-            sync.paths.iter().for_each(|root| walk(root, &mut add));
+            for root in &sync.paths {
+                root.symlink_metadata()
+                    .iter()
+                    .filter(|it| it.is_file())
+                    .for_each(|it| add(root, it));
+                walk(root, &mut add);
+            }
         }
         found
     }

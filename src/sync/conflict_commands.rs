@@ -5,7 +5,7 @@ use super::conflict_store::{
     room_of, walk,
 };
 use super::differences::UNDO;
-use super::duplicate::{dress, duplicate, flush_disk};
+use super::duplicate::{LinkedCopies, dress, duplicate, flush_disk};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
@@ -168,7 +168,7 @@ pub fn restore_kept(files: &[ConflictCopy]) -> Result<(), (PathBuf, io::Error)> 
 ///
 /// # Errors
 /// The path that failed, and why.
-pub(super) fn put_back(
+fn put_back(
     shelf: &ConflictStore,
     batch: &Path,
     paths: &[&Path],
@@ -187,7 +187,8 @@ pub(super) fn put_back(
             }
         }
         saved.flush().map_err(io::Error::from).map_err(at(&shelf.dir))?;
-        paths.iter().try_for_each(|path| restore(batch, path).map_err(at(path)))?;
+        let links = &mut LinkedCopies::default();
+        paths.iter().try_for_each(|path| restore(batch, path, links).map_err(at(path)))?;
         let mut disks = BTreeSet::new();
         let mut parents = paths.iter().map(|path| parent(path));
         parents.try_for_each(|dir| {
@@ -202,7 +203,7 @@ pub(super) fn put_back(
     done
 }
 
-fn restore(batch: &Path, path: &Path) -> io::Result<()> {
+fn restore(batch: &Path, path: &Path, links: &mut LinkedCopies) -> io::Result<()> {
     let (place, parent) = (place_in(batch, path), path.parent().unwrap_or(Path::new("/")));
     refuse_links(parent)?;
     make_parents(batch, parent)?;
@@ -212,7 +213,7 @@ fn restore(batch: &Path, path: &Path) -> io::Result<()> {
     }
     let new = parent.join(format!(".latido-{}", std::process::id()));
     let _ = fs::remove_file(&new);
-    duplicate(&place, &new, &|| false)?;
+    duplicate(&links.source(&place, path), &new, &|| false)?;
     let done = fs::rename(&new, path);
     // If both are hard links to one file, the rename does nothing.
     let _ = fs::remove_file(&new);
@@ -220,7 +221,7 @@ fn restore(batch: &Path, path: &Path) -> io::Result<()> {
 }
 
 /// A user may have replaced a directory with a symlink, and root would write to its target.
-pub(super) fn refuse_links(dir: &Path) -> io::Result<()> {
+fn refuse_links(dir: &Path) -> io::Result<()> {
     let trusted = [0, rustix::process::geteuid().as_raw()];
     let is_foreign = |meta: fs::Metadata| meta.is_symlink() && !trusted.contains(&meta.uid());
     match dir.ancestors().find(|above| fs::symlink_metadata(above).is_ok_and(is_foreign)) {

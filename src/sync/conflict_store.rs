@@ -3,7 +3,7 @@
 //!
 //! They lie in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such
 //! directory a [`BatchInfo`] says where it comes from.
-use super::duplicate::{copy_apart, dress, duplicate, flush_disk};
+use super::duplicate::{LinkedCopies, copy_apart, dress, duplicate, flush_disk};
 use super::known_versions::version;
 use latido_config::{Durability, FileSync, StateFile};
 use latido_platform::calendar::{Calendar, is_set};
@@ -14,8 +14,6 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Component, Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// Larger files are not compared, in bytes.
-const SAME_MAX: u64 = 16 << 20;
 /// What was reviewed less than so long ago makes no room for others.
 const YOUNG: Duration = Duration::from_secs(86_400);
 /// The directory of all that was saved.
@@ -255,6 +253,7 @@ impl ConflictStore {
             spare: None,
             reviewed: false,
             put: Vec::new(),
+            links: LinkedCopies::default(),
         }
     }
 }
@@ -271,6 +270,7 @@ pub(super) struct Batch<'a> {
     reviewed: bool,
     /// Where each was, its inode and its version, and the directory that really had it.
     put: Vec<(PathBuf, (u64, u64), Option<PathBuf>)>,
+    links: LinkedCopies,
 }
 
 /// The directory that a file is in, without links.
@@ -295,7 +295,7 @@ impl Batch<'_> {
         path: &Path,
         given_up: &dyn Fn() -> bool,
     ) -> Result<(), SaveError> {
-        self.put_by(path, &|to| duplicate(path, to, given_up))
+        self.put_by(path, &|from, to| duplicate(from, to, given_up))
     }
 
     /// Saves a file that is not going to be replaced. Unlike others, its copy is kept all the same.
@@ -305,8 +305,9 @@ impl Batch<'_> {
         given_up: &dyn Fn() -> bool,
     ) -> Result<(), SaveError> {
         let before = self.put.len();
-        let done =
-            self.put_by(path, &|to| copy_apart(path, to, given_up)).and_then(|()| self.flush());
+        let done = self
+            .put_by(path, &|from, to| copy_apart(from, to, given_up))
+            .and_then(|()| self.flush());
         self.put.truncate(before);
         done
     }
@@ -314,7 +315,7 @@ impl Batch<'_> {
     fn put_by(
         &mut self,
         path: &Path,
-        copy: &dyn Fn(&Path) -> io::Result<()>,
+        copy: &dyn Fn(&Path, &Path) -> io::Result<()>,
     ) -> Result<(), SaveError> {
         let failed = SaveError::Failed;
         let meta = fs::symlink_metadata(path).map_err(failed)?;
@@ -329,7 +330,7 @@ impl Batch<'_> {
         if meta.is_dir() {
             return dress_parents(&dir, &path.join("x")).map_err(failed);
         }
-        match dress_parents(&dir, path).and_then(|()| copy(&to)) {
+        match dress_parents(&dir, path).and_then(|()| copy(&self.links.source(path, &to), &to)) {
             Ok(()) => {
                 self.bytes += room;
                 let then = (meta.ino(), version(path, &meta));
@@ -394,7 +395,7 @@ impl Batch<'_> {
         let mut kept = Vec::new();
         for (path, then, parent) in self.put {
             let place = place_in(&dir, &path);
-            let is_there = stays(&path, then) || !given_up() && is_same(&path, &place);
+            let is_there = stays(&path, then) || has_same_content(&path, &place, given_up);
             // What is found through a new link is another file.
             if is_there && real_parent(&path) == parent {
                 remove_with_parents(&dir, &place);
@@ -408,14 +409,15 @@ impl Batch<'_> {
     }
 }
 
-/// Whether two files say the same, as where somebody has copied all files by hand before. What is
-/// larger than [`SAME_MAX`] is not read for that.
-fn is_same(path: &Path, kept: &Path) -> bool {
+/// Whether two regular files have the same content.
+pub(super) fn has_same_content(path: &Path, kept: &Path, given_up: &dyn Fn() -> bool) -> bool {
     let open = |path: &Path| -> io::Result<(fs::File, u64)> {
         let meta = fs::symlink_metadata(path)?;
-        let small = meta.is_file() && meta.len() <= SAME_MAX;
-        let file =
-            if small { fs::File::open(path)? } else { return Err(io::ErrorKind::Other.into()) };
+        let file = if meta.is_file() {
+            fs::File::open(path)?
+        } else {
+            return Err(io::ErrorKind::Other.into());
+        };
         Ok((file, meta.len()))
     };
     let (Ok((ours, length)), Ok((theirs, other))) = (open(kept), open(path)) else { return false };
@@ -424,7 +426,7 @@ fn is_same(path: &Path, kept: &Path) -> bool {
         loop {
             let (one, two) = (ours.fill_buf()?, theirs.fill_buf()?);
             let count = one.len().min(two.len());
-            if count == 0 || one[..count] != two[..count] {
+            if count == 0 || given_up() || one[..count] != two[..count] {
                 return Ok(one.is_empty() && two.is_empty());
             }
             ours.consume(count);
@@ -448,7 +450,7 @@ pub(super) fn place_in(batch: &Path, path: &Path) -> PathBuf {
 }
 
 /// Makes the directories above a file, as they are in its old place.
-fn dress_parents(batch: &Path, path: &Path) -> io::Result<()> {
+pub(super) fn dress_parents(batch: &Path, path: &Path) -> io::Result<()> {
     let (mut from, mut to) = (PathBuf::from("/"), batch.to_owned());
     let parts = path.parent().into_iter().flat_map(Path::components);
     for part in parts.filter(|part| matches!(part, Component::Normal(_))) {

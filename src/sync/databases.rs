@@ -30,6 +30,12 @@ pub(super) fn kind_of(path: &Path, meta: &Metadata) -> Option<&'static str> {
     server.or_else(|| is_sqlite().then_some("SQLite"))
 }
 
+/// The data directory, if this file shows a database that consists of one.
+pub(super) fn directory_of(path: &Path) -> Option<&Path> {
+    let (marker, _) = MARKERS.iter().find(|(marker, _)| path.ends_with(marker))?;
+    path.ancestors().nth(Path::new(marker).iter().count())
+}
+
 fn header(path: &Path) -> Option<[u8; 16]> {
     // A user may have replaced the file with a link or a named pipe.
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;

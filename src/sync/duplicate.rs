@@ -1,14 +1,16 @@
 //! Duplication of a file, with its owner, mode, times and extended attributes (ACLs are some of
 //! those).
 use rustix::fs::{
-    AtFlags, CWD, FileType, Gid, Mode, Timespec, Timestamps, Uid, XattrFlags, chmodat, chownat,
-    ioctl_ficlone, lgetxattr, llistxattr, lsetxattr, mknodat, utimensat,
+    AtFlags, CWD, FileType, Gid, Mode, OFlags, SeekFrom, Timespec, Timestamps, Uid, XattrFlags,
+    chmodat, chownat, ioctl_ficlone, lgetxattr, llistxattr, lremovexattr, lsetxattr, mknodat, seek,
+    utimensat,
 };
 use rustix::io::Errno;
+use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, Read as _};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// So many bytes are copied between two looks whether it is still wanted.
 const PART: u64 = 8 << 20;
@@ -30,10 +32,32 @@ pub(super) fn duplicate(from: &Path, to: &Path, given_up: &dyn Fn() -> bool) -> 
     copy_apart(from, to, given_up)
 }
 
+/// The duplicates of files with several names, which stay hard links on another file system.
+#[derive(Default)]
+pub(super) struct LinkedCopies(BTreeMap<(u64, u64), PathBuf>);
+
+impl LinkedCopies {
+    /// What to duplicate in order to have `from` at `to`: an earlier duplicate, or `from` itself.
+    pub(super) fn source(&mut self, from: &Path, to: &Path) -> PathBuf {
+        let linked = fs::symlink_metadata(from).ok().filter(|it| it.is_file() && it.nlink() > 1);
+        let earlier = linked.and_then(|it| self.0.insert((it.dev(), it.ino()), to.to_owned()));
+        earlier.filter(|it| it.is_file()).unwrap_or_else(|| from.to_owned())
+    }
+}
+
 /// The same as [`duplicate`], but always a copy: later writes to `from` do not change it.
 pub(super) fn copy_apart(from: &Path, to: &Path, given_up: &dyn Fn() -> bool) -> io::Result<()> {
-    let meta = fs::symlink_metadata(from)?;
-    let done = copy(from, to, &meta, given_up).and_then(|()| dress(from, to, &meta));
+    copy_version(from, &fs::symlink_metadata(from)?, to, given_up)
+}
+
+/// The same, but it fails if `from` is no longer the file of `meta`.
+pub(super) fn copy_version(
+    from: &Path,
+    meta: &Metadata,
+    to: &Path,
+    given_up: &dyn Fn() -> bool,
+) -> io::Result<()> {
+    let done = copy(from, to, meta, given_up).and_then(|()| dress(from, to, meta));
     if done.as_ref().is_err_and(|error| error.kind() != io::ErrorKind::AlreadyExists) {
         let _ = fs::remove_file(to);
     }
@@ -61,17 +85,37 @@ fn copy(from: &Path, to: &Path, meta: &Metadata, given_up: &dyn Fn() -> bool) ->
         let kind = FileType::from_raw_mode(meta.mode());
         return Ok(mknodat(CWD, to, kind, Mode::RUSR | Mode::WUSR, meta.rdev())?);
     }
-    let source = File::open(from)?;
+    // A user may have replaced the file with a link or a named pipe.
+    let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    let source = File::from(rustix::fs::open(from, flags, Mode::empty())?);
+    if source.metadata().map(|it| (it.dev(), it.ino()))? != (meta.dev(), meta.ino()) {
+        return Err(Errno::STALE.into());
+    }
     let mut target = OpenOptions::new().write(true).create_new(true).mode(0o600).open(to)?;
     if ioctl_ficlone(&target, &source).is_ok() {
         return Ok(());
     }
-    while io::copy(&mut (&source).take(PART), &mut target)? > 0 {
+    let mut end = 0;
+    loop {
+        // Holes stay holes.
+        let start = match seek(&source, SeekFrom::Data(end)) {
+            Err(Errno::NXIO) => {
+                return target.set_len(end.max(source.metadata()?.len().min(meta.len())));
+            }
+            start => start?,
+        };
+        let length = seek(&source, SeekFrom::Hole(start))?.saturating_sub(start).min(PART);
+        seek(&source, SeekFrom::Start(start))?;
+        seek(&target, SeekFrom::Start(start))?;
+        end = start + io::copy(&mut (&source).take(length), &mut target)?;
         if given_up() {
             return Err(io::ErrorKind::Interrupted.into());
         }
+        // A file that keeps growing is not followed.
+        if end == start || end >= meta.len() {
+            return Ok(());
+        }
     }
-    Ok(())
 }
 
 /// Gives `to` all that belongs to `from` besides its content.
@@ -93,16 +137,25 @@ pub(super) fn dress(from: &Path, to: &Path, meta: &Metadata) -> io::Result<()> {
     Ok(utimensat(CWD, to, &times, AtFlags::SYMLINK_NOFOLLOW)?)
 }
 
+fn attribute_names(path: &Path) -> io::Result<Vec<Vec<u8>>> {
+    let mut list = Vec::with_capacity(ATTRIBUTE_MAX);
+    match llistxattr(path, rustix::buffer::spare_capacity(&mut list)) {
+        Ok(_) | Err(Errno::OPNOTSUPP | Errno::NOSYS) => {}
+        Err(error) => return Err(error.into()),
+    }
+    Ok(list.split(|byte| *byte == 0).filter(|name| !name.is_empty()).map(Vec::from).collect())
+}
+
 /// As far as the file system of `to` has them.
 fn copy_attributes(from: &Path, to: &Path) -> io::Result<()> {
-    let mut names = vec![0u8; ATTRIBUTE_MAX];
-    let length = match llistxattr(from, &mut names) {
-        Ok(length) => length,
-        Err(Errno::OPNOTSUPP | Errno::NOSYS) => return Ok(()),
-        Err(error) => return Err(error.into()),
-    };
-    let mut value = vec![0u8; ATTRIBUTE_MAX];
-    for name in names[..length].split(|byte| *byte == 0).filter(|name| !name.is_empty()) {
+    let names = attribute_names(from)?;
+    // The machine's own security labels stay.
+    let is_extra = |name: &Vec<u8>| !names.contains(name) && !name.starts_with(b"security.");
+    for name in attribute_names(to)?.into_iter().filter(is_extra) {
+        lremovexattr(to, name)?;
+    }
+    let mut value = vec![0u8; if names.is_empty() { 0 } else { ATTRIBUTE_MAX }];
+    for name in &names {
         let length = match lgetxattr(from, name, &mut value) {
             Ok(length) => length,
             // Gone meanwhile.
@@ -165,6 +218,22 @@ mod tests {
         }
         let given_up = duplicate(&from, &to, &|| true).expect_err("not wanted");
         assert!(given_up.kind() == io::ErrorKind::Interrupted && !to.exists());
+    }
+
+    #[test]
+    fn holes_and_hard_links_survive_a_copy() {
+        use std::os::unix::fs::FileExt;
+        let (here, there) = (TempDir::new(), TempDir::new_in("/dev/shm"));
+        let file = File::create(here.join("a")).unwrap();
+        file.write_all_at(b"middle", 3 << 20).and(file.set_len(9 << 20)).unwrap();
+        fs::hard_link(here.join("a"), here.join("b")).unwrap();
+        let mut links = LinkedCopies::default();
+        for (from, to) in ["a", "b"].map(|name| (here.join(name), there.join(name))) {
+            duplicate(&links.source(&from, &to), &to, &|| false).unwrap();
+            assert!(fs::read(from).unwrap() == fs::read(to).unwrap());
+        }
+        let copy = fs::metadata(there.join("b")).unwrap();
+        assert!(copy.nlink() == 2 && copy.blocks() * 512 < 3 << 20, "{copy:?}");
     }
 
     #[test]

@@ -1,5 +1,5 @@
 //! Error output of rsync and ssh, translated into messages that say what to do.
-use super::rsync::{RsyncError, forget_begun};
+use super::rsync::RsyncError;
 use super::subprocess::OutputEnd;
 use latido_messages::{Message, msg};
 use rustix::io::Errno;
@@ -17,8 +17,6 @@ pub(super) struct RsyncErrors<'a> {
     other: Option<String>,
     no_acls: bool,
     no_attributes: bool,
-    /// The disk is full.
-    full: bool,
 }
 
 /// Harmless messages: files are created and deleted during a transfer.
@@ -41,7 +39,6 @@ impl<'a> RsyncErrors<'a> {
             other: None,
             no_acls: false,
             no_attributes: false,
-            full: false,
         }
     }
 
@@ -87,7 +84,6 @@ impl<'a> RsyncErrors<'a> {
             let (owner, error) = (self.owner, io::Error::from(errno));
             self.some.get_or_insert(msg!(sync_owner_cannot_read, owner, path, error));
         } else if let Some(text) = whole(errno, self.root) {
-            self.full |= matches!(errno, Errno::NOSPC | Errno::DQUOT);
             self.all.get_or_insert(text);
         } else {
             self.some.get_or_insert(one(errno, path));
@@ -106,10 +102,6 @@ impl<'a> RsyncErrors<'a> {
 
     /// The overall result of the run.
     pub(super) fn verdict(self, ended: io::Result<OutputEnd>) -> Result<(), RsyncError> {
-        if self.full {
-            // Partial transfers may be what fills the disk, and would otherwise stay for ever.
-            forget_begun(self.root);
-        }
         let owner = self.owner;
         let said = |or: Message| self.other.as_ref().map_or(or, Message::from);
         let text = match ended {

@@ -1,8 +1,8 @@
 //! The fuzz target for what another node sends through ssh. It is not part of the program.
-use super::apply::place_among;
 use super::protocol::{ChangeBatch, Hello, ReceiverReport, Welcome};
 use super::receiver_state::ReceiverState;
 use super::requests::{QueryReply, SyncQuery};
+use super::tree::place_among;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::path::{Component, PathBuf};
@@ -27,8 +27,8 @@ pub fn lines(data: &[u8]) {
         }
         command(&String::from_utf8_lossy(line));
     }
-    while let Some(batch) = receiver.take() {
-        receiver.took(batch.number);
+    while receiver.take().is_some() {
+        receiver.committed();
     }
     receiver.report(now);
     receiver.behind(now, Duration::from_secs(1));

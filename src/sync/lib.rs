@@ -7,7 +7,9 @@
 //! that its own engine knows as the owner (or, while there is none, as the one with the best copy),
 //! and never while it owns the group itself. Each node records how far its copy has got
 //! (`latido_api::replica`), and the core places the group by that.
+mod accounts;
 mod apply;
+mod area;
 mod cluster_requests;
 mod conflict_commands;
 mod conflict_store;
@@ -18,9 +20,12 @@ mod error_messages;
 #[doc(hidden)]
 pub mod fuzz;
 mod groups;
+mod hazards;
 mod identity;
+mod journal;
 mod known_versions;
 mod local_changes;
+mod open_files;
 mod outbox;
 mod pattern;
 mod port;
@@ -38,7 +43,9 @@ mod setup;
 mod socket;
 mod ssh;
 mod subprocess;
+mod tree;
 
+pub use accounts::is_account_file;
 pub use cluster_requests::{Conflicts, GroupFiles};
 pub use conflict_commands::{
     ConflictCopy, each_kept, last_kept, remove_kept, restore_kept, review_kept,

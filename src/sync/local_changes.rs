@@ -64,11 +64,9 @@ struct LocalWatchState {
     /// Counts the looks at which something else may have changed.
     count: u64,
     /// What it had counted when the last comparison began that has made everything the same.
-    mended: Option<u64>,
+    repaired: Option<u64>,
     /// What the receiver has not been told yet.
-    meddled: LocalChanges,
-    /// Big files are arriving: what is expected stays so.
-    fetching: bool,
+    found: LocalChanges,
     /// Nothing is looked at: a first copy would only flood the kernel's queue.
     paused: bool,
 }
@@ -136,12 +134,9 @@ impl LocalWatcher {
         if !gone.is_empty() {
             self.report(&mut state, gone, false);
         }
-        if state.fetching {
-            return;
-        }
         if state.own.iter().any(|(path, inode)| inode.is_some() && *inode != directory(path)) {
             state.count += 1;
-            state.meddled.more = true;
+            state.found.more = true;
         }
         state.own.clear();
     }
@@ -149,12 +144,6 @@ impl LocalWatcher {
     /// The receiver has written these.
     pub(super) fn arrived(&self, paths: Vec<PathBuf>) {
         lock(&self.state).arrived.extend(paths);
-    }
-
-    /// Big files begin to arrive beside the small ones, or have arrived.
-    pub(super) fn fetching(&self, fetching: bool) {
-        lock(&self.state).fetching = fetching;
-        self.done();
     }
 
     /// Fills an empty directory without a watch, which would double the work. What somebody else
@@ -173,20 +162,20 @@ impl LocalWatcher {
     /// Takes what somebody else has changed since the last call.
     pub(super) fn take(&self) -> Option<LocalChanges> {
         let mut state = lock(&self.state);
-        let meddled = LocalChanges { count: state.count, ..std::mem::take(&mut state.meddled) };
-        if meddled.more {
-            state.mended = None;
+        let found = LocalChanges { count: state.count, ..std::mem::take(&mut state.found) };
+        if found.more {
+            state.repaired = None;
         }
-        (meddled.more || !meddled.paths.is_empty()).then_some(meddled)
+        (found.more || !found.paths.is_empty()).then_some(found)
     }
 
     /// These paths are the owner's again.
-    pub(super) fn repaired(&self, meddled: &LocalChanges) {
+    pub(super) fn repaired(&self, found: &LocalChanges) {
         let mut state = lock(&self.state);
-        state.mended = state.mended.map(|mended| mended.max(meddled.count));
+        state.repaired = state.repaired.map(|repaired| repaired.max(found.count));
     }
 
-    /// A comparison of everything begins. [`mended`](Self::mended) wants what this returns.
+    /// A comparison of everything begins. [`compared`](Self::compared) wants what this returns.
     pub(super) fn comparing(&self, halt: &Halt) -> u64 {
         let end = Instant::now() + READY;
         while !lock(&self.state).tried && !halt.is_said() && Instant::now() < end {
@@ -197,8 +186,8 @@ impl LocalWatcher {
     }
 
     /// That comparison has made everything the same.
-    pub(super) fn mended(&self, count: u64) {
-        lock(&self.state).mended = Some(count);
+    pub(super) fn compared(&self, count: u64) {
+        lock(&self.state).repaired = Some(count);
     }
 
     /// Ends it, after the receiver has stopped. Returns whether the files are surely as it has left
@@ -210,7 +199,10 @@ impl LocalWatcher {
                 // So that it looks whether the directories are still the same ones.
                 state.changes.iter().for_each(|changes| changes.waker().set());
                 self.look(&mut state);
-                return (state.mended == Some(state.count) && !state.paused, state.changes.take());
+                return (
+                    state.repaired == Some(state.count) && !state.paused,
+                    state.changes.take(),
+                );
             }
             std::thread::sleep(LOOK);
         }
@@ -234,7 +226,7 @@ impl LocalWatcher {
         };
         // The receiver sets the times of the `paths` themselves; `replaced` tells of the rest.
         let is_strange = |path: &PathBuf| {
-            let is_own = state.own.contains_key(path) || self.roots.contains(path);
+            let is_own = state.own.contains_key(path) || self.roots.contains(path) && path.is_dir();
             !is_own && self.patterns.carry(&self.roots, path, path.is_dir())
         };
         let mut strange = BTreeSet::new();
@@ -250,9 +242,9 @@ impl LocalWatcher {
     /// Somebody else has changed these, and perhaps `more`.
     fn report(&self, state: &mut LocalWatchState, paths: BTreeSet<PathBuf>, more: bool) {
         state.count += 1;
-        let room = PATHS_MAX.saturating_sub(state.meddled.paths.len());
-        state.meddled.more |= more || paths.len() > room;
-        state.meddled.paths.extend(paths.into_iter().take(room));
+        let room = PATHS_MAX.saturating_sub(state.found.paths.len());
+        state.found.more |= more || paths.len() > room;
+        state.found.paths.extend(paths.into_iter().take(room));
         self.found.set();
     }
 }
@@ -278,20 +270,20 @@ mod tests {
                 let changes = Some(FsWatcher::watch(&roots).expect("inotify or fanotify"));
                 let state = Mutex::new(LocalWatchState {
                     changes,
-                    mended: Some(0),
+                    repaired: Some(0),
                     ..LocalWatchState::default()
                 });
                 let (patterns, busy) = (Patterns::default(), Wake::new().expect("a descriptor"));
                 let found = Arc::new(Wake::new().expect("a descriptor"));
-                let meddling = LocalWatcher { roots, patterns, busy, found, state };
-                meddling.expect(&site.join("page"));
+                let watcher = LocalWatcher { roots, patterns, busy, found, state };
+                watcher.expect(&site.join("page"));
                 if is_moved {
                     fs::rename(&site, ground.path("away")).expect("moved");
                 }
                 fs::create_dir_all(&site).expect("made");
                 fs::write(site.join("page"), "text").expect("written");
-                meddling.done();
-                assert_eq!(meddling.end().0, !is_moved);
+                watcher.done();
+                assert_eq!(watcher.end().0, !is_moved);
             });
         }
     }

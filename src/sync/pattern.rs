@@ -1,5 +1,5 @@
 //! Exclude patterns with the meaning that rsync(1) gives them ("PATTERN MATCHING RULES").
-use super::rsync::OWN;
+use super::area::OWN;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
@@ -22,7 +22,15 @@ impl Patterns {
     /// Whether a full path belongs to what is copied of these directories.
     pub(super) fn carry(&self, roots: &[PathBuf], path: &Path, is_directory: bool) -> bool {
         let below = roots.iter().find_map(|root| path.strip_prefix(root).ok());
-        below.is_some_and(|below| !below.starts_with(OWN) && !self.leave_out(below, is_directory))
+        below.is_some_and(|below| {
+            below.iter().all(|part| part != OWN) && !self.leave_out(below, is_directory)
+        })
+    }
+
+    /// Whether a pattern matches a path, either below one of these directories or in full.
+    pub(super) fn names(&self, roots: &[PathBuf], path: &Path, is_directory: bool) -> bool {
+        let bases = roots.iter().map(PathBuf::as_path).chain([Path::new("/")]);
+        bases.filter_map(|it| path.strip_prefix(it).ok()).any(|it| self.leave_out(it, is_directory))
     }
 
     /// Whether an entry is left out, or a directory that it is in. `path`: below the directory that

@@ -5,6 +5,9 @@
 //! receiver fetches the files themselves with rsync, and says what has arrived
 //! ([`ReceiverReport`]).
 //!
+//! If both releases know cuts, the owner only says that changes are due. The receiver then sends a
+//! [`CutRequest`] after each batch that it has staged, until the owner allows the commit.
+//!
 //! Nodes of two successive releases speak it with each other: fields are only added, and those that
 //! a node does not know are left out.
 use latido_api::replica::ChangeLog;
@@ -21,7 +24,7 @@ pub(super) const LINE_MAX: u64 = 4 << 20;
 /// Entries in one piece of news, at most.
 pub(super) const ENTRIES_MAX: usize = 4096;
 
-/// A larger file is fetched beside the small ones, which do not wait for it. In bytes.
+/// A larger file does not hold up the others while it is being written. In bytes.
 pub(super) const BIG: u64 = 4 << 20;
 /// So many files of a [`HeldFiles`] are named.
 const HELD_MAX: usize = 1000;
@@ -36,6 +39,8 @@ pub(super) struct Hello {
     pub(super) replica: Option<Replica>,
     /// A person has moved the group away from it, though its copy may be the better one.
     pub(super) yields: bool,
+    /// Its release asks for cuts, and compares what diverged copies have written.
+    pub(super) cuts: bool,
 }
 
 /// The owner's answer.
@@ -57,6 +62,72 @@ pub(super) struct Welcome {
     pub(super) log: Option<ChangeLog>,
     /// Its copy; `None`: its release has no generation records.
     pub(super) replica: Option<Replica>,
+    /// `None`: it takes no cuts for this receiver.
+    pub(super) layout: Option<OwnerLayout>,
+}
+
+/// Where the owner has its files.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct OwnerLayout {
+    /// The directory that has the frozen copies under their full paths.
+    pub(super) frozen: WirePath,
+    /// Those of the `paths` that are no directories.
+    pub(super) single_files: Vec<WirePath>,
+    /// The types of their file systems (statfs(2)).
+    pub(super) file_systems: Vec<u32>,
+}
+
+/// A user or a group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) enum AccountKind {
+    User,
+    Group,
+}
+
+/// An account that owns files on the owner.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct UsedAccount {
+    pub(super) kind: AccountKind,
+    pub(super) name: String,
+    pub(super) id: u32,
+    pub(super) example: WirePath,
+}
+
+/// A receiver's request for the next cut, or for permission to commit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct CutRequest {
+    /// The answer repeats it.
+    pub(super) ticket: u64,
+    /// It has staged the last cut, and fetched nothing since.
+    pub(super) has_cut: bool,
+}
+
+/// What a batch means for a receiver that asks for cuts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum CutSignal {
+    /// There are changes to ask for.
+    Due,
+    /// The answer to this ticket: the entries are to be staged.
+    Stage(u64),
+    /// The answer to this ticket: what is staged is to be committed.
+    Commit(u64),
+}
+
+/// Where a receiver finds an entry's version.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum EntrySource {
+    /// In its place, if it exists. A `tree` has to be compared.
+    #[default]
+    Unknown,
+    /// In its place. A `tree` contains only the batch's entries.
+    Live,
+    /// The same, among the frozen copies.
+    Frozen,
+    /// It does not exist.
+    Absent,
+    /// The entry is only a rename. Others describe both paths.
+    Hint,
 }
 
 impl Welcome {
@@ -77,6 +148,9 @@ pub(super) struct ChangeBatch {
     /// Counts those with entries, from 1.
     pub(super) number: u64,
     pub(super) entries: Vec<ChangeEntry>,
+    pub(super) signal: Option<CutSignal>,
+    /// `None`: they are unchanged.
+    pub(super) accounts: Option<Vec<UsedAccount>>,
     /// The bytes of their files.
     pub(super) size: u64,
     /// With these entries the receiver has everything that the owner knows of.
@@ -113,6 +187,9 @@ pub(super) struct ChangeEntry {
     pub(super) directory: bool,
     /// The size of a file.
     pub(super) bytes: u64,
+    /// How many names it has; 0: unknown.
+    pub(super) links: u64,
+    pub(super) source: EntrySource,
 }
 
 /// Files and their bytes.
@@ -135,6 +212,7 @@ impl Amount {
 pub(super) struct ReceiverReport {
     /// The news of this number has arrived, on its disk.
     pub(super) done: u64,
+    pub(super) request: Option<CutRequest>,
     /// Everything has been compared, and is as the owner had it when that began.
     pub(super) compared: bool,
     /// What a comparison has still to fetch.
@@ -144,9 +222,9 @@ pub(super) struct ReceiverReport {
     /// The id and the arguments of `trouble`.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]
     pub(super) messages: MessageTable,
-    /// What it lacks although the news have arrived: big files, and those changed by hand.
+    /// What it lacks besides the batches: files changed by hand, and in release 0.2.0 big files.
     pub(super) deferred: Amount,
-    /// Versions of big files that have arrived since.
+    /// From release 0.2.0: the versions of big files that have arrived since.
     pub(super) fetched: Vec<u64>,
     /// The generation that its record has, on its disk.
     pub(super) reached: Option<Generation>,

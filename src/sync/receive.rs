@@ -3,10 +3,10 @@
 //! One thread talks with the owner, another one does what follows from that, a third one watches
 //! whether somebody else changes the files. Whatever goes wrong is made up for by a comparison of
 //! everything.
-mod big;
 mod work;
 
-use super::apply::OwnerTrust;
+use super::apply::{OwnerTrust, StandbyCopy};
+use super::area::StagingArea;
 use super::conflict_store::ConflictStore;
 use super::differences::Differences;
 use super::known_versions::{KnownVersions, place_of};
@@ -16,7 +16,7 @@ use super::receiver_state::ReceiverState;
 use super::record::RecordWriter;
 use super::subprocess::{Halt, OutputEnd, OutputLine, read_lines};
 use latido_api::SyncPeerReport;
-use latido_api::replica::{Sample, before_records};
+use latido_api::replica::before_records;
 use latido_config::FileSync;
 use latido_core::generation::Generation;
 use latido_core::replica::Replica;
@@ -75,25 +75,13 @@ struct ReceiverShared {
     term: u32,
     ssh: Mutex<Vec<String>>,
     renew: Mutex<Option<Arc<RenewFn>>>,
-    place: PathBuf,
-    told: Box<dyn Fn(&Message) + Send + Sync>,
-    recorder: Arc<RecordWriter>,
+    copy: StandbyCopy,
     /// The owner may send although this copy is the better one.
     yields: AtomicBool,
-    known: KnownVersions,
-    shelf: ConflictStore,
-    differences: Differences,
-    doubt: Mutex<OwnerTrust>,
-    held: Mutex<HeldFiles>,
-    /// Files that have arrived, or were found to be the owner's, since the record was written.
-    sample: Mutex<Sample>,
     halt: Halt,
-    /// Ends the thread that fetches big files, while there is one.
-    big: Mutex<Option<Arc<Halt>>>,
     /// There is something to do, perhaps.
     work: Arc<Wake>,
-    standing: Mutex<ReceiverState>,
-    meddling: LocalWatcher,
+    state: Mutex<ReceiverState>,
     /// To the owner, while it is connected.
     owner: Mutex<Option<Arc<OwnedFd>>>,
     /// The kernel writes to the disk; nobody else changes anything.
@@ -101,7 +89,7 @@ struct ReceiverShared {
 }
 
 impl Receiver {
-    /// Runs on threads of its own until `stop`. `told` hears of conflict copies.
+    /// Runs on threads of its own until `stop`. `notify` reports conflict copies.
     ///
     /// # Errors
     /// The kernel has no threads or descriptors left.
@@ -110,23 +98,28 @@ impl Receiver {
         me: String,
         from: OwnerLink,
         (place, recorder): (PathBuf, Arc<RecordWriter>),
-        told: Box<dyn Fn(&Message) + Send + Sync>,
+        notify: Box<dyn Fn(&Message) + Send + Sync>,
     ) -> io::Result<Receiver> {
         let work = Arc::new(Wake::new()?);
-        let shared = Arc::new(ReceiverShared {
-            standing: Mutex::new(ReceiverState::new(&from.node)),
-            meddling: LocalWatcher::new(&sync, work.clone())?,
+        let copy = StandbyCopy {
+            watcher: LocalWatcher::new(&sync, work.clone())?,
             known: KnownVersions::open(&place_of(&place, &sync, &from.node)),
-            shelf: ConflictStore::of(&place, &sync),
+            conflicts: ConflictStore::of(&place, &sync),
             differences: Differences::of(&place, &sync),
-            doubt: Mutex::default(),
+            trust: Mutex::default(),
+            layout: Mutex::default(),
             held: Mutex::default(),
-            sample: Mutex::default(),
+            lossy: Mutex::default(),
+            place,
+            recorder,
+            notify,
+        };
+        let shared = Arc::new(ReceiverShared {
+            state: Mutex::new(ReceiverState::new(&from.node)),
             yields: AtomicBool::new(from.yields),
             halt: Halt::new()?,
-            big: Mutex::default(),
             work,
-            recorder,
+            copy,
             owner: Mutex::new(None),
             flushing: Mutex::new(false),
             ssh: Mutex::new(from.ssh),
@@ -135,11 +128,9 @@ impl Receiver {
             term: from.term,
             sync,
             me,
-            place,
-            told,
         });
         let receiver = Receiver { shared, writer: Mutex::default() };
-        let watch: fn(&ReceiverShared) = |shared| shared.meddling.watch(&shared.halt);
+        let watch: fn(&ReceiverShared) = |shared| shared.copy.watcher.watch(&shared.halt);
         for (name, work) in [
             ("sync-guard", watch),
             ("sync-talk", ReceiverShared::talk),
@@ -166,13 +157,14 @@ impl Receiver {
     /// Ends it at once. When this returns nothing of it changes a file any more.
     pub(super) fn stop(&self) {
         self.shared.halt.say();
-        let writer = lock(&self.writer).take();
-        let fetches_big = || lock(&self.shared.big).as_ref().inspect(|big| big.say()).is_some();
+        let Some(writer) = lock(&self.writer).take() else { return };
         // A disk may take long to write what it has; that changes nothing.
-        while fetches_big()
-            || !writer.as_ref().is_none_or(JoinHandle::is_finished) && !*lock(&self.shared.flushing)
-        {
+        while !writer.is_finished() && !*lock(&self.shared.flushing) {
             std::thread::sleep(Duration::from_millis(1));
+        }
+        for area in StagingArea::existing(&self.shared.sync.paths) {
+            self.shared.copy.watcher.expect(area.parent());
+            area.remove();
         }
     }
 
@@ -180,39 +172,40 @@ impl Receiver {
     /// that it has received, and the watch over them.
     pub(super) fn hand_over(&self) -> (bool, Option<FsWatcher>) {
         self.stop();
-        let (untouched, watch) = self.shared.meddling.end();
+        let (untouched, watch) = self.shared.copy.watcher.end();
         (untouched && self.state().complete, watch)
     }
 
     /// What is missing here.
     pub(super) fn state(&self) -> SyncPeerReport {
-        lock(&self.shared.standing).report(Instant::now())
+        lock(&self.shared.state).report(Instant::now())
     }
 
     /// What needs somebody, each with what to do.
     pub(super) fn troubles(&self) -> Vec<Message> {
-        lock(&self.shared.standing).troubles(Instant::now())
+        let lossy = lock(&self.shared.copy.lossy).clone();
+        lossy.into_iter().chain(lock(&self.shared.state).troubles(Instant::now())).collect()
     }
 
     /// Why the files here are too old, in words; `None`: they are younger than `lag`.
     pub(super) fn behind(&self, lag: Duration) -> Option<Message> {
-        lock(&self.shared.standing).behind(Instant::now(), lag)
+        lock(&self.shared.state).behind(Instant::now(), lag)
     }
 
     /// Whether the files only wait for their first comparison, and are not known to be too old.
     pub(super) fn is_unverified(&self, lag: Duration) -> bool {
-        lock(&self.shared.standing).is_unverified(Instant::now(), lag)
+        lock(&self.shared.state).is_unverified(Instant::now(), lag)
     }
 
     /// What waits for a person's decision.
     pub(super) fn held(&self) -> HeldFiles {
-        lock(&self.shared.held).clone()
+        lock(&self.shared.copy.held).clone()
     }
 
     /// What has failed, or waits, is tried again at once.
     pub(super) fn retry(&self) {
-        *lock(&self.shared.held) = HeldFiles::default();
-        lock(&self.shared.standing).retry(Instant::now());
+        *lock(&self.shared.copy.held) = HeldFiles::default();
+        lock(&self.shared.state).retry(Instant::now());
         self.shared.work.set();
     }
 
@@ -223,7 +216,7 @@ impl Receiver {
 
     /// Compares everything now, by its content: that reads every file on both sides.
     pub(super) fn compare_now(&self) {
-        lock(&self.shared.standing).compare_now(Instant::now());
+        lock(&self.shared.state).compare_now(Instant::now());
         self.shared.work.set();
     }
 }
@@ -258,7 +251,7 @@ impl ReceiverShared {
                 }),
             };
             *lock(&self.owner) = None;
-            lock(&self.standing).disconnected(why, Instant::now());
+            lock(&self.state).disconnected(why, Instant::now());
             if began.elapsed() >= GOOD {
                 pause = AGAIN.first;
             }
@@ -287,8 +280,8 @@ impl ReceiverShared {
         let (input, output) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
         let (group, node) = (self.sync.group.clone(), self.me.clone());
         let (replica, yields) =
-            (Some(self.recorder.replica()), self.yields.load(Ordering::Relaxed));
-        let hello = Hello { group, node, replica, yields };
+            (Some(self.copy.recorder.replica()), self.yields.load(Ordering::Relaxed));
+        let hello = Hello { group, node, replica, yields, cuts: true };
         let output = Arc::new(output);
         send(&output, &line_of(&hello))?;
         let (mut welcomed, mut why) = (false, None);
@@ -346,15 +339,17 @@ impl ReceiverShared {
                 return Err(msg!(sync_settings_differ, key, theirs, ours));
             }
         }
-        let own = self.recorder.replica();
-        *lock(&self.doubt) = OwnerTrust::of(&welcome, &own);
+        let own = self.copy.recorder.replica();
+        *lock(&self.copy.trust) = OwnerTrust::of(&welcome, &own);
+        *lock(&self.copy.layout) = welcome.layout.clone();
         *lock(&self.owner) = Some(Arc::clone(output));
-        let mut standing = lock(&self.standing);
-        standing.connected(Instant::now());
+        let mut state = lock(&self.state);
+        state.takes_cuts = welcome.layout.is_some();
+        state.connected(Instant::now());
         if welcome.replica.is_none() {
             let has_history = own.generation != Generation::default();
             let generation = if has_history { own.generation } else { before_records() };
-            standing.assume(Replica { generation, provisional: false, ..own });
+            state.assume(Replica { generation, provisional: false, ..own });
         }
         Ok(())
     }
@@ -362,15 +357,15 @@ impl ReceiverShared {
     fn hear(&self, line: &[u8]) -> Result<(), Message> {
         let news: ChangeBatch = serde_json::from_slice(line)
             .map_err(|error| msg!(sync_bad_changes, error = error.to_string()))?;
-        lock(&self.doubt).hear(&news, &self.recorder.replica());
-        lock(&self.standing).heard(news, Instant::now());
+        lock(&self.copy.trust).hear(&news, &self.copy.recorder.replica());
+        lock(&self.state).heard(news, Instant::now());
         self.work.set();
         Ok(())
     }
 
     /// Tells the owner, if it is connected.
     fn report(&self, report: ReceiverReport) {
-        let report = &ReceiverReport { deferred: lock(&self.standing).deferred(), ..report };
+        let report = &ReceiverReport { deferred: lock(&self.state).deferred(), ..report };
         let owner = lock(&self.owner).clone();
         if let Some(owner) = owner {
             // If it is gone, the other thread notices it.

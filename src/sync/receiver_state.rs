@@ -1,6 +1,6 @@
 //! The state of the local files relative to the owner's, and the next task.
 use super::local_changes::LocalChanges;
-use super::protocol::{Amount, ChangeBatch, ENTRIES_MAX, ReceiverReport};
+use super::protocol::{Amount, ChangeBatch, CutSignal, ENTRIES_MAX, ReceiverReport, UsedAccount};
 use super::rsync::RsyncError;
 use latido_api::{SyncPeerReport, span_message};
 use latido_core::replica::Replica;
@@ -31,11 +31,21 @@ pub(super) enum ReceiverTask {
     Wait(Duration),
     /// `true`: by content, and not only by size and time.
     Compare(bool),
-    Take(ChangeBatch),
+    /// Apply the owner's changes.
+    Follow,
     /// Undo what somebody has changed here.
     Repair(LocalChanges),
-    /// Fetch the big files that were put off.
-    Big,
+}
+
+/// What has become of a request for a cut.
+#[derive(Debug, Default)]
+pub(super) enum CutProgress {
+    #[default]
+    Pending,
+    Stage(Box<ChangeBatch>),
+    Commit,
+    /// Changes may have been missed, so a comparison comes first.
+    Overtaken,
 }
 
 /// What is known of the files here.
@@ -61,11 +71,17 @@ pub(super) struct ReceiverState {
     needs: u64,
     covers: u64,
     covered: u64,
-    /// Big files that wait, and those that are being fetched.
-    put_off: Amount,
-    fetching: Amount,
+    /// The owner's release takes cuts.
+    pub(super) takes_cuts: bool,
+    /// The owner has changes to ask for.
+    is_due: bool,
+    /// The latest request for a cut, and its answer.
+    ticket: u64,
+    cut: CutProgress,
+    /// The accounts that own the owner's files.
+    accounts: Vec<UsedAccount>,
     /// What somebody has changed here, and so many of these files are being repaired.
-    meddled: Option<LocalChanges>,
+    local: Option<LocalChanges>,
     repairing: u64,
     /// Not before then, and the pause after that.
     repair_at: Instant,
@@ -112,9 +128,12 @@ impl ReceiverState {
             needs: 1,
             covers: 0,
             covered: 0,
-            put_off: Amount::default(),
-            fetching: Amount::default(),
-            meddled: None,
+            takes_cuts: false,
+            is_due: false,
+            ticket: 0,
+            cut: CutProgress::Overtaken,
+            accounts: Vec::new(),
+            local: None,
             repairing: 0,
             repair_at: now,
             repair_pause: REPAIRS.first,
@@ -138,7 +157,7 @@ impl ReceiverState {
 
     /// The owner has welcomed this node. What it said before may be incomplete.
     pub(super) fn connected(&mut self, now: Instant) {
-        self.is_connected = true;
+        (self.is_connected, self.cut) = (true, CutProgress::Overtaken);
         self.unreached = None;
         (self.taken, self.arrived) = (0, 0);
         self.forget_waiting();
@@ -152,13 +171,13 @@ impl ReceiverState {
         self.reaches = Some(replica);
     }
 
-    fn needs_comparison(&mut self, at: Instant) {
+    pub(super) fn needs_comparison(&mut self, at: Instant) {
         self.needs += 1;
         self.compare_at = self.compare_at.min(at);
     }
 
     pub(super) fn disconnected(&mut self, why: Message, now: Instant) {
-        self.is_connected = false;
+        (self.is_connected, self.cut) = (false, CutProgress::Overtaken);
         let since = self.unreached.as_ref().map_or(now, |(since, _)| *since);
         self.unreached = Some((since, why));
     }
@@ -169,7 +188,7 @@ impl ReceiverState {
     }
 
     /// The owner has said something.
-    pub(super) fn heard(&mut self, news: ChangeBatch, now: Instant) {
+    pub(super) fn heard(&mut self, mut news: ChangeBatch, now: Instant) {
         self.heard = Some(now);
         let behind = Duration::from_millis(news.behind_ms);
         self.oldest = (news.behind_ms > 0).then(|| now.checked_sub(behind).unwrap_or(self.began));
@@ -177,11 +196,44 @@ impl ReceiverState {
         (self.files, self.bytes) = (news.files, news.bytes);
         self.by_content |= news.by_content;
         if news.whole || news.by_content {
+            // Release 0.2.0 expects a report for each comparison that has begun.
+            if self.takes_cuts {
+                self.cut = CutProgress::Overtaken;
+            }
             self.needs_comparison(now);
         }
-        if news.number == 0 {
-            return;
+        if let Some(accounts) = news.accounts.take() {
+            self.accounts = accounts;
         }
+        let awaits = |ticket| ticket == self.ticket && matches!(self.cut, CutProgress::Pending);
+        match news.signal {
+            Some(CutSignal::Due) => self.is_due = true,
+            Some(CutSignal::Commit(ticket)) if awaits(ticket) => self.cut = CutProgress::Commit,
+            Some(CutSignal::Stage(ticket)) if awaits(ticket) => {
+                self.taken = news.number;
+                self.cut = CutProgress::Stage(Box::new(news));
+            }
+            None if news.number > 0 => self.enqueue(news, now),
+            _ => {}
+        }
+    }
+
+    /// The ticket for a new request; `None`: a comparison comes first.
+    pub(super) fn request_cut(&mut self) -> Option<u64> {
+        (self.ticket, self.is_due) = (self.ticket + 1, false);
+        (self.is_connected && matches!(self.cut, CutProgress::Pending)).then_some(self.ticket)
+    }
+
+    /// Takes the answer to that request.
+    pub(super) fn cut_progress(&mut self) -> CutProgress {
+        match self.cut {
+            CutProgress::Overtaken => CutProgress::Overtaken,
+            _ => std::mem::take(&mut self.cut),
+        }
+    }
+
+    /// Keeps a batch of an owner that takes no cuts.
+    fn enqueue(&mut self, news: ChangeBatch, now: Instant) {
         self.entries += news.entries.len();
         self.waiting.push_back(news);
         if self.entries > WAITING_MAX {
@@ -207,7 +259,7 @@ impl ReceiverState {
         Some(all)
     }
 
-    pub(super) fn next(&mut self, has_big: bool, now: Instant) -> ReceiverTask {
+    pub(super) fn next(&mut self, now: Instant) -> ReceiverTask {
         if !self.is_connected {
             return ReceiverTask::Wait(FRESH);
         }
@@ -219,42 +271,38 @@ impl ReceiverState {
             self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
             self.forget_waiting();
         }
-        if let Some(news) = self.take() {
-            return ReceiverTask::Take(news);
+        if !self.waiting.is_empty() || self.is_due && !self.owes {
+            return ReceiverTask::Follow;
         }
-        let repairs = self.meddled.is_some() && !self.blocked;
-        if let Some(meddled) = self.meddled.take_if(|_| repairs && now >= self.repair_at) {
+        let repairs = self.local.is_some() && !self.blocked;
+        if let Some(local) = self.local.take_if(|_| repairs && now >= self.repair_at) {
             let is_calm = now > self.repair_at + 4 * self.repair_pause;
             self.repair_pause =
                 if is_calm { REPAIRS.first } else { REPAIRS.after(self.repair_pause) };
-            (self.repair_at, self.repairing) =
-                (now + self.repair_pause, meddled.paths.len() as u64);
-            return ReceiverTask::Repair(meddled);
-        }
-        if has_big && !self.blocked {
-            return ReceiverTask::Big;
+            (self.repair_at, self.repairing) = (now + self.repair_pause, local.paths.len() as u64);
+            return ReceiverTask::Repair(local);
         }
         let until = if repairs { self.compare_at.min(self.repair_at) } else { self.compare_at };
         ReceiverTask::Wait(until - now)
     }
 
     /// Somebody has changed files here.
-    pub(super) fn meddled(&mut self, mut meddled: LocalChanges, now: Instant) {
-        if meddled.more {
+    pub(super) fn changed_locally(&mut self, mut local: LocalChanges, now: Instant) {
+        if local.more {
             self.needs_comparison(now + self.compared.min(REPAIRS.longest));
         }
-        if let Some(before) = self.meddled.take() {
-            meddled.more |= before.more;
-            meddled.paths.extend(before.paths.into_iter().take(ENTRIES_MAX));
+        if let Some(before) = self.local.take() {
+            local.more |= before.more;
+            local.paths.extend(before.paths.into_iter().take(ENTRIES_MAX));
         }
         // A comparison repairs all of it.
-        self.repairing += u64::from(meddled.more && self.repairing == 0);
-        self.meddled = Some(meddled).filter(|meddled| !meddled.more);
+        self.repairing += u64::from(local.more && self.repairing == 0);
+        self.local = Some(local).filter(|local| !local.more);
     }
 
     /// Whether something that was changed by hand is not repaired yet.
-    pub(super) fn is_meddled(&self) -> bool {
-        self.meddled.is_some() || self.repairing > 0
+    fn needs_repair(&self) -> bool {
+        self.local.is_some() || self.repairing > 0
     }
 
     /// That is repaired.
@@ -262,41 +310,20 @@ impl ReceiverState {
         if self.covered == self.needs {
             self.repairing = 0;
         }
-        self.arrived()
-    }
-
-    /// So many big files wait.
-    pub(super) fn put_off(&mut self, amount: Amount) {
-        self.put_off = amount;
-    }
-
-    /// They are being fetched. What this copy is when they are here.
-    pub(super) fn fetches_big(&mut self) -> Option<Replica> {
-        self.fetching = std::mem::take(&mut self.put_off);
-        self.reaches.filter(|_| self.waiting.is_empty())
-    }
-
-    /// They are here.
-    pub(super) fn has_big(&mut self) -> ReceiverReport {
-        self.fetching = Amount::default();
-        self.arrived()
+        self.committed()
     }
 
     /// What is missing here although the owner has heard that its news have arrived.
     pub(super) fn deferred(&self) -> Amount {
-        let by_hand = self.meddled.as_ref().map_or(0, |meddled| meddled.paths.len() as u64);
-        let mut amount = Amount { files: by_hand + self.repairing, bytes: 0 };
-        amount.add(self.put_off);
-        amount.add(self.fetching);
-        amount
+        let by_hand = self.local.as_ref().map_or(0, |local| local.paths.len() as u64);
+        Amount { files: by_hand + self.repairing, bytes: 0 }
     }
 
-    /// What this copy is now, if it has all that it was told; else `earlier`, unless something has
-    /// failed or was changed by hand since.
-    pub(super) fn reached(&self, earlier: Option<Replica>) -> Option<Replica> {
+    /// What this copy is now, if it has all that was announced.
+    pub(super) fn reached(&self) -> Option<Replica> {
         let sound = self.covered == self.needs && !self.owes && self.trouble.is_none();
         let has_all = self.waiting.is_empty() && self.deferred().files == 0;
-        self.reaches.filter(|_| has_all).or(earlier).filter(|_| sound && !self.is_meddled())
+        self.reaches.filter(|_| has_all && sound && !self.needs_repair())
     }
 
     /// Whether the owner has yet to hear that this copy is that.
@@ -322,7 +349,7 @@ impl ReceiverState {
     /// A comparison begins. What fails from now on counts again.
     pub(super) fn comparing(&mut self, now: Instant) {
         (self.comparing, self.covers) = (now, self.needs);
-        (self.put_off, self.fetching) = (Amount::default(), Amount::default());
+        self.cut = CutProgress::Pending;
         (self.owes, self.blocked) = (false, false);
         // Unless somebody wants another one meanwhile.
         self.compare_at = now + Duration::from_secs(366 * 86_400);
@@ -332,8 +359,8 @@ impl ReceiverState {
     pub(super) fn progressed(&mut self, left: Amount) -> ReceiverReport {
         self.left = left;
         // Files come again, perhaps for hours: nobody is to look for a broken cable meanwhile.
-        let mended = self.trouble.take_if(|_| self.lost && !self.owes);
-        ReceiverReport { left, trouble: mended.map(|_| String::new()), ..ReceiverReport::default() }
+        let ended = self.trouble.take_if(|_| self.lost && !self.owes);
+        ReceiverReport { left, trouble: ended.map(|_| String::new()), ..ReceiverReport::default() }
     }
 
     /// The comparison has ended, well or not.
@@ -341,10 +368,10 @@ impl ReceiverState {
         self.compared = now - self.comparing;
     }
 
-    /// News of this number are here.
-    pub(super) fn took(&mut self, number: u64) -> ReceiverReport {
+    /// The batches that were taken are committed.
+    pub(super) fn committed(&mut self) -> ReceiverReport {
         if !self.owes && self.trouble.is_none() {
-            self.arrived = number;
+            self.arrived = self.taken;
             if self.last && self.waiting.is_empty() && self.deferred().files == 0 {
                 // Who owns the group next counts by this: the owner may not come to say it.
                 (self.oldest, self.files, self.bytes) = (None, 0, 0);
@@ -356,8 +383,8 @@ impl ReceiverState {
     /// Everything is here as it was at the owner's when the comparison began.
     pub(super) fn compared(&mut self, now: Instant, full: Duration) -> ReceiverReport {
         self.left = Amount::default();
-        if self.owes {
-            // News that came meanwhile have failed.
+        if self.owes || self.is_connected && matches!(self.cut, CutProgress::Overtaken) {
+            // The owner would mistake this comparison for the one that it is waiting for.
             self.compare_at = self.compare_at.min(now + self.pause);
             return ReceiverReport { done: self.arrived, ..ReceiverReport::default() };
         }
@@ -427,7 +454,11 @@ impl ReceiverState {
         let unreached = unreached.map(|(_, why)| msg!(sync_not_receiving, owner, why));
         // Without a connection that says why, or will soon.
         let trouble = self.trouble.clone().filter(|_| self.is_connected || !self.lost);
-        unreached.into_iter().chain(trouble).collect()
+        unreached
+            .into_iter()
+            .chain(crate::accounts::mismatch(&self.accounts, owner))
+            .chain(trouble)
+            .collect()
     }
 
     pub(super) fn behind(&self, now: Instant, lag: Duration) -> Option<Message> {
@@ -458,19 +489,31 @@ mod tests {
 
     #[test]
     fn a_restarted_standby_is_only_unverified_until_something_is_known_to_be_wrong() {
-        let (mut standing, lag) = (ReceiverState::new("pi"), Duration::from_secs(60));
+        let (mut state, lag) = (ReceiverState::new("pi"), Duration::from_secs(60));
         let (now, late) = (Instant::now(), Instant::now() + 10 * lag);
-        assert!(standing.behind(now, lag).is_some() && standing.is_unverified(now, lag));
-        assert!(!standing.is_unverified(late, lag), "the owner is not reached");
-        standing.connected(now);
-        standing.comparing(now);
-        assert!(standing.is_unverified(late, lag), "many files take long to compare");
-        standing.progressed(Amount { files: 9, bytes: 9 });
-        assert!(!standing.is_unverified(late, lag));
-        let why = standing.behind(late, lag).expect("behind");
+        assert!(state.behind(now, lag).is_some() && state.is_unverified(now, lag));
+        assert!(!state.is_unverified(late, lag), "the owner is not reached");
+        state.connected(now);
+        state.comparing(now);
+        assert!(state.is_unverified(late, lag), "many files take long to compare");
+        state.progressed(Amount { files: 9, bytes: 9 });
+        assert!(!state.is_unverified(late, lag));
+        let why = state.behind(late, lag).expect("behind");
         assert!(why.contains("9 files") && why.contains("`latido sync status`"), "{why}");
-        standing.failed(&RsyncError::All("full".into()), now);
-        assert!(!standing.is_unverified(now, lag));
+        state.failed(&RsyncError::All("full".into()), now);
+        assert!(!state.is_unverified(now, lag));
+    }
+
+    #[test]
+    fn a_comparison_of_an_earlier_connection_is_not_reported() {
+        let (mut state, now) = (ReceiverState::new("pi"), Instant::now());
+        state.connected(now);
+        state.comparing(now);
+        state.connected(now);
+        assert!(!state.compared(now, FRESH).compared);
+        assert!(matches!(state.next(now), ReceiverTask::Compare(_)));
+        state.comparing(now);
+        assert!(state.compared(now, FRESH).compared);
     }
 
     #[test]
@@ -479,13 +522,13 @@ mod tests {
         for (fault, stays) in
             [(RsyncError::Lost("broke".into()), 0), (RsyncError::All("full".into()), 1)]
         {
-            let mut standing = ReceiverState::new("pi");
-            standing.connected(now);
-            standing.failed(&fault, now);
-            standing.comparing(now);
-            assert_eq!(standing.troubles(now).len(), 1);
-            let told = standing.progressed(Amount { files: 9, bytes: 9 });
-            assert_eq!(standing.troubles(now).len(), stays);
+            let mut state = ReceiverState::new("pi");
+            state.connected(now);
+            state.failed(&fault, now);
+            state.comparing(now);
+            assert_eq!(state.troubles(now).len(), 1);
+            let told = state.progressed(Amount { files: 9, bytes: 9 });
+            assert_eq!(state.troubles(now).len(), stays);
             assert_eq!(told.trouble.is_none(), stays == 1, "the owner shows the same");
         }
     }

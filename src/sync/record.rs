@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 pub(super) struct RecordWriter {
     file: RecordFile,
     group: String,
+    roots: Vec<PathBuf>,
     runtime: PathBuf,
     place: PathBuf,
 }
@@ -26,12 +27,47 @@ impl RecordWriter {
             file.verify();
         }
         let (group, runtime, place) = (sync.group.clone(), runtime.to_owned(), place.to_owned());
-        let recorder = RecordWriter { file, group, runtime, place };
+        let recorder = RecordWriter { file, group, roots: sync.paths.clone(), runtime, place };
+        recorder.recover();
         // After a reload. What the owner has in a new directory counts as written.
         if recorder.with(|it| it.lacks_any_of(&sync.paths) && it.live.watched_until.is_none()) {
             recorder.update(ReplicaRecord::altered);
         }
         recorder
+    }
+
+    /// Completes an interrupted commit, whose changes the start has mistaken for damage, and
+    /// removes what else is staged. No receiver may be working.
+    pub(super) fn recover(&self) {
+        match crate::journal::recover(&self.roots) {
+            None => {}
+            Some(Ok(())) => self.update(|record| {
+                record.sample.renew(&self.roots);
+                record.live.damaged = false;
+            }),
+            Some(Err(error)) => {
+                println!(
+                    "{}: cannot complete an interrupted update of its files: {error}",
+                    self.group
+                );
+                self.update(ReplicaRecord::altered);
+            }
+        }
+    }
+
+    /// Whether one of the `paths` is a single file, or was one before its deletion.
+    pub(super) fn is_single_file(&self, root: &Path) -> bool {
+        let was = self.with(|record| record.single_files.iter().any(|it| it == root));
+        let Ok(found) = root.symlink_metadata() else {
+            return was && root.parent().is_some_and(Path::is_dir);
+        };
+        if found.is_file() != was {
+            self.update(|record| {
+                record.single_files.retain(|it| it != root && self.roots.contains(it));
+                record.single_files.extend(found.is_file().then(|| root.to_owned()));
+            });
+        }
+        found.is_file()
     }
 
     /// Looks at the record. Waits for nothing.

@@ -1,7 +1,8 @@
 //! The system's rsync: its arguments and its output.
 //!
-//! Only what rsync has since 3.1.0 is used, and no option by which it deletes: what goes here is
-//! decided in `apply`.
+//! Only what rsync has since 3.1.0 is used, and it neither replaces nor deletes a served file:
+//! that is decided in `apply`.
+use super::area::{OWN, PARTIAL, StagingArea};
 use super::error_messages::RsyncErrors;
 use super::protocol::{Amount, BIG};
 use super::subprocess::{Halt, OutputEnd, OutputLine, read_lines};
@@ -15,37 +16,17 @@ use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::io::{self, Seek, Write};
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Mutex;
 use std::time::Duration;
 
-/// In each of the directories: what is half here. It is carried nowhere.
-pub(super) const OWN: &str = ".latido-sync";
-/// In there: what was begun and can be continued.
-const BEGUN: &str = "begun";
-/// A smaller file is fetched anew rather than continued.
-const WORTH: u64 = 1 << 20;
 /// It prints nothing while it copies a file, however long that takes: it notices by itself when the
 /// other side sends nothing for an hour. So long it may read a file to compare its content.
 const SILENCE: Duration = Duration::MAX;
 /// What stands before the numbers of entries, of directories and of bytes in `--stats`.
 const STATISTICS: [&str; 3] = ["Number of files: ", "dir: ", "Total file size: "];
 const TIMEOUT: &str = "--timeout=3600";
-
-/// Two rsyncs may run at once. Each has a directory for what it is writing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Lane {
-    Small,
-    Big,
-}
-
-impl Lane {
-    fn directory(self) -> &'static str {
-        if self == Lane::Small { "new" } else { "big" }
-    }
-}
 
 /// What one side cannot do in a directory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -69,6 +50,13 @@ pub(super) enum RsyncError {
     Some(Message),
 }
 
+impl RsyncError {
+    /// The same error, where no file can be copied without what has failed.
+    pub(super) fn for_all(self) -> RsyncError {
+        if let RsyncError::Some(why) = self { RsyncError::All(why) } else { self }
+    }
+}
+
 /// What of a directory is looked at. Names are relative to it.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum RsyncScope<'a> {
@@ -76,8 +64,6 @@ pub(super) enum RsyncScope<'a> {
     Everything,
     /// These directories with all that is in them.
     Trees(&'a [PathBuf]),
-    /// What is right in these directories.
-    Inside(&'a [PathBuf]),
     /// These alone.
     These(&'a [PathBuf]),
     /// The directory itself, without what is in it.
@@ -112,21 +98,6 @@ pub(super) struct RsyncItem {
     pub(super) leader: Option<PathBuf>,
 }
 
-impl RsyncItem {
-    /// Of a file that the owner does not have.
-    pub(super) fn gone() -> RsyncItem {
-        let (name, leader) = (PathBuf::new(), None);
-        RsyncItem {
-            change: ItemChange::Gone,
-            is_dir: false,
-            bytes: 0,
-            modified: None,
-            name,
-            leader,
-        }
-    }
-}
-
 /// One rsync after the other, from one owner.
 pub(super) struct Rsync<'a> {
     pub(super) sync: &'a FileSync,
@@ -134,39 +105,39 @@ pub(super) struct Rsync<'a> {
     /// The words that reach it.
     pub(super) ssh: &'a Mutex<Vec<String>>,
     pub(super) halt: &'a Halt,
-    pub(super) lane: Lane,
     pub(super) limits: RefCell<BTreeMap<PathBuf, FsLimits>>,
 }
 
 impl Rsync<'_> {
     /// What would have to be done here; nothing is changed.
-    pub(super) fn look(
+    pub(super) fn compare(
         &self,
-        root: &Path,
+        area: &StagingArea,
         scope: RsyncScope<'_>,
         exact: bool,
         each: &mut dyn FnMut(&[u8]),
     ) -> Result<(), RsyncError> {
-        self.run(root, scope, (true, exact), each)
+        self.run((area, &area.root), scope, (true, exact), each)
     }
 
-    /// Fetches these files; `each` hears of all that are at the owner's.
+    /// Stages these files from the owner's directory `from`. `each` gets those that exist there.
     pub(super) fn fetch(
         &self,
-        root: &Path,
+        area: &StagingArea,
+        from: &Path,
         names: &[PathBuf],
         exact: bool,
         each: &mut dyn FnMut(&[u8]),
     ) -> Result<(), RsyncError> {
         let scope = if names.is_empty() { RsyncScope::Itself } else { RsyncScope::These(names) };
-        self.run(root, scope, (false, exact), each)
+        self.run((area, from), scope, (false, exact), each)
     }
 
     /// Fetches all of a directory but its big files. Returns how much the owner has, without
     /// directories: a line for each file would cost time on both ends of the pipe.
-    pub(super) fn fetch_all(&self, root: &Path) -> Result<Amount, RsyncError> {
+    pub(super) fn fetch_all(&self, area: &StagingArea) -> Result<Amount, RsyncError> {
         let mut all = Amount::default();
-        self.run(root, RsyncScope::Everything, (false, false), &mut |line| {
+        self.run((area, &area.root), RsyncScope::Everything, (false, false), &mut |line| {
             let line = String::from_utf8_lossy(line);
             let after = |words: &str| -> Option<u64> {
                 line.split_once(words)?
@@ -206,13 +177,13 @@ impl Rsync<'_> {
 
     fn run(
         &self,
-        root: &Path,
+        (area, from): (&StagingArea, &Path),
         scope: RsyncScope<'_>,
         (dry, exact): (bool, bool),
         each: &mut dyn FnMut(&[u8]),
     ) -> Result<(), RsyncError> {
         loop {
-            let mut complaints = RsyncErrors::new(root, self.owner);
+            let mut complaints = RsyncErrors::new(&area.covers, self.owner);
             let list = list_of(scope).map_err(|error| complaints.of_io(&error))?;
             let mut on_line = |line: OutputLine<'_>| {
                 match line {
@@ -226,16 +197,16 @@ impl Rsync<'_> {
                 }
                 true
             };
-            let command = self.command(root, scope, dry, exact);
+            let command = self.command((area, from), scope, dry, exact);
             let ended = read_lines(command, Some(list), self.halt, SILENCE, &mut on_line);
             if ended.as_ref().is_ok_and(|ended| *ended != OutputEnd::Halted) {
                 let (acls, attributes) = complaints.lacking();
-                let known = self.limits_of(root);
+                let known = self.limits_of(area);
                 let (no_acls, no_attributes) =
                     (known.no_acls | acls, known.no_attributes | attributes);
                 let now = FsLimits { no_acls, no_attributes, ..known };
                 if now != known {
-                    self.limits.borrow_mut().insert(root.to_owned(), now);
+                    self.limits.borrow_mut().insert(area.own.clone(), now);
                     continue;
                 }
             }
@@ -243,10 +214,10 @@ impl Rsync<'_> {
         }
     }
 
-    fn limits_of(&self, root: &Path) -> FsLimits {
+    fn limits_of(&self, area: &StagingArea) -> FsLimits {
         let mut limits = self.limits.borrow_mut();
-        let first = || FsLimits { coarse: coarseness(&root.join(OWN)), ..FsLimits::default() };
-        *limits.entry(root.to_owned()).or_insert_with(first)
+        let first = || FsLimits { coarse: coarseness(&area.own), ..FsLimits::default() };
+        *limits.entry(area.own.clone()).or_insert_with(first)
     }
 
     /// What every rsync gets.
@@ -270,8 +241,14 @@ impl Rsync<'_> {
         command
     }
 
-    fn command(&self, root: &Path, scope: RsyncScope<'_>, dry: bool, exact: bool) -> Command {
-        let FsLimits { no_acls, no_attributes, coarse } = self.limits_of(root);
+    fn command(
+        &self,
+        (area, from): (&StagingArea, &Path),
+        scope: RsyncScope<'_>,
+        dry: bool,
+        exact: bool,
+    ) -> Command {
+        let FsLimits { no_acls, no_attributes, coarse } = self.limits_of(area);
         let mut letters = "-lptgoDHS".to_owned();
         for (letter, given) in [('A', !no_acls), ('X', !no_attributes), ('c', exact), ('n', dry)] {
             letters.extend(given.then_some(letter));
@@ -286,28 +263,30 @@ impl Rsync<'_> {
         } else {
             &["-ii", "--out-format==%i %l@%M %n//%L"]
         });
-        command.arg(format!("--exclude=/{OWN}/"));
+        command.arg(format!("--exclude={OWN}"));
         command.args(self.sync.exclude.iter().map(|pattern| format!("--exclude={pattern}")));
         match scope {
+            _ if area.is_for_a_file() => command.arg("--ignore-missing-args"),
             // It touches nothing that has appeared here meanwhile.
             _ if afresh => {
                 command.args(["-r", "--ignore-existing"]).arg(format!("--max-size={BIG}"))
             }
             RsyncScope::Everything | RsyncScope::Trees(_) => command.args(["-r", "--delete"]),
-            RsyncScope::Inside(_) => command.args(["-d", "--delete"]),
-            RsyncScope::These(_) => command.arg("-d"),
+            // A staged directory makes way for a file.
+            RsyncScope::These(_) => command.args(["-d", "--force"]),
             RsyncScope::Itself => command.args(["-d", "--exclude=/*"]),
         };
-        if !matches!(scope, RsyncScope::Everything | RsyncScope::Itself) {
+        if matches!(scope, RsyncScope::Trees(_) | RsyncScope::These(_)) && !area.is_for_a_file() {
             command.args(["--ignore-missing-args", "--files-from=-", "--from0"]);
         }
         // With one directory for all that is half written, ext4 takes three times as long.
+        let mut target = area.top.clone();
         if !dry && !afresh {
-            let own = root.join(OWN);
-            command.arg(option("--temp-dir=", &own.join(self.lane.directory())));
-            command.arg(option("--partial-dir=", &own.join(BEGUN)));
+            command.arg(option("--temp-dir=", &area.temporary()));
+            command.arg(option("--partial-dir=", &area.own.join(PARTIAL)));
+            target = area.staged(&area.top);
         }
-        command.arg(source(self.owner, root)).arg(root.join(""));
+        command.arg(source(self.owner, from)).arg(target.join(""));
         command
     }
 }
@@ -341,17 +320,16 @@ fn seconds(stamp: &str) -> Option<i64> {
 
 /// The names, each ended by a zero byte: an option or a comment is none with `./` before it.
 fn list_of(scope: RsyncScope<'_>) -> io::Result<OwnedFd> {
-    let (names, end) = match scope {
-        RsyncScope::Everything | RsyncScope::Itself => (&[][..], &b"\0"[..]),
-        RsyncScope::Inside(names) => (names, &b"/\0"[..]),
-        RsyncScope::Trees(names) | RsyncScope::These(names) => (names, &b"\0"[..]),
+    let names = match scope {
+        RsyncScope::Everything | RsyncScope::Itself => &[],
+        RsyncScope::Trees(names) | RsyncScope::These(names) => names,
     };
     let list = rustix::fs::memfd_create("names", rustix::fs::MemfdFlags::CLOEXEC)?;
     let mut list = io::BufWriter::new(fs::File::from(list));
     for name in names {
         list.write_all(b"./")?;
         list.write_all(name.as_os_str().as_bytes())?;
-        list.write_all(if name.as_os_str().is_empty() { b"\0" } else { end })?;
+        list.write_all(b"\0")?;
     }
     let mut list = list.into_inner().map_err(io::IntoInnerError::into_error)?;
     list.rewind()?;
@@ -453,58 +431,6 @@ fn unescaped(text: &[u8]) -> PathBuf {
         }
     }
     PathBuf::from(OsStr::from_bytes(&bytes))
-}
-
-/// Makes the place for what is half here, and keeps what can be continued of what was cut off.
-pub(super) fn make_place(root: &Path, lane: Lane) -> io::Result<()> {
-    fs::create_dir_all(root)?;
-    let own = root.join(OWN);
-    if !own.is_dir() {
-        keeping_time(root, || fs::DirBuilder::new().mode(0o700).create(&own))?;
-    }
-    for dir in [lane.directory(), BEGUN] {
-        fs::DirBuilder::new().recursive(true).mode(0o700).create(own.join(dir))?;
-    }
-    let left = fs::read_dir(own.join(lane.directory()))?.flatten();
-    for file in left {
-        // `NAME.XXXXXX`
-        let name = file.file_name();
-        let end = name.len().checked_sub(7).filter(|end| *end > 0);
-        let name = end.map(|end| OsStr::from_bytes(&name.as_bytes()[..end]));
-        let worth = file.metadata().is_ok_and(|meta| meta.is_file() && meta.size() >= WORTH);
-        let moved =
-            name.filter(|_| worth).map(|name| fs::rename(file.path(), own.join(BEGUN).join(name)));
-        if !matches!(moved, Some(Ok(()))) {
-            let _ = fs::remove_file(file.path());
-        }
-    }
-    Ok(())
-}
-
-/// Everything is here: what was begun is of no use any more.
-pub(super) fn forget_begun(root: &Path) {
-    for file in fs::read_dir(root.join(OWN).join(BEGUN)).into_iter().flatten().flatten() {
-        let _ = fs::remove_file(file.path());
-    }
-}
-
-/// Removes that place, unless something in it can be continued.
-pub(super) fn clear_place(root: &Path) {
-    let own = root.join(OWN);
-    let lanes = [Lane::Small, Lane::Big];
-    if own.is_dir() && lanes.iter().all(|lane| make_place(root, *lane).is_ok()) {
-        lanes.iter().for_each(|lane| _ = fs::remove_dir(own.join(lane.directory())));
-        if fs::remove_dir(own.join(BEGUN)).is_ok() {
-            let _ = keeping_time(root, || fs::remove_dir(&own));
-        }
-    }
-}
-
-/// Does something in a directory whose time of change is the owner's.
-fn keeping_time(dir: &Path, work: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
-    let then = fs::metadata(dir)?.modified()?;
-    work()?;
-    fs::File::open(dir)?.set_times(fs::FileTimes::new().set_modified(then))
 }
 
 #[cfg(test)]

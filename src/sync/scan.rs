@@ -57,16 +57,19 @@ impl DiffListWriter {
 }
 
 impl DiffListReader {
-    /// The next ones, at most so many; none: that was all.
-    pub(super) fn next(&mut self, most: usize) -> io::Result<Vec<RsyncItem>> {
+    /// The next ones, at most so many, until they have so many bytes; none: that was all.
+    pub(super) fn next(&mut self, most: usize, bytes: u64) -> io::Result<Vec<RsyncItem>> {
         let mut items = Vec::new();
         let mut line = Vec::new();
-        while items.len() < most {
+        let mut sum = 0;
+        while items.len() < most && sum < bytes.max(1) {
             line.clear();
             if self.file.read_until(b'\n', &mut line)? == 0 {
                 break;
             }
-            items.extend(item(line.strip_suffix(b"\n").unwrap_or(&line)));
+            items.extend(
+                item(line.strip_suffix(b"\n").unwrap_or(&line)).inspect(|it| sum += it.bytes),
+            );
         }
         Ok(items)
     }

@@ -3,16 +3,18 @@
 //! node has asked for.
 use super::conflict_store::KEPT;
 use super::differences::UNDO;
+use super::outbox::FROZEN;
 use super::programs;
 use super::protocol::{WirePath, unescaped};
+use super::tree::is_single_file;
 use latido_config::SYNC_DOOR;
 use latido_platform::landlock::read_only;
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::Shutdown;
 use std::os::fd::AsFd;
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
+use std::os::unix::ffi::OsStrExt;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -112,19 +114,25 @@ fn send(asked: &str, node: &str, runtime: &Path, place: &Path) -> Result<io::Err
     let (options, path) = read(asked)?;
     let listed = std::fs::read(place.join("paths")).unwrap_or_default();
     let known: Vec<WirePath> = serde_json::from_slice(&listed).unwrap_or_default();
-    let is_saved = [KEPT, UNDO].iter().any(|dir| path.starts_with(place.join(dir)));
+    let is_saved = [KEPT, UNDO, FROZEN].iter().any(|dir| path.starts_with(place.join(dir)));
     if !is_saved && !known.iter().any(|known| known.0 == path) {
         return Err(format!("no [[sync]] on this node lists {}", path.display()));
     }
     let program = programs::find("rsync").ok_or("rsync is missing: install it")?;
     let mut command = Command::new(program);
-    // The trailing slash selects the directory's contents.
-    let contents = [path.as_os_str().as_bytes(), b"/"].concat();
-    command.args(options).arg(".").arg(OsString::from_vec(contents));
+    let has = |option| options.iter().any(|it| it.starts_with(option));
+    // Only a receiver that knows it as a single file asks in this way.
+    let is_deleted = !path.exists() && has("--ignore-missing-args") && !has("--files-from");
+    let parent = path.parent().filter(|_| is_single_file(&path) || is_deleted);
+    if parent.is_some() && has("--files-from") {
+        return Err(format!("{} is a single file: upgrade Latido on {node}", path.display()));
+    }
+    // The trailing slash selects a directory's contents.
+    command.args(options).arg(".").arg(if parent.is_some() { path.clone() } else { path.join("") });
     command.env_clear().env("PATH", "/usr/bin:/bin").current_dir("/");
     latido_platform::permissions::admit(&mut command).map_err(|error| error.to_string())?;
     // In this order, rsync cannot read a directory that replaces the approved one.
-    confine(&path)?;
+    confine(parent.unwrap_or(&path))?;
     may(node, &path, runtime)?;
     Ok(command.exec())
 }

@@ -16,6 +16,7 @@ mod power;
 mod properties;
 mod relays;
 mod released;
+mod replication;
 mod rules;
 mod scene;
 mod seats;

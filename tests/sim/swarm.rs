@@ -207,6 +207,13 @@ fn files_seeds() {
 }
 
 #[test]
+fn cut_seeds() {
+    swarm(|seed| {
+        latido_sim::cut_swarm::run(seed).unwrap_or_else(|why| panic!("{why}\nseed {seed}"))
+    });
+}
+
+#[test]
 fn majority_seeds() {
     swarm(play_majority);
 }

@@ -6,7 +6,7 @@
 //! `LATIDO_SIM_SEED=…` begins elsewhere, to see how much was luck; `LATIDO_SIM_SEEDS=…` plays so
 //! many seeds for each mistake without stopping, and counts; `LATIDO_SIM_MUTATION=…` plays one.
 use latido_core::Rule;
-use latido_core::mutation::{AnyMutation, Mutation, PlacementMutation, choose};
+use latido_core::mutation::{AnyMutation, FileMutation, Mutation, PlacementMutation, choose};
 use latido_sim::machine::ScriptBehaviour;
 use latido_sim::{Fault, Setup, Violation, World, data_swarm, harsh, order_swarm, swarm};
 use std::process::Command;
@@ -28,19 +28,27 @@ fn all() -> impl Iterator<Item = AnyMutation> {
         .chain(Mutation::OF_TRACKING)
         .chain(Mutation::OF_SEATS)
         .map(AnyMutation::from)
+        .chain(FileMutation::ALL.map(AnyMutation::from))
         .chain(PlacementMutation::ALL.map(AnyMutation::from))
 }
 
 fn name(mutation: AnyMutation) -> String {
     match mutation {
         AnyMutation::Safety(mutation) => format!("{mutation:?}"),
+        AnyMutation::File(mutation) => format!("{mutation:?}"),
         AnyMutation::Placement(mutation) => format!("{mutation:?}"),
     }
 }
 
 /// The swarm in which a mistake matters.
 fn play(mutation: AnyMutation) -> Play {
-    let AnyMutation::Safety(mutation) = mutation else { return order_swarm::run };
+    let mutation = match mutation {
+        AnyMutation::Safety(mutation) => mutation,
+        AnyMutation::Placement(_) => return order_swarm::run,
+        AnyMutation::File(FileMutation::DeletesUnsaved) => return data_swarm::run,
+        AnyMutation::File(FileMutation::IgnoresWeight) => return crate::replication::diverge,
+        AnyMutation::File(_) => return latido_sim::cut_swarm::run,
+    };
     match mutation {
         Mutation::KeepsProof | Mutation::LateFence | Mutation::OldProofs => harsh::run_fencing,
         Mutation::WitnessTwice => counted_twice,

@@ -9,7 +9,7 @@ mod slots;
 
 pub use file_time::FileTime;
 pub use renaming::retire_removed_groups;
-pub use sample::{Sample, SampleResult, hash_of};
+pub use sample::{Sample, SampleResult, has_entries, hash_of};
 
 use latido_config::{FileSync, WhenUnsure};
 use latido_core::generation::Generation;
@@ -37,6 +37,8 @@ pub struct ReplicaRecord {
     replica: Replica,
     /// The `paths` that it stands for.
     pub paths: Vec<PathBuf>,
+    /// Those that were single files when they last existed.
+    pub single_files: Vec<PathBuf>,
     /// Some of the files, by which it is noticed when they have gone.
     pub sample: Sample,
     /// Nodes that have not compared since the files here could change unwatched.
@@ -73,6 +75,8 @@ pub struct ChangeLog {
     pub paths: Vec<u32>,
     /// There were more, or may have been.
     pub overflowed: bool,
+    /// The owner has seen a directory being replaced, so no deletion waits for a person.
+    pub replaced_on_purpose: bool,
     /// Files were changed by hand before: even a path that was written since may hide a loss.
     pub(crate) void: bool,
 }
@@ -114,7 +118,7 @@ impl ReplicaRecord {
             replica.integrity = self.replica.integrity;
         } else if was_damaged {
             (self.live.damaged, self.sample) = (false, Sample::default());
-            self.log.void = true;
+            (self.log.void, self.log.replaced_on_purpose) = (true, false);
         }
         self.replica = replica;
     }

@@ -4,7 +4,9 @@
 //! the choice seldom changes. The others are those written last, which an old backup or a power cut
 //! takes first.
 use crc::{CRC_32_ISCSI, Crc};
+use latido_platform::changes::{disks_below, mount_of};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fs::{self, Metadata};
 use std::io::ErrorKind;
 use std::os::unix::ffi::OsStrExt;
@@ -22,6 +24,8 @@ const LATEST: usize = 8;
 const PATH_MAX: usize = 250;
 /// Fewer missing files than this are no sign that a directory was emptied.
 const MANY: usize = 4;
+/// So many mount points are remembered.
+const DISKS_MAX: usize = 16;
 
 /// The sample.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +33,8 @@ const MANY: usize = 4;
 pub struct Sample {
     spread: Vec<SampledFile>,
     latest: Vec<SampledFile>,
+    /// The mount points of the disks that the files were on.
+    disks: BTreeSet<PathBuf>,
 }
 
 /// A file as it was.
@@ -47,9 +53,9 @@ pub enum SampleResult {
     Intact,
     /// Some are missing, older or cut short.
     Altered,
-    /// A directory that had a few files has nothing, as a queue has now and then.
+    /// There were a few files and now there are none, as in a queue now and then.
     Emptied,
-    /// Most files of a directory are missing, or the directory itself.
+    /// Most files of the group are missing, or one of its directories or disks.
     Damaged,
 }
 
@@ -59,10 +65,12 @@ pub fn hash_of(path: &Path) -> u32 {
     CRC.checksum(path.as_os_str().as_bytes()).wrapping_mul(0x9e37_79b1)
 }
 
-/// Whether a directory has anything but what a new disk has, and what Latido puts there.
-pub(super) fn has_entries(root: &Path) -> bool {
+/// Whether it is a file, or a directory with more than a new disk has and Latido puts there.
+pub fn has_entries(root: &Path) -> bool {
     let mut entries = fs::read_dir(root).into_iter().flatten().flatten();
-    entries.any(|entry| entry.file_name() != "lost+found" && entry.file_name() != ".latido-sync")
+    root.is_file()
+        || entries
+            .any(|entry| entry.file_name() != "lost+found" && entry.file_name() != ".latido-sync")
 }
 
 impl SampledFile {
@@ -133,9 +141,15 @@ impl Sample {
         self.all().any(|known| known.path.starts_with(path))
     }
 
-    /// When the last of its files was written, in seconds since 1970.
-    pub fn newest(&self) -> i64 {
-        self.all().map(|known| known.modified).max().unwrap_or(i64::MIN)
+    /// The disks of these `paths` that are no longer mounted, and have left an empty directory.
+    pub fn lost_disks(&self, roots: &[PathBuf]) -> Vec<&PathBuf> {
+        // Behind a symbolic link, which may lead nowhere by now, lies any disk.
+        let is_used = |disk: &&PathBuf| {
+            let overlaps = |root: &PathBuf| root.starts_with(disk) || disk.starts_with(root);
+            roots.iter().any(|root| overlaps(root) || root.ancestors().any(Path::is_symlink))
+        };
+        let empty = self.disks.iter().filter(|disk| disk.is_dir() && !has_entries(disk));
+        empty.filter(is_used).filter(|disk| mount_of(disk).as_ref() != Some(disk)).collect()
     }
 
     /// Whether one of its files is an older version now.
@@ -154,32 +168,38 @@ impl Sample {
         for list in [&mut self.spread, &mut self.latest] {
             *list = list.iter().filter(copied).filter_map(SampledFile::now).collect();
         }
+        let disks =
+            roots.iter().flat_map(|root| mount_of(root).into_iter().chain(disks_below(root)));
+        let fits = |disk: &PathBuf| disk.to_str().is_some_and(|it| it.len() <= PATH_MAX);
+        self.disks = disks.filter(fits).take(DISKS_MAX).collect();
     }
 
     /// Looks at its files. `written`: services may have changed them since it was taken.
     pub fn verify(&self, roots: &[PathBuf], written: bool) -> SampleResult {
-        let of = |root: &PathBuf| {
-            let within = |known: &&SampledFile| known.path.starts_with(root);
-            let spread: Vec<&SampledFile> = self.spread.iter().filter(within).collect();
-            let missing = spread.iter().filter(|known| is_missing(&known.path)).count();
-            let differs = |known: &SampledFile| match known.now() {
-                None => true,
-                Some(now) if written => {
-                    now.modified < known.modified || now.size < known.size.min(1)
-                }
-                Some(now) => now != *known,
-            };
-            if missing >= MANY && missing * 2 > spread.len() || missing > 0 && !root.is_dir() {
-                SampleResult::Damaged
-            } else if missing > 0 && !has_entries(root) {
-                SampleResult::Emptied
-            } else if self.all().filter(within).any(differs) {
-                SampleResult::Altered
-            } else {
-                SampleResult::Intact
-            }
+        let within = |known: &&SampledFile| roots.iter().any(|root| known.path.starts_with(root));
+        let spread = || self.spread.iter().filter(within);
+        let missing = spread().filter(|known| is_missing(&known.path)).count();
+        let differs = |known: &SampledFile| match known.now() {
+            None => true,
+            Some(now) if written => now.modified < known.modified || now.size < known.size.min(1),
+            Some(now) => now != *known,
         };
-        roots.iter().map(of).max().unwrap_or(SampleResult::Intact)
+        let is_gone = |root: &PathBuf| {
+            !root.exists() && self.all().any(|it| it.path.starts_with(root) && it.path != *root)
+        };
+        if missing >= MANY && missing * 2 > spread().count()
+            || missing > 0
+                && (roots.iter().any(is_gone)
+                    || self.lost_disks(roots).iter().any(|it| self.concerns(it)))
+        {
+            SampleResult::Damaged
+        } else if missing > 0 && !roots.iter().any(|root| has_entries(root)) {
+            SampleResult::Emptied
+        } else if self.all().filter(within).any(differs) {
+            SampleResult::Altered
+        } else {
+            SampleResult::Intact
+        }
     }
 
     fn all(&self) -> impl Iterator<Item = &SampledFile> {

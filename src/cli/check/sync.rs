@@ -2,9 +2,9 @@
 use super::local_machine::HostFinding;
 use latido_config::{FileSync, NodeConfig};
 use latido_messages::Message;
-use latido_sync::missing_programs;
+use latido_sync::{is_account_file, missing_programs};
 
-/// Warns about missing sync programs, and `paths` that are not directories.
+/// Warns about missing sync programs, and account files in `paths`.
 pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     let missing = if config.syncs.is_empty() { Vec::new() } else { missing_programs() };
     let found = |missing: Message| {
@@ -16,11 +16,17 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
         let message = format!("cannot sync files: {name} is missing here");
         HostFinding::warning("[[sync]]", message, fix)
     };
-    let files = config.syncs.iter().flat_map(|sync| &sync.paths).filter(|path| path.is_file());
+    let files =
+        config.syncs.iter().flat_map(|sync| &sync.paths).filter(|path| is_account_file(path));
     let files = files.map(|path| {
         let path = path.display().to_string();
-        let message = format!("cannot sync files: {path} is not a directory");
-        HostFinding::warning(&path, message, "use its parent directory")
+        let message =
+            format!("{path} is copied only while the system accounts of all nodes are the same");
+        HostFinding::warning(
+            &path,
+            message,
+            "give them the same IDs and passwords, or use a separate user file",
+        )
     });
     missing.into_iter().map(found).chain(files).collect()
 }

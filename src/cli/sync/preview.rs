@@ -1,6 +1,6 @@
 //! The preview of the initial copy, shown by `latido sync setup`.
 use super::SyncContext;
-use super::kept::{count, plain, size};
+use super::kept::{count, size};
 use crate::cli::command::CommandError;
 use crate::cli::prompt;
 use crate::cli::show;
@@ -8,10 +8,6 @@ use latido_api::CopyReport;
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
 use latido_sync::GroupFiles;
-use std::path::PathBuf;
-
-/// The most databases that are named.
-const NAMED_MAX: usize = 10;
 
 /// Shows what the first copy will do. Returns whether it replaces files on any node.
 pub(super) fn show_plan(cluster: &SyncContext) -> bool {
@@ -22,7 +18,13 @@ pub(super) fn show_plan(cluster: &SyncContext) -> bool {
 fn plan(files: &GroupFiles<'_>) -> bool {
     let (name, me) = (&files.group.name, &files.report.node);
     let local = files.survey_here();
-    warn_of_databases(&local.databases);
+    for warning in &local.warnings {
+        show(&format!("warning: {}\n", warning.replace(char::is_control, " ")));
+    }
+    if !local.accounts.is_empty() {
+        let accounts = Vec::from_iter(local.accounts).join(", ");
+        show(&format!("these users and groups need the same IDs on all nodes: {accounts}\n"));
+    }
     let Some(owner) = &files.group.owner else {
         show(&format!(
             "{name} is not running on any node: its files will come from the node that starts it\n"
@@ -56,20 +58,6 @@ fn plan(files: &GroupFiles<'_>) -> bool {
         replaces |= is_own;
     }
     replaces
-}
-
-fn warn_of_databases(databases: &[(PathBuf, &str)]) {
-    if databases.is_empty() {
-        return;
-    }
-    show("warning: a takeover can corrupt these databases if they are in use:\n");
-    for (path, kind) in databases.iter().take(NAMED_MAX) {
-        show(&format!("    {} ({kind})\n", plain(path)));
-    }
-    if databases.len() > NAMED_MAX {
-        show(&format!("    and {} more\n", databases.len() - NAMED_MAX));
-    }
-    show("  Use DRBD (docs/drbd.md) or their own replication, or `exclude` them and copy a dump\n");
 }
 
 /// Asks at a terminal. A script continues, because nothing is lost by that.

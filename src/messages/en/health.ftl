@@ -61,4 +61,4 @@ health-event-serving = group { $group }: served by { $node }{ $lasted ->
         [none] {""}
        *[other] , after an outage of { $lasted }
     }
-health-resource-number = its resource number { $number }
+health-resource-number = its newly configured resource number { $number }

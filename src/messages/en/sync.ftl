@@ -108,8 +108,27 @@ sync-source-full = the disk of { $disk } is full: free up space there; truncated
 sync-source-part-unmounted = { $path } is not sent, because a disk in it is not mounted: run
     `mount { $disk }`, or remove that directory if no node needs its files
 sync-source-unmounted = { $path } is not sent, because its disk is not mounted: run `mount { $disk }`
-sync-source-not-directory = none of the `paths` is sent, because { $path } is not a directory: specify its
-    parent directory
+sync-source-not-directory = none of the `paths` is sent, because { $path } is neither a directory nor a regular
+    file: specify its target or its parent directory
+sync-target-disk-lost = no files are received, because the disk at { $disk } is no longer mounted: mount it, or
+    run `rmdir { $disk }` to use the disk underneath
+sync-target-lossy = the file system of { $path } ignores case or permissions, as FAT does, so files would be lost
+    or exposed: format it as ext4
+sync-no-room-for-order = { $group }: there is no room to stage { $mib } MiB, so its files are updated in steps, and
+    a takeover meanwhile may serve a mixture of old and new files: free up space on this node
+sync-other-uid = the user { $name } has UID { $theirs } on { $owner } and { $ours } here, so it would not own
+    { $path } after a takeover: run `usermod -u { $theirs } { $name }` here, or add the path to `no_warn`
+sync-other-gid = the group { $name } has GID { $theirs } on { $owner } and { $ours } here, so it would not own
+    { $path } after a takeover: run `groupmod -g { $theirs } { $name }` here, or add the path to `no_warn`
+sync-system-accounts = { $path } is not replaced, because that would change the system accounts { $names }: make
+    them the same on all nodes, or remove the file from `paths`
+sync-database = a takeover can corrupt the { $kind } database { $path }{ $more ->
+        [0] {""}
+       *[other] {" "}and { $more } more
+    }: use DRBD (docs/drbd.md), or add "{ $name }" to `exclude` and copy a dump. If it is not in use, add it to
+    `no_warn`
+sync-mapped-file = it is unknown whether the copies of { $path } are up to date, because a program writes to it
+    through a memory map: use DRBD (docs/drbd.md), or add "{ $name }" to `exclude` or `no_warn`
 sync-source-missing = none of the `paths` is sent, because { $path } does not exist: create it, or mount its
     disk
 sync-receiver-is-better = { $node } has newer or more complete files than the owner, and keeps them
@@ -144,7 +163,7 @@ copies-conflicts = { $node } has unreviewed conflict copies for { $name }: `lati
 copies-owner-damaged = { $name } is running on { $node }, where most of its files have disappeared: mount
     their disk, or start a node that has them. If they were deleted intentionally: latido sync resolve --group
     { $name } --keep { $node }
-copies-standby-damaged = most files of { $name } have disappeared on { $node }, so it cannot take over: check
+copies-standby-damaged = files of { $name } have disappeared on { $node }, so it cannot take over: check
     its disk. They are copied again from the owner.
 copies-standby-incomplete = { $node } has not received all files of { $name } yet, so it cannot take over:
     `latido sync status` shows the progress.
@@ -177,7 +196,7 @@ sync-line-comparing = comparing all files
 sync-line-comparing-left = comparing, { $left }
 sync-line-uncompared = not compared yet
 sync-line-behind-at-least = at least { $lag } behind, { $left }
-sync-source-emptied = nothing is sent, because most files of { $group } are missing
+sync-source-emptied = nothing is sent, because files of { $group } have disappeared
 sync-source-altered = some files of { $group } are missing here or older than they were: start a node that
     has them, or accept that with `latido sync resolve`
 sync-directories-unwatched = { $unwatched } of { $directories } directories below { $paths } are not watched,

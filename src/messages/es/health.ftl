@@ -61,4 +61,4 @@ health-event-serving = grupo { $group }: lo sirve { $node }{ $lasted ->
         [none] {""}
        *[other] , tras una interrupción de { $lasted }
     }
-health-resource-number = su recurso número { $number }
+health-resource-number = su recurso recién configurado número { $number }

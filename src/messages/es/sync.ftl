@@ -114,8 +114,27 @@ sync-source-full = el disco de { $disk } está lleno: libere espacio allí; los 
 sync-source-part-unmounted = { $path } no se envía, porque un disco que contiene no está montado: `mount
     { $disk }`, o borre ese directorio si ningún nodo necesita sus archivos
 sync-source-unmounted = { $path } no se envía, porque su disco no está montado: `mount { $disk }`
-sync-source-not-directory = no se envía ninguno de los `paths`, porque { $path } no es un directorio:
-    indique el que lo contiene
+sync-source-not-directory = no se envía nada de `paths`, porque { $path } no es un directorio ni un archivo
+    normal: indique su destino o su directorio superior
+sync-target-disk-lost = no se reciben archivos, porque el disco de { $disk } ya no está montado: móntelo, o
+    ejecute `rmdir { $disk }` para usar el disco que hay debajo
+sync-target-lossy = el sistema de archivos de { $path } ignora las mayúsculas o los permisos, como FAT, así que se
+    perderían o se expondrían archivos: formatéelo como ext4
+sync-no-room-for-order = { $group }: no hay espacio para preparar { $mib } MiB, así que sus archivos se actualizan
+    por pasos, y un relevo podría servir entretanto archivos viejos y nuevos: libere espacio en este nodo
+sync-other-uid = el usuario { $name } tiene el UID { $theirs } en { $owner } y { $ours } aquí, así que no sería dueño
+    de { $path } tras un relevo: ejecute aquí `usermod -u { $theirs } { $name }`, o añada la ruta a `no_warn`
+sync-other-gid = el grupo { $name } tiene el GID { $theirs } en { $owner } y { $ours } aquí, así que no sería dueño
+    de { $path } tras un relevo: ejecute aquí `groupmod -g { $theirs } { $name }`, o añada la ruta a `no_warn`
+sync-system-accounts = no se reemplaza { $path }, porque cambiarían las cuentas de sistema { $names }: iguálelas en
+    todos los nodos, o quite el archivo de `paths`
+sync-database = un relevo puede dañar la base de datos { $kind } { $path }{ $more ->
+        [0] {""}
+       *[other] {" "}y { $more } más
+    }: use DRBD (docs/drbd.md), o añada "{ $name }" a `exclude` y copie un volcado. Si no está en uso, añádala a
+    `no_warn`
+sync-mapped-file = no se sabe si las copias de { $path } están al día, porque un programa lo escribe mediante un
+    mapa de memoria: use DRBD (docs/drbd.md), o añada "{ $name }" a `exclude` o a `no_warn`
 sync-source-missing = no se envía ninguno de los `paths`, porque { $path } no existe: créelo o monte su
     disco
 sync-receiver-is-better = { $node } tiene archivos más recientes o completos que el propietario, y los
@@ -151,7 +170,7 @@ copies-conflicts = { $node } tiene copias de conflicto de archivos de { $name } 
 copies-owner-damaged = { $name } funciona en { $node }, donde han desaparecido casi todos sus archivos:
     monte su disco, o arranque un nodo que los tenga. Si se borraron a propósito: latido sync resolve
     --group { $name } --keep { $node }
-copies-standby-damaged = casi todos los archivos de { $name } han desaparecido en { $node }, así que no puede
+copies-standby-damaged = han desaparecido archivos de { $name } en { $node }, así que no puede
     hacerse cargo: revise su disco. Se vuelven a copiar desde el propietario.
 copies-standby-incomplete = { $node } todavía no ha recibido todos los archivos de { $name }, así que no
     puede hacerse cargo: `latido sync status` muestra el progreso.
@@ -184,7 +203,7 @@ sync-line-comparing = se está comparando todo
 sync-line-comparing-left = comparando, { $left }
 sync-line-uncompared = todavía no se ha comparado nada
 sync-line-behind-at-least = al menos { $lag } de retraso, { $left }
-sync-source-emptied = no se envía nada, porque faltan casi todos los archivos de { $group }
+sync-source-emptied = no se envía nada, porque han desaparecido archivos de { $group }
 sync-source-altered = algunos archivos de { $group } faltan aquí o son más antiguos de lo que eran: arranque
     un nodo que los tenga, o acéptelo con `latido sync resolve`
 sync-directories-unwatched = { $unwatched } de { $directories } directorios por debajo de { $paths } no se

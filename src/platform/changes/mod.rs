@@ -122,6 +122,8 @@ trait FsBackend: Send {
 struct Root {
     path: PathBuf,
     identity: Option<(u64, u64)>,
+    /// Its inode, size, time, mode and owners, if it is a single file. Such a file is polled.
+    file: Option<[i128; 7]>,
 }
 
 impl Root {
@@ -129,6 +131,17 @@ impl Root {
     fn look(&self) -> Option<(u64, u64)> {
         let found = std::fs::metadata(&self.path).ok().filter(std::fs::Metadata::is_dir)?;
         Some((found.dev(), found.ino()))
+    }
+
+    /// Whether it is or was a single file, and has changed since the last call.
+    fn poll_file(&mut self) -> bool {
+        let found = std::fs::symlink_metadata(&self.path).ok().filter(std::fs::Metadata::is_file);
+        let now = found.map(|it| {
+            let [mode, user, group] = [it.mode(), it.uid(), it.gid()].map(i128::from);
+            let [seconds, nanos] = [it.mtime(), it.mtime_nsec()].map(i128::from);
+            [it.ino().into(), it.len().into(), seconds, nanos, mode, user, group]
+        });
+        std::mem::replace(&mut self.file, now) != now
     }
 
     fn is_replaced(&self) -> bool {
@@ -169,7 +182,7 @@ impl FsWatcher {
     /// Begins to watch these directories with all that is below them. One that does not exist is
     /// watched as soon as it does; one that is replaced, or whose file system is mounted later, is
     /// told as a [`FsChangeKind::Tree`] within a second. A directory that is a symbolic link is
-    /// followed, links below it are not.
+    /// followed, links below it are not. A single file's changes are noticed within a second.
     ///
     /// # Errors
     /// The kernel lets this process watch nothing: too many programs watch something already
@@ -182,7 +195,7 @@ impl FsWatcher {
     }
 
     fn by(means: Means, roots: &[PathBuf]) -> io::Result<FsWatcher> {
-        let root = |path: &PathBuf| Root { path: path.clone(), identity: None };
+        let root = |path: &PathBuf| Root { path: path.clone(), identity: None, file: None };
         let mut changes = FsWatcher {
             roots: roots.iter().map(root).collect(),
             mounted: BTreeSet::new(),
@@ -203,6 +216,7 @@ impl FsWatcher {
         self.mounted = mounts_below(&self.roots);
         for root in &mut self.roots {
             root.identity = root.look();
+            root.poll_file();
             if root.identity.is_some() {
                 self.watcher.add(&root.path)?;
             }
@@ -231,6 +245,11 @@ impl FsWatcher {
             }
             // First, so that what a directory reports that was replaced is told before.
             self.watcher.read(&mut seen)?;
+            for root in self.roots.iter_mut().filter(|root| root.identity.is_none()) {
+                if root.poll_file() {
+                    seen.push(root.path.clone(), FsChangeKind::Entry);
+                }
+            }
             // A replaced directory must pass neither for ordinary changes nor for no change.
             // Renaming its parent moves a mount without an event, so a wake-up checks mounts too.
             let remounted = self.mounts.changed() || woken;

@@ -65,9 +65,11 @@ impl Client {
         self.0.restricted_to(companion)
     }
 
-    /// The settings of the companion `sync`. Refused if they use a key that has no field here.
+    /// The settings of the companion `sync`, without the keys that have no field here.
     pub fn sync_settings(&mut self) -> Result<SyncSettings, ClientError> {
-        SyncSettings::try_from(self.0.sync_settings()?)
+        let mut settings = self.0.sync_settings()?;
+        settings.syncs.iter_mut().for_each(|sync| sync.no_warn.clear());
+        SyncSettings::try_from(settings)
             .map_err(|new| ClientError::Refused(ControlReply::no(new.to_string(), NewKey::CURE)))
     }
 

@@ -1,190 +1,297 @@
-//! A comparison of everything. One that would delete most files waits for a person, unless the
-//! owner has seen them being deleted.
-use super::super::error_messages::fault_of;
-use super::super::known_versions::version;
-use super::super::protocol::{Amount, HeldFiles};
-use super::super::rsync::{ItemChange, RsyncError, RsyncItem, RsyncScope, forget_begun, item};
-use super::super::scan::{DiffListReader, DiffListWriter};
-use super::save::SaveReason;
-use super::{Applier, prepare, some};
+//! The comparison of directories with the owner's, which stages what differs.
+use super::stage::RemovalCause;
+use super::{Applier, Caution};
+use crate::area::StagingArea;
+use crate::conflict_store::room_of;
+use crate::error_messages::fault_of;
+use crate::known_versions::version;
+use crate::protocol::{Amount, ENTRIES_MAX, EntrySource, HeldFiles};
+use crate::rsync::{ItemChange, RsyncError, RsyncItem, RsyncScope, item};
+use crate::scan::{DiffListReader, DiffListWriter};
+use latido_api::replica::{ReplicaRecord, Sample};
 use latido_messages::msg;
 use latido_platform::thread::lock;
+use latido_replication::file::{FileCounts, Provenance};
+use latido_replication::room::DiskRoom;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// To delete so many files, and more than half of all, is a mass deletion.
-const MANY: u64 = 10;
-/// The kernel notes changes by a clock that ticks this seldom, at most.
+/// The kernel dates changes by a clock that ticks at least this often.
 const TICK: Duration = Duration::from_millis(10);
+/// One rsync fetches about this many bytes, so that progress can be reported.
+const STEP_BYTES: u64 = 256 << 20;
 
 /// What a comparison needs of the receiver.
-pub(in super::super) trait CompareHooks {
-    /// So much is left. Something else may be done meanwhile.
-    fn between(&mut self, left: Amount) -> Result<(), RsyncError>;
-    /// Files here are about to be changed. `doubtful`: the owner may have lost some.
-    fn overwrites(&mut self, doubtful: bool);
-    /// Fetches big files, without keeping small ones waiting.
-    fn fetch_big(
-        &mut self,
-        root: &Path,
-        items: &[RsyncItem],
-        exact: bool,
-    ) -> Result<(), RsyncError>;
+pub(crate) trait CompareHooks {
+    /// This much is left to fetch.
+    fn progress(&self, left: Amount);
+    /// The local files are going to be changed. `doubtful`: the owner may have lost some.
+    fn overwrites(&self, doubtful: bool);
+    /// Commits what is staged, although that is no state of the owner's.
+    fn commit_early(&self, applier: &mut Applier<'_>) -> Result<(), RsyncError>;
 }
 
-/// What a look at one directory has counted.
+/// How some directories in one of the `paths` differ.
+struct TreeDiff {
+    top: PathBuf,
+    trees: BTreeSet<PathBuf>,
+    fetch: DiffListReader,
+    /// What is served here, and what is staged, that the owner does not have.
+    deleted: Vec<PathBuf>,
+    obsolete: BTreeSet<PathBuf>,
+}
+
+/// What a comparison of everything has counted.
 #[derive(Default)]
-struct DirCounts {
-    /// Entries that the owner has.
-    theirs: u64,
-    /// Files that are here, and those of them that would be deleted.
-    here: u64,
-    gone: u64,
-    /// Those of these that nobody has seen being deleted.
+struct CompareTotals {
+    counts: FileCounts,
+    deleted: u64,
+    /// The deletions that nobody has observed.
     unexplained: HeldFiles,
     /// Some file would be replaced or deleted that the owner may have lost.
     doubtful: bool,
+    /// By device number.
+    disks: BTreeMap<u64, DiskRoom>,
+    /// The local versions that the owner has had.
+    known: Vec<u64>,
+    sample: Sample,
 }
 
 impl Applier<'_> {
-    /// Compares everything, and makes it the same.
-    pub(in super::super) fn compare(
-        &self,
-        exact: bool,
-        receiver: &mut dyn CompareHooks,
-    ) -> Result<(), RsyncError> {
-        self.by_content.set(exact);
-        self.overtaken.replace(Some(Default::default()));
-        let done = self.compare_all(exact, receiver);
-        self.overtaken.take();
-        self.wary.set(false);
-        self.by_content.set(false);
-        done
+    fn root_areas(&self) -> Vec<StagingArea> {
+        self.stage.areas.iter().filter(|it| it.covers == it.root).cloned().collect()
     }
 
-    fn compare_all(&self, exact: bool, receiver: &mut dyn CompareHooks) -> Result<(), RsyncError> {
-        self.shelf.tidy();
-        let (mut left_out, mut known, mut all) = (None, Vec::new(), Vec::new());
-        for root in &self.rsync.sync.paths {
-            prepare(root, self.rsync.lane)?;
-            if self.copy_afresh(root, &mut known, receiver)? {
+    /// Stages all differences in these directories.
+    pub(super) fn stage_trees(
+        &mut self,
+        trees: &BTreeSet<PathBuf>,
+        exact: bool,
+    ) -> Result<(), RsyncError> {
+        for area in self.root_areas().iter().filter(|it| !it.is_for_a_file()) {
+            let inside = trees.iter().filter(|it| it.starts_with(&area.root));
+            let trees: BTreeSet<PathBuf> = inside.cloned().collect();
+            if trees.is_empty() {
                 continue;
             }
-            let found = self.survey_all(root, exact, &mut known);
-            some(&mut left_out, found.map(|(found, count)| all.push((root, found, count))))?;
+            let diff = self.diff(area, trees, exact, &mut |_, _| {});
+            let Some(mut diff) = self.tolerate(diff)? else { continue };
+            self.stage_deletions(&mut diff);
+            while self.fetch_some(&mut diff, STEP_BYTES, exact)?.files > 0 {}
         }
-        *lock(self.held) = HeldFiles::default();
-        all.iter().try_for_each(|(root, _, count)| self.hold(root, count))?;
+        Ok(())
+    }
+
+    /// Stages all differences. `exact`: files are compared by their content.
+    pub(crate) fn compare(
+        &mut self,
+        exact: bool,
+        hooks: &dyn CompareHooks,
+    ) -> Result<(), RsyncError> {
+        self.copy.conflicts.tidy();
+        self.caution = if exact { Caution::Content } else { Caution::Usual };
+        let (mut totals, mut diffs) = (CompareTotals::default(), Vec::new());
+        let device = |area: &StagingArea| fs::metadata(area.parent()).map_or(0, |it| it.dev());
+        let devices: BTreeMap<_, _> =
+            self.stage.areas.iter().map(|it| (it.own.clone(), device(it))).collect();
+        for area in self.root_areas() {
+            if !area.is_for_a_file() && self.copy_afresh(&area, &mut totals.known, hooks)? {
+                continue;
+            }
+            let began = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+            let diff = self.diff(&area, [area.root.clone()].into(), exact, &mut |path, item| {
+                let meta = fs::symlink_metadata(path).ok();
+                self.count(&mut totals, (path, meta.as_ref()), item, began.saturating_sub(TICK));
+                let Some(area) = self.stage.area_of(path).filter(|_| !item.is_dir) else { return };
+                if matches!(item.change, ItemChange::Content | ItemChange::Gone) {
+                    let empty = || DiskRoom { free: area.free(), ..DiskRoom::default() };
+                    let room = totals.disks.entry(devices[&area.own]).or_insert_with(empty);
+                    let is_staged = self.stage.staged(path).is_some_and(|it| it.1.nlink() == 1);
+                    let (needed, old) =
+                        (if is_staged { 0 } else { item.bytes }, meta.as_ref().map_or(0, room_of));
+                    (room.needed, room.largest) = (room.needed + needed, room.largest.max(needed));
+                    match item.change {
+                        ItemChange::Gone => room.deleted += old,
+                        _ => room.replaced += old,
+                    }
+                }
+            });
+            diffs.extend(self.tolerate(diff)?);
+        }
+        self.hold(&totals)?;
+        // While something differs, the versions that both have had show who has changed it.
+        let differs = |it: &TreeDiff| it.fetch.files > 0 || !it.deleted.is_empty();
+        let is_same = self.skipped.is_none() && !diffs.iter().any(differs);
+        if !is_same || self.copy.known.replace(totals.known.iter().copied()).is_err() {
+            self.copy.known.note(&totals.known);
+        }
+        self.sample.merge(self.roots(), std::mem::take(&mut totals.sample));
+        let is_backup = self.copy.recorder.with(|it| it.sample.clone()).has_reverted();
+        hooks.overwrites(totals.doubtful);
+        let has_no_records = lock(&self.copy.trust).owner.is_none();
+        if is_backup || has_no_records && totals.counts.is_mass_deletion(totals.deleted, false) {
+            self.caution = Caution::All;
+        }
+        let short = totals.disks.into_values().find(|room| room.needs_steps());
+        self.catch_up(diffs, short, exact, hooks)
+    }
+
+    /// `short`: a disk that has no room for both the old and the new files.
+    fn catch_up(
+        &mut self,
+        mut diffs: Vec<TreeDiff>,
+        short: Option<DiskRoom>,
+        exact: bool,
+        hooks: &dyn CompareHooks,
+    ) -> Result<(), RsyncError> {
         let mut left = Amount::default();
-        all.iter().for_each(|(_, it, _)| left.add(Amount { files: it.files, bytes: it.bytes }));
-        // While something differs, the versions that both have had say who has changed it.
-        if left_out.is_some()
-            || left.files > 0
-            || self.known.replace(known.iter().copied()).is_err()
-        {
-            self.known.note(&known);
+        for diff in &mut diffs {
+            left.add(Amount { files: diff.fetch.files, bytes: diff.fetch.bytes });
+            self.stage_deletions(diff);
         }
-        receiver.overwrites(all.iter().any(|(.., count)| count.doubtful));
-        receiver.between(left)?;
-        // A release without records does not say what it has seen.
-        let silent = lock(self.doubt).owner.is_none();
-        self.wary.set(silent && all.iter().any(|(.., count)| count.is_mass(count.gone)));
-        let mut big = Vec::new();
-        for (root, mut found, _) in all {
-            let mut items = Vec::new();
-            let done = self.settle_all(root, &mut found, exact, &mut items, &mut |done| {
+        hooks.progress(left);
+        let integrity = self.copy.recorder.replica().integrity;
+        if let Some(room) = short {
+            if integrity == latido_core::replica::Integrity::Complete {
+                let (group, mib) = (&self.rsync.sync.group, room.needed.div_ceil(1 << 20));
+                (self.copy.notify)(&msg!(sync_no_room_for_order, group, mib));
+            }
+            self.copy.recorder.update(ReplicaRecord::altered);
+            hooks.commit_early(self)?;
+        }
+        let step = short.map_or(STEP_BYTES, |room| STEP_BYTES.min(room.free / 2));
+        let mut staged = 0;
+        for diff in &mut diffs {
+            while let done @ Amount { files: 1.., .. } = self.fetch_some(diff, step, exact)? {
                 left.files = left.files.saturating_sub(done.files);
                 left.bytes = left.bytes.saturating_sub(done.bytes);
-                receiver.between(left)
-            });
-            some(&mut left_out, done)?;
-            big.extend((!items.is_empty()).then_some((root, items)));
-        }
-        for (root, items) in big {
-            some(&mut left_out, receiver.fetch_big(root, &items, exact))?;
-        }
-        if left_out.is_none() {
-            self.rsync.sync.paths.iter().for_each(|root| forget_begun(root));
-        }
-        left_out.map_or(Ok(()), |text| Err(RsyncError::Some(text)))
-    }
-
-    /// Stops everything before a mass deletion that nobody has seen or confirmed.
-    fn hold(&self, root: &Path, count: &DirCounts) -> Result<(), RsyncError> {
-        let files = count.unexplained.files;
-        if !count.is_mass(files) || self.recorder.with(|record| record.live.confirmed) {
-            return Ok(());
-        }
-        *lock(self.held) = count.unexplained.clone();
-        let (root, owner, here) = (root.display(), self.rsync.owner, count.here);
-        Err(RsyncError::All(match count.theirs {
-            0 => msg!(sync_root_empty, root, owner),
-            _ => msg!(sync_mass_deletion, owner, files, here, root),
-        }))
-    }
-
-    /// Finds all differences below a directory, and adds what the owner has had to `known`.
-    fn survey_all(
-        &self,
-        root: &Path,
-        exact: bool,
-        known: &mut Vec<u64>,
-    ) -> Result<(DiffListReader, DirCounts), RsyncError> {
-        let failed = |error| fault_of(&error, self.place);
-        let mut survey = DiffListWriter::new(self.place).map_err(failed)?;
-        let began = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default() - TICK;
-        let mut count = DirCounts::default();
-        self.rsync.look(root, RsyncScope::Everything, exact, &mut |line| {
-            let Some(item) = item(line) else { return };
-            let path = root.join(&item.name);
-            if let Ok(meta) = fs::symlink_metadata(&path) {
-                let version = version(&path, &meta);
-                // What was changed here meanwhile is not what rsync has seen.
-                let changed = Duration::new(meta.ctime() as u64, meta.ctime_nsec() as u32);
-                let same = item.change == ItemChange::None && changed < began;
-                let dir = item.is_dir && meta.is_dir() && item.change != ItemChange::Gone;
-                if same || dir || self.known.has(version) {
-                    known.push(version);
+                hooks.progress(left);
+                staged += done.bytes;
+                // A first copy has no state to protect, and should survive an interruption.
+                if staged >= step && (short.is_some() || !integrity.is_whole()) {
+                    hooks.commit_early(self)?;
+                    staged = 0;
                 }
-                if same {
-                    lock(self.sample).offer(&self.rsync.sync.paths, &path, &meta);
-                }
-                self.count(&mut count, &path, &meta, &item);
             }
-            let name = item.name.as_os_str();
-            // A disk that is new and empty has this directory.
-            let counts =
-                !name.is_empty() && name != "lost+found" && item.change != ItemChange::Gone;
-            count.theirs += u64::from(counts);
-            if item.change != ItemChange::None {
-                survey.add(line, item.bytes);
+        }
+        self.stage.areas.iter().for_each(StagingArea::discard_partial);
+        Ok(())
+    }
+
+    /// Stops everything before a mass deletion that nobody has observed or confirmed.
+    fn hold(&self, totals: &CompareTotals) -> Result<(), RsyncError> {
+        let (files, on_purpose) =
+            (totals.unexplained.files, lock(&self.copy.trust).replaced_on_purpose);
+        let waits = totals.counts.is_mass_deletion(files, on_purpose)
+            && !self.copy.recorder.with(|record| record.live.confirmed);
+        *lock(&self.copy.held) =
+            if waits { totals.unexplained.clone() } else { HeldFiles::default() };
+        let roots: Vec<_> = self.roots().iter().map(|it| it.to_string_lossy()).collect();
+        let (root, owner, here) = (roots.join(", "), self.rsync.owner, totals.counts.here);
+        match totals.counts.theirs {
+            _ if !waits => Ok(()),
+            0 => Err(RsyncError::All(msg!(sync_root_empty, root, owner))),
+            _ => Err(RsyncError::All(msg!(sync_mass_deletion, owner, files, here, root))),
+        }
+    }
+
+    /// Compares the served files. Those with a staged change are fetched in any case.
+    fn diff(
+        &self,
+        area: &StagingArea,
+        trees: BTreeSet<PathBuf>,
+        exact: bool,
+        each: &mut dyn FnMut(&Path, &RsyncItem),
+    ) -> Result<TreeDiff, RsyncError> {
+        let failed = |error| fault_of(&error, &self.copy.place).for_all();
+        let mut fetch = DiffListWriter::new(&self.copy.place).map_err(failed)?;
+        let mut obsolete: BTreeSet<_> =
+            trees.iter().flat_map(|it| self.stage.staged_below(it)).collect();
+        let names: Vec<PathBuf> = trees.iter().map(|it| area.name(it).to_owned()).collect();
+        let is_all = trees.contains(&area.root);
+        let scope = if is_all { RsyncScope::Everything } else { RsyncScope::Trees(&names) };
+        let (mut deleted, mut is_listed) = (Vec::new(), false);
+        self.rsync.compare(area, scope, exact, &mut |line| {
+            let Some(item) = item(line) else { return };
+            let path: PathBuf = area.top.join(&item.name).components().collect();
+            is_listed = true;
+            each(&path, &item);
+            if item.change == ItemChange::Gone {
+                return deleted.push(path);
+            }
+            let is_renamed = self.stage.removals.get(&path) == Some(&RemovalCause::Renamed);
+            if obsolete.remove(&path) || is_renamed || item.change != ItemChange::None {
+                fetch.add(line, item.bytes);
             }
         })?;
-        Ok((survey.read().map_err(failed)?, count))
+        let is_gone = area.is_for_a_file() && !is_listed && area.root.is_file();
+        deleted.extend(is_gone.then(|| area.root.clone()));
+        let fetch = fetch.read().map_err(failed)?;
+        Ok(TreeDiff { top: area.top.clone(), trees, fetch, deleted, obsolete })
     }
 
-    fn count(&self, count: &mut DirCounts, path: &Path, meta: &Metadata, item: &RsyncItem) {
-        count.here += u64::from(!meta.is_dir());
-        if meta.is_dir() || !matches!(item.change, ItemChange::Content | ItemChange::Gone) {
+    fn stage_deletions(&mut self, diff: &mut TreeDiff) {
+        let is_compared = |path: &Path| path.ancestors().any(|it| diff.trees.contains(it));
+        self.stage.removals.retain(|path, why| *why == RemovalCause::Renamed || !is_compared(path));
+        diff.obsolete.iter().for_each(|path| self.stage.unstage(path));
+        for path in diff.deleted.drain(..) {
+            self.stage.removals.entry(path).or_insert(RemovalCause::Deleted);
+        }
+    }
+
+    /// Fetches the next files, and returns how many.
+    fn fetch_some(
+        &mut self,
+        diff: &mut TreeDiff,
+        bytes: u64,
+        exact: bool,
+    ) -> Result<Amount, RsyncError> {
+        let items = diff.fetch.next(ENTRIES_MAX, bytes);
+        let items = items.map_err(|error| fault_of(&error, &self.copy.place).for_all())?;
+        // rsync links only the names that it gets in one run.
+        let names = items.iter().flat_map(|item| item.leader.iter().chain([&item.name]));
+        let paths = names.map(|name| diff.top.join(name).components().collect()).collect();
+        self.fetch(&paths, EntrySource::Live, exact)?;
+        Ok(Amount { files: items.len() as u64, bytes: items.iter().map(|it| it.bytes).sum() })
+    }
+
+    /// `began`: a file that has changed here since then is not the one that rsync has compared.
+    fn count(
+        &self,
+        totals: &mut CompareTotals,
+        (path, meta): (&Path, Option<&Metadata>),
+        item: &RsyncItem,
+        began: Duration,
+    ) {
+        let is_gone = item.change == ItemChange::Gone;
+        // A new, empty disk has `lost+found`.
+        let is_entry = !["", "lost+found"].map(Path::new).contains(&&*item.name);
+        totals.counts.theirs += u64::from(is_entry && !is_gone);
+        let Some(meta) = meta.filter(|it| !it.is_dir()) else { return };
+        totals.counts.here += 1;
+        let changed = Duration::new(meta.ctime() as u64, meta.ctime_nsec() as u32);
+        let (version, is_same) =
+            (version(path, meta), item.change == ItemChange::None && changed < began);
+        if is_same || self.copy.known.has(version) {
+            totals.known.push(version);
+        }
+        if is_same {
+            totals.sample.offer(self.roots(), path, meta);
+        }
+        if !is_gone && item.change != ItemChange::Content {
             return;
         }
-        let reason = self.reason(path, meta, item);
-        count.doubtful |= reason == Some(SaveReason::Lost);
-        if item.change == ItemChange::Gone {
-            count.gone += 1;
-            // What the losing side of a split has created is saved without a question.
-            if reason == Some(SaveReason::Lost) || reason.is_some() && lock(self.doubt).foreign {
-                count.unexplained.add(path);
-            }
+        let new = (!is_gone).then(|| (item.bytes, item.modified.unwrap_or(meta.mtime())));
+        let provenance = self.provenance(path, meta, new);
+        totals.doubtful |= provenance == Provenance::MaybeLost;
+        totals.deleted += u64::from(is_gone);
+        // What the losing side of a split has created is saved without asking.
+        let is_foreign = provenance == Provenance::Local && lock(&self.copy.trust).foreign;
+        if is_gone && (provenance == Provenance::MaybeLost || is_foreign) {
+            totals.unexplained.add(path);
         }
-    }
-}
-
-impl DirCounts {
-    /// Whether it is a mass deletion to delete so many files.
-    fn is_mass(&self, files: u64) -> bool {
-        files >= MANY && files * 2 > self.here || files > 0 && self.theirs == 0
     }
 }

@@ -1,15 +1,16 @@
 //! The first copy into an empty directory. Nothing has to be saved or compared there, so one rsync
 //! fetches all that is not big.
-use super::super::conflict_store::walk;
-use super::super::duplicate::flush_disk;
-use super::super::error_messages::fault_of;
-use super::super::known_versions::version;
-use super::super::protocol::Amount;
-use super::super::rsync::{OWN, RsyncError};
 use super::Applier;
 use super::compare::CompareHooks;
+use crate::area::{OWN, StagingArea};
+use crate::conflict_store::walk;
+use crate::duplicate::flush_disk;
+use crate::error_messages::fault_of;
+use crate::known_versions::version;
+use crate::protocol::Amount;
+use crate::rsync::RsyncError;
 use latido_config::{Durability, replace_file};
-use latido_platform::thread::{self, lock};
+use latido_platform::thread;
 use std::fs;
 use std::path::Path;
 
@@ -21,12 +22,12 @@ impl Applier<'_> {
     /// Fills a directory if it is empty, and adds what has arrived to `known`. Whether nothing is
     /// left to compare.
     pub(super) fn copy_afresh(
-        &self,
-        root: &Path,
+        &mut self,
+        area: &StagingArea,
         known: &mut Vec<u64>,
-        receiver: &mut dyn CompareHooks,
+        receiver: &dyn CompareHooks,
     ) -> Result<bool, RsyncError> {
-        let mark = root.join(OWN).join(MARK);
+        let (root, mark) = (&area.root, area.own.join(MARK));
         if mark.exists() {
             self.remove_half_files(root);
             let _ = fs::remove_file(&mark);
@@ -34,13 +35,15 @@ impl Applier<'_> {
         let is_own = |entry: fs::DirEntry| entry.file_name() == OWN;
         let is_empty = fs::read_dir(root).is_ok_and(|all| all.flatten().all(is_own));
         // A copy that has a history may have deleted its files, which is worth a word.
-        if !is_empty || self.recorder.replica().integrity.is_whole() {
+        if !is_empty || self.copy.recorder.replica().integrity.is_whole() {
             return Ok(false);
         }
         receiver.overwrites(false);
+        self.stage.unstage(root);
+        self.stage.removals.retain(|path, _| !path.starts_with(root));
         replace_file(&mark, b"", 0o600, Durability::PowerCut).map_err(|it| fault_of(&it, root))?;
         // Nobody watches meanwhile: what is here afterwards is counted.
-        let fetched = self.meddling.unwatched(|| self.rsync.fetch_all(root));
+        let fetched = self.copy.watcher.unwatched(|| self.rsync.fetch_all(area));
         if matches!(fetched, Ok(_) | Err(RsyncError::Some(_))) {
             let _ = fs::remove_file(&mark);
         }
@@ -51,13 +54,12 @@ impl Applier<'_> {
             Err(RsyncError::Some(_)) => return Ok(false),
             fetched => fetched?,
         };
-        let (mut versions, mut found, mut sample) =
-            (Vec::new(), Amount::default(), lock(self.sample));
+        let (mut versions, mut found) = (Vec::new(), Amount::default());
         walk(root, &mut |path, meta| {
             if !meta.is_dir() && !path.strip_prefix(root).is_ok_and(|name| name.starts_with(OWN)) {
                 found.add(Amount { files: 1, bytes: meta.len() });
                 versions.push(version(path, meta));
-                sample.offer(&self.rsync.sync.paths, path, meta);
+                self.sample.offer(&self.rsync.sync.paths, path, meta);
             }
         });
         // An empty directory is compared in no time, and rsync may have printed other words.
@@ -71,14 +73,16 @@ impl Applier<'_> {
     /// Removes what an interrupted rsync has left, `.NAME.XXXXXX`: it is no conflict. A file of the
     /// owner's that has such a name is fetched again.
     fn remove_half_files(&self, root: &Path) {
-        if self.recorder.replica().integrity.is_whole() {
+        if self.copy.recorder.replica().integrity.is_whole() {
             return;
         }
         walk(root, &mut |path, meta| {
             let name = path.file_name().unwrap_or_default().as_encoded_bytes();
             if matches!(name, [b'.', _, .., b'.', _, _, _, _, _, _]) && meta.is_file() {
-                let _ = self.remove(path, meta);
+                self.copy.watcher.expect_gone(path);
+                let _ = fs::remove_file(path);
             }
         });
+        self.copy.watcher.done();
     }
 }

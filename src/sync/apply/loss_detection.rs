@@ -1,7 +1,6 @@
 //! The decision whether the owner may have lost a file that it has had, rather than changed or
 //! deleted it.
-use super::super::protocol::{ChangeBatch, Welcome};
-use super::super::rsync::{ItemChange, RsyncItem};
+use crate::protocol::{ChangeBatch, Welcome};
 use latido_api::replica::{ChangeLog, hash_of};
 use latido_core::generation::Relation;
 use latido_core::replica::Replica;
@@ -15,13 +14,15 @@ const EXPLAINED_MAX: usize = 100_000;
 
 /// How far the owner's files are believed.
 #[derive(Clone, Debug, Default)]
-pub(in super::super) struct OwnerTrust {
+pub(crate) struct OwnerTrust {
     /// The owner's record; `None`: its release has none.
-    pub(in super::super) owner: Option<Replica>,
+    pub(crate) owner: Option<Replica>,
     /// Its files may have changed while nobody watched them.
     unseen: bool,
     /// They have no history in common with those here.
     pub(super) foreign: bool,
+    /// It has seen one of its directories being replaced.
+    pub(super) replaced_on_purpose: bool,
     /// Hashes of the paths that it has seen change.
     explained: BTreeSet<u32>,
     /// Those are all that it has changed since this copy's generation.
@@ -30,7 +31,7 @@ pub(in super::super) struct OwnerTrust {
 
 impl OwnerTrust {
     /// By the owner's first words, beside this node's copy.
-    pub(in super::super) fn of(welcome: &Welcome, own: &Replica) -> OwnerTrust {
+    pub(crate) fn of(welcome: &Welcome, own: &Replica) -> OwnerTrust {
         let unrelated = welcome
             .replica
             .is_some_and(|owner| own.generation.relation(&owner.generation) == Relation::Unrelated);
@@ -41,7 +42,7 @@ impl OwnerTrust {
     }
 
     /// What the owner says with each piece of news.
-    pub(in super::super) fn hear(&mut self, news: &ChangeBatch, own: &Replica) {
+    pub(crate) fn hear(&mut self, news: &ChangeBatch, own: &Replica) {
         self.believe(news.unseen, news.log.as_ref(), own);
         if let (Some(owner), Some(later)) = (&mut self.owner, news.reaches)
             && later.generation.contains(&owner.generation)
@@ -59,6 +60,7 @@ impl OwnerTrust {
     fn believe(&mut self, unseen: bool, log: Option<&ChangeLog>, own: &Replica) {
         if unseen != self.unseen || log.is_some() {
             (self.explained, self.all_explained) = (BTreeSet::new(), false);
+            self.replaced_on_purpose = log.is_some_and(|log| log.replaced_on_purpose);
         }
         self.unseen = unseen;
         if let Some(log) = log {
@@ -68,23 +70,18 @@ impl OwnerTrust {
     }
 
     /// Everything here is the owner's now.
-    pub(in super::super) fn compared(&mut self) {
+    pub(crate) fn compared(&mut self) {
         self.foreign = false;
     }
 
-    /// Whether a difference may be a loss at all.
-    fn is_wary(&self) -> bool {
-        self.unseen || self.foreign
-    }
-
-    /// Whether the owner may have lost this version of a file, which `item` replaces or deletes.
-    pub(super) fn doubts(&self, path: &Path, meta: &Metadata, item: &RsyncItem) -> bool {
-        let replaced = item.change == ItemChange::Content;
+    /// Whether the owner may have lost this version of a file. `new`: the size and time of what
+    /// replaces it.
+    pub(super) fn doubts(&self, path: &Path, meta: &Metadata, new: Option<(u64, i64)>) -> bool {
         // A power cut leaves files empty that were written just before it.
-        let emptied = replaced && item.bytes == 0 && meta.is_file() && meta.len() > 0;
+        let emptied = new.is_some_and(|(bytes, _)| bytes == 0) && meta.is_file() && meta.len() > 0;
         let explained = path.ancestors().any(|path| self.explained.contains(&hash_of(path)));
-        let updated = replaced && !self.all_explained && item.modified > Some(meta.mtime());
-        let reverted = replaced && item.modified.is_some_and(|at| at < meta.mtime());
-        self.is_wary() && (emptied || reverted || !explained && !updated)
+        let updated = !self.all_explained && new.is_some_and(|(_, at)| at > meta.mtime());
+        let reverted = new.is_some_and(|(_, at)| at < meta.mtime());
+        (self.unseen || self.foreign) && (emptied || reverted || !explained && !updated)
     }
 }

@@ -1,496 +1,308 @@
-//! The one way in which files are changed here.
-//!
-//! Before anything is overwritten or deleted that the owner has never had, it is saved as a
-//! conflict copy. What is deleted is deleted here, and not by rsync: so that is true of every file.
-//! What the owner has had is saved, too, if it may have lost it rather than changed it.
+//! The one way in which a standby's files are changed: the owner's changes are staged, and then
+//! committed together. rsync writes only to the stage, apart from a first copy.
+mod commit;
 mod compare;
 mod first_copy;
 mod loss_detection;
 mod save;
+mod stage;
 
 pub(super) use compare::CompareHooks;
 pub(super) use loss_detection::OwnerTrust;
 
-use super::conflict_store::{ConflictStore, walk};
+use super::area::{StagingArea, file_system_of};
+use super::conflict_store::{ConflictStore, place_in};
 use super::differences::Differences;
-use super::duplicate::flush_disk;
 use super::error_messages::fault_of;
 use super::known_versions::{KnownVersions, version};
 use super::local_changes::LocalWatcher;
-use super::protocol::{Amount, BIG, ChangeEntry, ENTRIES_MAX, HeldFiles};
+use super::pattern::Patterns;
+use super::protocol::{BIG, ChangeEntry, EXACT_MAX, EntrySource, HeldFiles, OwnerLayout};
 use super::record::RecordWriter;
-use super::rsync::{
-    ItemChange, Lane, OWN, Rsync, RsyncError, RsyncItem, RsyncScope, item, make_place,
-};
-use super::scan::{DiffListReader, DiffListWriter};
+use super::rsync::{ItemChange, Rsync, RsyncError, item};
+use super::tree::place_among;
 use latido_api::replica::Sample;
 use latido_messages::{Message, msg};
-use latido_platform::changes::{disks_below, missing_mount, mount_of};
+use latido_platform::changes::missing_mount;
 use latido_platform::thread::lock;
-use rustix::fs::{CWD, RenameFlags, renameat_with};
-use save::{SaveReason, StepCopies};
-use std::cell::{Cell, RefCell};
+use stage::Stage;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, Metadata};
-use std::io::{self, ErrorKind};
-use std::os::unix::fs::FileTypeExt;
-use std::path::{Component, Path, PathBuf};
-use std::sync::Mutex;
+use std::fs::Metadata;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 
-/// Makes the files here the same as the owner's.
-pub(super) struct Applier<'a> {
-    pub(super) rsync: Rsync<'a>,
-    pub(super) known: &'a KnownVersions,
-    pub(super) shelf: &'a ConflictStore,
-    pub(super) differences: &'a Differences,
-    pub(super) recorder: &'a RecordWriter,
-    /// Where lists are written.
-    pub(super) place: &'a Path,
-    /// Hears of conflict copies.
-    pub(super) told: &'a dyn Fn(&Message),
-    pub(super) doubt: &'a Mutex<OwnerTrust>,
+/// What a receiver's threads share about the local copy.
+pub(super) struct StandbyCopy {
+    /// The state directory.
+    pub(super) place: PathBuf,
+    pub(super) recorder: Arc<RecordWriter>,
+    pub(super) known: KnownVersions,
+    pub(super) conflicts: ConflictStore,
+    pub(super) differences: Differences,
+    /// Reports an event that needs an administrator.
+    pub(super) notify: Box<dyn Fn(&Message) + Send + Sync>,
+    pub(super) trust: Mutex<OwnerTrust>,
+    /// `None`: the owner's release takes no cuts.
+    pub(super) layout: Mutex<Option<OwnerLayout>>,
     /// What waits for a person's decision.
-    pub(super) held: &'a Mutex<HeldFiles>,
-    /// Files that are as the owner has them, for the record.
-    pub(super) sample: &'a Mutex<Sample>,
-    /// The comparison that is under way saves all that it takes away; it compares contents.
-    pub(super) wary: Cell<bool>,
-    pub(super) by_content: Cell<bool>,
-    /// Big files that news have named, and that are still to be fetched.
-    pub(super) deferred: RefCell<Vec<ChangeEntry>>,
-    /// During a comparison: the paths that news have settled since it began, each with whether that
-    /// holds for all below it. What the comparison has found of them is out of date.
-    pub(super) overtaken: RefCell<Option<BTreeMap<PathBuf, bool>>>,
-    /// Is told beforehand of everything that is changed here.
-    pub(super) meddling: &'a LocalWatcher,
+    pub(super) held: Mutex<HeldFiles>,
+    /// A file system here that cannot keep the owner's files faithfully.
+    pub(super) lossy: Mutex<Option<Message>>,
+    /// Is informed of every change before it is made.
+    pub(super) watcher: LocalWatcher,
 }
 
-/// What news say of one of the directories.
-#[derive(Default)]
-struct FetchList {
-    names: BTreeSet<PathBuf>,
-    trees: Vec<PathBuf>,
+/// Which versions are saved although the owner has had them, besides those that it may have lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Caution {
+    /// None.
+    Usual,
+    /// Those that differ only in their content: one of the disks may be failing.
+    Content,
+    /// All: a backup was restored here, or an owner of release 0.1.0 lacks most files.
+    All,
 }
 
-/// Goes on after files that could not be had, and keeps the first reason.
-fn some(left_out: &mut Option<Message>, outcome: Result<(), RsyncError>) -> Result<(), RsyncError> {
-    match outcome {
-        Err(RsyncError::Some(text)) => {
-            left_out.get_or_insert(text);
-            Ok(())
-        }
-        other => other,
+/// Makes the local files the same as the owner's.
+pub(super) struct Applier<'a> {
+    rsync: Rsync<'a>,
+    copy: &'a StandbyCopy,
+    patterns: Patterns,
+    stage: Stage,
+    caution: Caution,
+    /// The first error that concerns single files. It does not hold up the others.
+    skipped: Option<Message>,
+    /// Files that are as the owner has them, and are not in the record yet.
+    pub(super) sample: Sample,
+}
+
+fn is_same_file(one: &Metadata, other: &Metadata) -> bool {
+    (one.dev(), one.ino()) == (other.dev(), other.ino())
+}
+
+impl<'a> Applier<'a> {
+    pub(super) fn new(rsync: Rsync<'a>, copy: &'a StandbyCopy) -> Applier<'a> {
+        let patterns = Patterns::new(&rsync.sync.exclude);
+        let (stage, sample) = Default::default();
+        Applier { rsync, copy, patterns, stage, caution: Caution::Usual, skipped: None, sample }
     }
-}
 
-impl Applier<'_> {
-    /// Does what the owner's news say. `exact`: files of the same size and time are compared, too.
-    pub(super) fn take(&self, entries: &[ChangeEntry], exact: bool) -> Result<(), RsyncError> {
-        let roots = &self.rsync.sync.paths;
-        let mut wanted: Vec<FetchList> = roots.iter().map(|_| FetchList::default()).collect();
+    fn roots(&self) -> &'a [PathBuf] {
+        &self.rsync.sync.paths
+    }
+
+    /// Checks the disks and creates the staging areas, before changes are staged.
+    pub(super) fn begin(&mut self) -> Result<(), RsyncError> {
+        (self.skipped, self.caution) = (None, Caution::Usual);
+        let (layout, mut areas) = (lock(&self.copy.layout).clone().unwrap_or_default(), Vec::new());
+        for root in self.roots() {
+            // The files would be written underneath that disk.
+            if let Some(disk) = missing_mount(root) {
+                return Err(RsyncError::All(msg!(sync_target_unmounted, root, disk)));
+            }
+            match layout.single_files.iter().any(|it| it.0 == *root) {
+                true => areas.push(StagingArea::of_file(root)),
+                false => areas.extend(StagingArea::of_directory(root)),
+            }
+        }
+        let (roots, sample) = (self.roots(), self.copy.recorder.with(|it| it.sample.clone()));
+        let is_copied = |disk: &&PathBuf| {
+            place_among(roots, disk).is_none() || self.patterns.carry(roots, disk, true)
+        };
+        if let Some(disk) = sample.lost_disks(roots).into_iter().find(is_copied) {
+            return Err(RsyncError::All(msg!(sync_target_disk_lost, disk)));
+        }
+        areas.retain(|it| {
+            it.covers == it.root || self.patterns.carry(self.roots(), &it.covers, true)
+        });
+        let single = areas.iter().filter(|it| it.is_for_a_file()).map(|it| it.root.clone());
+        let single: Vec<PathBuf> = single.collect();
+        if self.copy.recorder.with(|record| record.single_files != single) {
+            self.copy.recorder.update(|record| record.single_files = single);
+        }
+        let mut lossy = None;
+        for area in &areas {
+            if !area.exists() {
+                self.copy.watcher.expect(area.parent());
+            }
+            // A read-only disk further down matters only when one of its files differs.
+            if let (Err(error), true) = (area.create(), area.covers == area.root) {
+                return Err(fault_of(&error, area.parent()).for_all());
+            }
+            let is_unlike = |ours| !layout.file_systems.contains(&ours);
+            if area.is_lossy() && file_system_of(&area.own).is_some_and(is_unlike) {
+                lossy = Some(msg!(sync_target_lossy, path = area.covers));
+            }
+        }
+        self.copy.watcher.done();
+        self.stage.areas = areas;
+        lossy.take_if(|_| layout.file_systems.is_empty());
+        // An existing copy would become worse by falling behind.
+        let refusal = lossy.take_if(|_| !self.copy.recorder.replica().integrity.is_whole());
+        *lock(&self.copy.lossy) = lossy;
+        refusal.map_or(Ok(()), |why| Err(RsyncError::All(why)))
+    }
+
+    /// Fails if files were skipped since [`begin`](Self::begin).
+    pub(super) fn outcome(&self) -> Result<(), RsyncError> {
+        self.skipped.clone().map_or(Ok(()), |why| Err(RsyncError::Some(why)))
+    }
+
+    /// Remembers an error that concerns single files, and passes on any other.
+    fn tolerate<T>(&mut self, outcome: Result<T, RsyncError>) -> Result<Option<T>, RsyncError> {
+        match outcome {
+            Err(RsyncError::Some(why)) => {
+                self.skipped.get_or_insert(why);
+                Ok(None)
+            }
+            other => other.map(Some),
+        }
+    }
+
+    /// Frees the room of all that has not been committed. A comparison must follow.
+    pub(super) fn discard(&mut self) {
+        self.stage.clear();
+        self.stage.areas.iter().for_each(StagingArea::discard_partial);
+    }
+
+    /// Stages a batch of changes. `size`: the bytes of its files.
+    pub(super) fn stage(&mut self, entries: &[ChangeEntry], size: u64) -> Result<(), RsyncError> {
+        // Big files must not keep the small ones from being compared by their content.
+        let big = || entries.iter().filter(|it| it.bytes > BIG && size > EXACT_MAX);
+        let exact = big().fold(size, |rest, it| rest.saturating_sub(it.bytes)) <= EXACT_MAX;
+        let big: BTreeSet<&PathBuf> = big().map(|it| &it.path.0).collect();
+        let roots = self.roots();
+        let checked = |path: &Path| -> Option<PathBuf> {
+            place_among(roots, path).map(|_| path.components().collect())
+        };
+        let (mut sources, mut trees) = (BTreeMap::new(), BTreeSet::new());
+        let mut listed = Vec::new();
         for entry in entries {
-            if let Some(overtaken) = self.overtaken.borrow_mut().as_mut() {
-                *overtaken.entry(entry.path.0.clone()).or_default() |= entry.tree;
+            let Some(path) = checked(&entry.path.0) else { continue };
+            if let Some(from) = entry.from.as_ref().and_then(|it| checked(&it.0)) {
+                self.rename(&from, &path);
+                if entry.source == EntrySource::Unknown {
+                    trees.extend([from, path.clone()]);
+                }
             }
-            let Some((index, name)) = self.place_of(&entry.path.0) else { continue };
-            let mut is_tree = entry.tree;
-            let from = entry.from.as_ref().and_then(|from| self.place_of(&from.0));
-            if let Some((other, old)) = from {
-                // What cannot be renamed may be a directory that is new here.
-                is_tree |= !self.rename((&roots[other], &old), (&roots[index], &name));
-                wanted[other].names.insert(old);
+            match entry.source {
+                EntrySource::Hint => continue,
+                EntrySource::Unknown if entry.tree => _ = trees.insert(path.clone()),
+                _ if entry.tree => listed.push(path.clone()),
+                _ => {}
             }
-            if self.puts_off(entry).is_some() {
-                self.deferred.borrow_mut().push(ChangeEntry { from: None, ..entry.clone() });
-            } else if is_tree {
-                wanted[index].trees.push(name);
-            } else {
-                wanted[index].names.insert(name);
+            if entry.links == 1 {
+                self.stage.split_from_links(&path);
             }
+            sources.insert(path, entry.source);
         }
-        let mut left_out = None;
-        for (root, wanted) in roots.iter().zip(wanted) {
-            if !wanted.names.is_empty() || !wanted.trees.is_empty() {
-                some(&mut left_out, self.take_root(root, wanted, exact))?;
-            }
+        listed.iter().for_each(|dir| self.remove(dir, &|path| !sources.contains_key(path)));
+        let from = |source| sources.iter().filter(move |it| *it.1 == source).map(|it| it.0);
+        from(EntrySource::Absent).for_each(|path| self.remove(path, &|_| true));
+        self.stage_trees(&trees, exact)?;
+        let live = from(EntrySource::Live).chain(from(EntrySource::Unknown)).chain(&trees);
+        let (big, small) = live.cloned().partition(|path| big.contains(path));
+        self.fetch(&small, EntrySource::Live, exact)?;
+        self.fetch(&big, EntrySource::Live, false)?;
+        self.fetch(&from(EntrySource::Frozen).cloned().collect(), EntrySource::Frozen, exact)
+    }
+
+    fn remove(&mut self, path: &Path, goes: &dyn Fn(&Path) -> bool) {
+        let (roots, patterns) = (self.roots(), &self.patterns);
+        // The owner never deletes a directory of `paths` itself: its disk has vanished.
+        if !(goes(path) && roots.iter().any(|root| root == path && root.is_dir())) {
+            self.stage.remove(path, goes, &|path, meta| patterns.carry(roots, path, meta.is_dir()));
         }
-        left_out.map_or(Ok(()), |text| Err(RsyncError::Some(text)))
     }
 
-    /// The bytes of an entry's file, if it is not fetched with the others.
-    pub(super) fn puts_off(&self, entry: &ChangeEntry) -> Option<u64> {
-        (entry.bytes > BIG && self.defers()).then_some(entry.bytes)
-    }
-
-    /// Whether big files are put off. An owner without records takes what it has told for fetched.
-    fn defers(&self) -> bool {
-        self.rsync.lane == Lane::Small && lock(self.doubt).owner.is_some()
-    }
-
-    /// Which of the directories a path is in, and its name there.
-    fn place_of(&self, path: &Path) -> Option<(usize, PathBuf)> {
-        place_among(&self.rsync.sync.paths, path)
-    }
-
-    fn take_root(&self, root: &Path, mut wanted: FetchList, exact: bool) -> Result<(), RsyncError> {
-        prepare(root, self.rsync.lane)?;
-        let mut left_out = None;
-        if !wanted.trees.is_empty() {
-            let trees = RsyncScope::Trees(&wanted.trees);
-            some(&mut left_out, self.settle_differences(root, trees, exact, &|_| true))?;
-            // A tree that is gone again is removed as a file is.
-            wanted.names.extend(wanted.trees);
+    fn rename(&mut self, from: &Path, to: &Path) {
+        let (roots, halt) = (self.roots(), self.rsync.halt);
+        if roots.iter().any(|root| root == from || root == to) {
+            return;
         }
-        // The directory itself comes along with each.
-        wanted.names.remove(Path::new(""));
-        let mut names: Vec<PathBuf> = wanted.names.into_iter().collect();
-        names.iter().for_each(|name| self.meddling.expect(&root.join(name)));
-        let mut listed = BTreeSet::new();
-        let fetched = self.saving(|saving| {
-            self.save_strangers(saving, root, &names, exact)?;
-            self.secure(saving)?;
-            names.retain(|name| !saving.stays(&root.join(name)));
-            listed = self.fetch(saving, root, &names, exact)?;
-            Ok(())
-        });
-        some(&mut left_out, fetched)?;
-        if left_out.is_none() {
-            some(&mut left_out, self.remove_gone(root, &names, &listed, exact))?;
-        }
-        left_out.map_or(Ok(()), |text| Err(RsyncError::Some(text)))
+        let may_move = |path: &Path, meta: &Metadata| {
+            self.patterns.carry(roots, path, meta.is_dir())
+                && (meta.is_dir() || self.copy.known.has(version(path, meta)))
+        };
+        self.stage.repeat_rename((from, to), &may_move, &|| halt.is_said());
+        self.remove(from, &|_| true);
     }
 
-    /// Saves what the owner has never had and would be overwritten with these files.
-    fn save_strangers(
-        &self,
-        saving: &mut StepCopies<'_>,
-        root: &Path,
-        names: &[PathBuf],
-        exact: bool,
-    ) -> Result<(), RsyncError> {
-        let strange: BTreeSet<PathBuf> =
-            names.iter().filter_map(|name| self.stranger(root, name)).collect();
-        let listed: Vec<PathBuf> = strange.iter().cloned().collect();
-        let differing = self.differing(root, &listed, exact)?;
-        let mut replaced = differing.intersection(&strange);
-        replaced.try_for_each(|name| self.save(saving, &root.join(name), SaveReason::Own))
-    }
-
-    /// What is in the place of a file, or of a directory above it, and the owner has never had.
-    fn stranger(&self, root: &Path, name: &Path) -> Option<PathBuf> {
-        let (place, meta) = nearest(root, name)?;
-        let strange = || !self.known.has(version(&root.join(&place), &meta));
-        (!meta.is_dir() && strange()).then_some(place)
-    }
-
-    /// Returns what of these the owner has.
+    /// Stages the owner's versions of these paths, or their removal.
     fn fetch(
-        &self,
-        saving: &mut StepCopies<'_>,
-        root: &Path,
-        names: &[PathBuf],
-        exact: bool,
-    ) -> Result<BTreeSet<PathBuf>, RsyncError> {
-        let (mut listed, mut written) = (BTreeSet::new(), Vec::new());
-        let done = self.rsync.fetch(root, names, exact, &mut |line| {
-            let Some(item) = item(line) else { return };
-            written.extend((item.change == ItemChange::Content).then(|| root.join(&item.name)));
-            listed.insert(item.name);
-        });
-        if done.is_ok() {
-            self.meddling.arrived(written);
-        }
-        if let Err(RsyncError::Some(_)) = &done {
-            // The others have arrived.
-            listed.clear();
-            self.rsync.look(root, RsyncScope::These(names), exact, &mut |line| {
-                let same = item(line).filter(|item| item.change == ItemChange::None);
-                listed.extend(same.map(|item| item.name));
-            })?;
-        }
-        self.list_sides(saving);
-        self.note(root, listed.iter());
-        done.map(|()| listed)
-    }
-
-    /// Notes that the owner has these as they are here.
-    fn note<'n>(&self, root: &Path, names: impl Iterator<Item = &'n PathBuf>) {
-        let mut sample = lock(self.sample);
-        let versions = names.map(|name| root.join(name)).filter_map(|path| {
-            let meta = fs::symlink_metadata(&path).ok()?;
-            sample.written(&self.rsync.sync.paths, &path, &meta);
-            Some(version(&path, &meta))
-        });
-        self.known.note(&versions.collect::<Vec<_>>());
-    }
-
-    /// Removes what is here and no longer at the owner's.
-    fn remove_gone(
-        &self,
-        root: &Path,
-        names: &[PathBuf],
-        listed: &BTreeSet<PathBuf>,
+        &mut self,
+        paths: &BTreeSet<PathBuf>,
+        source: EntrySource,
         exact: bool,
     ) -> Result<(), RsyncError> {
-        let mut unclear = BTreeSet::new();
-        // What is in a directory before the directory.
-        for name in names.iter().rev().filter(|name| !listed.contains(*name)) {
-            let Some(meta) = here(root, name) else { continue };
-            let path = root.join(name);
-            // What the owner has had was not left out of its list on purpose.
-            let gone = self.known.has(version(&path, &meta)) && self.remove(&path, &meta).is_ok();
-            if !gone {
-                unclear.insert(name.clone());
-            }
-        }
-        if unclear.is_empty() {
-            return Ok(());
-        }
-        let above = unclear.iter().flat_map(|name| name.ancestors().skip(1));
-        let above: BTreeSet<PathBuf> = above.map(Path::to_owned).collect();
-        let above: Vec<PathBuf> = above.into_iter().collect();
-        let concerned = |item: &RsyncItem| item.name.ancestors().any(|name| unclear.contains(name));
-        self.settle_differences(root, RsyncScope::Inside(&above), exact, &concerned)
-    }
-
-    /// Looks at the owner's files, and does what follows from it.
-    fn settle_differences(
-        &self,
-        root: &Path,
-        scope: RsyncScope<'_>,
-        exact: bool,
-        concerned: &dyn Fn(&RsyncItem) -> bool,
-    ) -> Result<(), RsyncError> {
-        let failed = |error| fault_of(&error, self.place);
-        let mut survey = DiffListWriter::new(self.place).map_err(failed)?;
-        self.rsync.look(root, scope, exact, &mut |line| {
-            let item = item(line).filter(|item| item.change != ItemChange::None && concerned(item));
-            if let Some(item) = item {
-                survey.add(line, item.bytes);
-            }
-        })?;
-        let mut found = survey.read().map_err(failed)?;
-        let mut big = Vec::new();
-        // This look is newer than all news.
-        let overtaken = self.overtaken.take();
-        let done = self.settle_all(root, &mut found, exact, &mut big, &mut |_| Ok(()));
-        self.overtaken.replace(overtaken);
-        self.deferred.borrow_mut().extend(big.iter().map(|item| ChangeEntry {
-            path: root.join(&item.name).as_path().into(),
-            bytes: item.bytes,
-            ..ChangeEntry::default()
-        }));
-        done
-    }
-
-    /// Makes all these differences go away, but for those that it adds to `big`.
-    fn settle_all(
-        &self,
-        root: &Path,
-        found: &mut DiffListReader,
-        exact: bool,
-        big: &mut Vec<RsyncItem>,
-        between: &mut dyn FnMut(Amount) -> Result<(), RsyncError>,
-    ) -> Result<(), RsyncError> {
-        let (mut left_out, defers) = (None, self.defers());
-        loop {
-            let mut items =
-                found.next(ENTRIES_MAX).map_err(|error| fault_of(&error, self.place))?;
-            if items.is_empty() {
-                return left_out.map_or(Ok(()), |text| Err(RsyncError::Some(text)));
-            }
-            items.retain(|it| {
-                it.change != ItemChange::Gone || !self.is_overtaken(&root.join(&it.name))
-            });
-            let is_big =
-                |it: &mut RsyncItem| defers && it.change == ItemChange::Content && it.bytes > BIG;
-            big.extend(items.extract_if(.., is_big));
-            some(&mut left_out, self.settle(root, &items, exact))?;
-            between(Amount {
-                files: items.len() as u64,
-                bytes: items.iter().map(|item| item.bytes).sum(),
-            })?;
-        }
-    }
-
-    fn is_overtaken(&self, path: &Path) -> bool {
-        self.overtaken.borrow().as_ref().is_some_and(|told| {
-            told.contains_key(path) || path.ancestors().any(|above| told.get(above) == Some(&true))
-        })
-    }
-
-    /// Makes these differences go away.
-    pub(super) fn settle(
-        &self,
-        root: &Path,
-        items: &[RsyncItem],
-        exact: bool,
-    ) -> Result<(), RsyncError> {
-        prepare(root, self.rsync.lane)?;
-        let names = items.iter().flat_map(|item| item.leader.iter().chain([&item.name]));
-        names.for_each(|name| self.meddling.expect(&root.join(name)));
-        let settled = self.saving(|saving| self.replace(saving, root, items, exact));
-        self.meddling.done();
-        settled
-    }
-
-    fn replace(
-        &self,
-        saving: &mut StepCopies<'_>,
-        root: &Path,
-        items: &[RsyncItem],
-        exact: bool,
-    ) -> Result<(), RsyncError> {
-        self.save_items(saving, root, items)?;
-        let rest = || items.iter().filter(|item| item.change != ItemChange::Gone);
-        let gone = || items.iter().filter(|item| item.change == ItemChange::Gone);
-        let mut names: BTreeSet<PathBuf> = rest().map(|item| item.name.clone()).collect();
-        // The time of a directory changes with what is removed there.
-        names.extend(gone().filter_map(|item| item.name.parent()).map(Path::to_owned));
-        for leader in rest().filter_map(|item| item.leader.as_ref()) {
-            if names.insert(leader.clone())
-                && let Some(strange) = self.stranger(root, leader)
-            {
-                self.save(saving, &root.join(strange), SaveReason::Own)?;
-            }
-        }
-        self.secure(saving)?;
-        let mut left_out = None;
-        for item in gone() {
-            let path = root.join(&item.name);
-            let Some(meta) = here(root, &item.name).filter(|_| !saving.stays(&path)) else {
+        let frozen = lock(&self.copy.layout).as_ref().map(|it| it.frozen.0.clone());
+        let frozen = frozen.filter(|_| source == EntrySource::Frozen);
+        for area in self.stage.areas.clone() {
+            let inside = |path: &&PathBuf| self.stage.area_of(path) == Some(&area);
+            let paths: Vec<&PathBuf> = paths.iter().filter(inside).collect();
+            if paths.is_empty() {
                 continue;
-            };
-            let why = self.remove(&path, &meta).err();
-            // Something that is not carried is left in a directory.
-            let why = why.filter(|why| why.kind() != ErrorKind::DirectoryNotEmpty);
-            some(&mut left_out, why.map_or(Ok(()), |why| Err(fault_of(&why, &path))))?;
-        }
-        for item in rest().filter(|item| !item.is_dir && item.change == ItemChange::Content) {
-            if here(root, &item.name).is_some_and(|meta| meta.is_dir()) {
-                some(&mut left_out, self.make_way(saving, &root.join(&item.name)))?;
+            }
+            let from = frozen.as_ref().map_or(area.root.clone(), |it| place_in(it, &area.root));
+            let fetched = self.fetch_into(&area, &from, &paths, exact);
+            let Some(present) = self.tolerate(fetched)? else { continue };
+            for path in paths {
+                match present.get(path) {
+                    None if frozen.is_some() => {
+                        let (owner, error) = (self.rsync.owner, "its copy has vanished");
+                        return Err(RsyncError::All(msg!(
+                            sync_owner_cannot_read,
+                            owner,
+                            path,
+                            error
+                        )));
+                    }
+                    None => self.remove(path, &|_| true),
+                    Some(false) if self.stage.served(path).is_some_and(|it| it.is_dir()) => {
+                        self.remove(path, &|below| below != path);
+                    }
+                    Some(_) => {}
+                }
             }
         }
-        names.retain(|name| !saving.stays(&root.join(name)));
-        if !names.is_empty() {
-            names.remove(Path::new(""));
-            let names: Vec<PathBuf> = names.into_iter().collect();
-            some(&mut left_out, self.fetch(saving, root, &names, exact).map(|_| ()))?;
-        }
-        left_out.map_or(Ok(()), |text| Err(RsyncError::Some(text)))
-    }
-
-    /// Removes a file, or a directory that is empty.
-    fn remove(&self, path: &Path, meta: &Metadata) -> io::Result<()> {
-        if meta.is_dir() { fs::remove_dir(path) } else { fs::remove_file(path) }?;
-        self.meddling.expect_gone(path);
         Ok(())
     }
 
-    /// Removes a directory in whose place the owner has a file or a link. What `exclude` leaves out
-    /// may lie in it, and rsync would never get past that.
-    fn make_way(&self, saving: &mut StepCopies<'_>, dir: &Path) -> Result<(), RsyncError> {
-        let mounted =
-            mount_of(dir).filter(|disk| fs::canonicalize(dir).is_ok_and(|it| it == *disk));
-        if let Some(disk) = mounted.or(disks_below(dir).first().cloned()) {
-            let (dir, owner, disk) = (dir.display(), self.rsync.owner, disk.display());
-            return Err(RsyncError::Some(msg!(sync_mount_in_the_way, dir, owner, disk)));
+    /// Returns the paths that the owner has, and whether each is a directory.
+    fn fetch_into(
+        &self,
+        area: &StagingArea,
+        from: &Path,
+        paths: &[&PathBuf],
+        exact: bool,
+    ) -> Result<BTreeMap<PathBuf, bool>, RsyncError> {
+        let made = area.create().and_then(|()| Stage::make_directory(area, &area.top));
+        made.map_err(|error| fault_of(&error, area.parent()))?;
+        // A single file is polled, so a change of its attributes would look like one by hand.
+        for path in paths.iter().filter(|_| !area.is_for_a_file()) {
+            self.stage.add_basis(path, &|| self.rsync.halt.is_said());
         }
-        let mut done = Ok(());
-        walk(dir, &mut |path, meta| {
-            self.meddling.expect(path);
-            if done.is_err() || meta.is_dir() || meta.file_type().is_socket() {
-                return;
-            }
-            if let Some(reason) = self.reason(path, meta, &RsyncItem::gone()) {
-                done = self.save(saving, path, reason);
-            }
+        let names = paths.iter().map(|path| area.name(path).to_owned());
+        // The directory itself comes with each name.
+        let names: Vec<PathBuf> = names.filter(|name| name != Path::new("")).collect();
+        let (mut present, mut unchanged) = (BTreeMap::new(), Vec::new());
+        let done = self.rsync.fetch(area, from, &names, exact, &mut |line| {
+            let Some(item) = item(line).filter(|it| it.change != ItemChange::Gone) else { return };
+            let path = area.top.join(&item.name);
+            unchanged.extend(
+                (item.change != ItemChange::Content)
+                    .then(|| (path.clone(), (item.bytes, item.modified))),
+            );
+            present.insert(path, item.is_dir);
         });
-        done?;
-        self.secure(saving)?;
-        if saving.trouble.is_some() {
-            return Ok(());
-        }
-        self.meddling.expect_gone(dir);
-        fs::remove_dir_all(dir).map_err(|error| fault_of(&error, dir))
-    }
-
-    /// Renames something as the owner has done. Returns whether that was all: a file has moved.
-    fn rename(&self, old: (&Path, &Path), new: (&Path, &Path)) -> bool {
-        let Some(meta) = here(old.0, old.1) else { return false };
-        // A link on the way, which is a directory at the owner's by now, may lead anywhere.
-        if nearest(new.0, new.1).is_some() {
-            return false;
-        }
-        let (from, to) = (&old.0.join(old.1), &new.0.join(new.1));
-        let mut versions = Vec::new();
-        let mut look = |path: &Path, meta: &Metadata| {
-            let new = to.join(path.strip_prefix(from).unwrap_or(Path::new("")));
-            // A path with a slash at its end is another one.
-            let new: PathBuf = new.components().collect();
-            if self.known.has(version(path, meta)) {
-                versions.push(version(&new, meta));
-            }
+        // rsync has set the attributes of these in place.
+        let shared = |(path, theirs): &(PathBuf, _)| {
+            let (served, (_, staged)) = self.stage.served(path).zip(self.stage.staged(path))?;
+            let is_theirs = *theirs == (served.len(), Some(served.mtime()));
+            (is_theirs && is_same_file(&served, &staged)).then(|| version(path, &served))
         };
-        look(from, &meta);
-        if meta.is_dir() {
-            walk(from, &mut look);
-        }
-        self.meddling.expect_gone(from);
-        self.meddling.expect(to);
-        let _ = to.parent().map(fs::create_dir_all);
-        // Where another file is in the place, that one is for rsync, and for what follows from it.
-        let moved = renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE).is_ok();
-        if moved {
-            self.known.note(&versions);
-        }
-        moved && !meta.is_dir()
+        self.copy.known.note(&unchanged.iter().filter_map(shared).collect::<Vec<_>>());
+        done.map(|()| present)
     }
-
-    /// Returns when everything that was fetched is on the disk.
-    pub(super) fn flush(&self) -> io::Result<()> {
-        let disks = |root: &PathBuf| disks_below(root).into_iter().chain([root.clone()]);
-        let all = self.rsync.sync.paths.iter().flat_map(disks);
-        all.filter(|disk| disk.is_dir()).try_for_each(|disk| flush_disk(&disk))
-    }
-}
-
-/// Makes the place for what arrives. Where a disk is not mounted it would lie below the disk, and
-/// what is on that would be old.
-fn prepare(root: &Path, lane: Lane) -> Result<(), RsyncError> {
-    if let Some(disk) = missing_mount(root) {
-        let (root, disk) = (root.display(), disk.display());
-        return Err(RsyncError::All(msg!(sync_target_unmounted, root, disk)));
-    }
-    make_place(root, lane).map_err(|error| fault_of(&error, root))
-}
-
-/// What is in this place. Links to directories are not followed on the way.
-pub(super) fn here(root: &Path, name: &Path) -> Option<Metadata> {
-    nearest(root, name).filter(|(place, _)| place == name).map(|(_, meta)| meta)
-}
-
-/// The one of `roots` that contains a path which the owner has named, and its name there.
-pub(super) fn place_among(roots: &[PathBuf], path: &Path) -> Option<(usize, PathBuf)> {
-    roots.iter().enumerate().find_map(|(index, root)| {
-        let name = path.strip_prefix(root).ok()?;
-        let plain = name.components().all(|part| matches!(part, Component::Normal(_)));
-        let carried = plain && !name.starts_with(OWN);
-        carried.then(|| (index, name.components().collect()))
-    })
-}
-
-/// The first on the way to a file that is no directory, or the file itself. `None`: nothing is
-/// there.
-fn nearest(root: &Path, name: &Path) -> Option<(PathBuf, Metadata)> {
-    let mut place = PathBuf::new();
-    let mut meta = fs::metadata(root).ok()?;
-    for part in name.components() {
-        if !meta.is_dir() {
-            break;
-        }
-        place.push(part);
-        meta = fs::symlink_metadata(root.join(&place)).ok()?;
-    }
-    Some((place, meta))
 }

@@ -86,7 +86,7 @@ impl SyncGroups {
         if dry || !job.changes_files(which)? {
             return job.run(which, true, say);
         }
-        while_stopped(runtime, &sync.group, || {
+        while_stopped(&self.settings, &sync.group, || {
             let done = job.run(which, false, say);
             // Without the changes in its record, this copy would not count as the newest one.
             outbox.flush(SENDING, &|| false);

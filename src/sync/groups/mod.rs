@@ -6,12 +6,14 @@
 mod answers;
 mod reports;
 
+use super::area::StagingArea;
 use super::conflict_store::ConflictStore;
 use super::differences::Differences;
-use super::outbox::SyncOutbox;
+use super::outbox::{SyncOutbox, frozen_files};
 use super::protocol::Hello;
 use super::receive::{OwnerLink, Receiver};
 use super::record::RecordWriter;
+use super::restore::restart_if_interrupted;
 use super::ssh;
 use latido_api::replica::FileTime;
 use latido_api::report::{GroupReport, Report};
@@ -21,7 +23,8 @@ use latido_core::io::Phase;
 use latido_core::replica::Integrity;
 use latido_messages::{Message, msg};
 use latido_platform::thread::lock;
-use std::path::{Path, PathBuf};
+use latido_replication::role::{self, CopyRole, RoleFacts};
+use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
@@ -119,6 +122,8 @@ impl SyncGroup {
         };
         let (untouched, watch) = received.unwrap_or_default();
         self.rest(state);
+        self.recorder.recover();
+        StagingArea::existing(&self.sync.paths).iter().for_each(StagingArea::remove_entirely);
         state.owns = serves;
         self.recorder.update(|record| {
             if untouched {
@@ -293,7 +298,9 @@ impl SyncGroups {
             let is_batch = |shelf: &ConflictStore| {
                 path.parent() == Some(&shelf.dir) && path.file_name().is_some()
             };
-            shelves.iter().any(is_batch) && part.others.iter().any(|it| it == node)
+            let is_frozen = path.starts_with(frozen_files(&part.place, &part.sync.group))
+                && path.components().all(|it| it != Component::ParentDir);
+            (is_frozen || shelves.iter().any(is_batch)) && part.others.iter().any(|it| it == node)
         };
         if self.parts.iter().any(has_saved) {
             return Ok(());
@@ -350,6 +357,9 @@ impl SyncGroups {
             let group = report.groups.iter().find(|group| group.name == part.sync.group);
             if let Some(group) = group {
                 self.follow_one(part, group, report);
+                if let (true, Ok(_no_restore)) = (report.ready, part.restoring.try_lock()) {
+                    restart_if_interrupted(&self.settings, &group.name);
+                }
             }
         }
     }
@@ -363,34 +373,33 @@ impl SyncGroups {
         if let Some(own) = own {
             part.learn(own, owner == Some(me));
         }
-        // A group that runs here may write, even if a peer also owns it.
-        let ours = owner == Some(me) || group.local != Phase::Stopped;
-        if state.began.is_some_and(|at| at.elapsed() < SETTLES) && !ours {
-            return;
+        if let SyncMode::Sends(outbox, _) = &state.work {
+            outbox.set_stopped(group.stopped_by_hand);
         }
-        if ours {
-            if owner == Some(me) {
-                // The start is new to us only if an earlier companion handled it.
-                let is_up =
-                    group.local == Phase::Running && !matches!(state.work, SyncMode::Sends(..));
-                part.send(&mut state, group.term.count, is_up);
-            } else if !matches!(state.work, SyncMode::Sends(..)) {
-                // After an engine start, the group's state is still unknown.
-                part.rest(&mut state);
-            }
-            return;
-        }
-        state.owns = false;
-        // While the group has no owner, the node with the best copy sends to those that are behind.
-        // Otherwise the files and the roles stay as they are.
-        let source = owner.or(own.and_then(|own| own.better.as_ref()));
-        let Some(source) = source.filter(|source| state.heard.contains(source)) else {
-            if owner.is_none() && group.copies.iter().any(|it| it.better.as_ref() == Some(me)) {
-                part.send(&mut state, 0, false);
-            }
-            return;
+        let facts = RoleFacts {
+            me,
+            owner,
+            is_stopped: group.local == Phase::Stopped,
+            better: own.and_then(|own| own.better.as_ref()),
+            is_better: group.copies.iter().any(|it| it.better.as_ref() == Some(me)),
         };
+        if facts.is_stopped && owner != Some(me) {
+            if state.began.is_some_and(|at| at.elapsed() < SETTLES) {
+                return;
+            }
+            state.owns = false;
+        }
         let term = if owner.is_some() { group.term.count } else { 0 };
+        let sends = matches!(state.work, SyncMode::Sends(..));
+        let source = match role::choose(facts, |node| state.heard.contains(node)) {
+            // A running group is new to this companion only if an earlier one saw its start.
+            CopyRole::Send => {
+                return part.send(&mut state, term, group.local == Phase::Running && !sends);
+            }
+            CopyRole::StopReceiving if !sends => return part.rest(&mut state),
+            CopyRole::StopReceiving | CopyRole::Unchanged => return,
+            CopyRole::Receive(source) => source,
+        };
         let yields = own.is_some_and(|own| own.yields);
         if let SyncMode::Receives(from, by, receiver) = &state.work
             && from == source

@@ -4,6 +4,7 @@
 //! and a directory that is new stands for all that is in it.
 use super::super::protocol::{Amount, BIG, ENTRIES_MAX};
 use latido_platform::backoff::Backoff;
+use latido_replication::cut::ChangedPath;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::path::Path;
@@ -21,9 +22,11 @@ pub(super) const PATHS_MAX: usize = 100_000;
 const NAMES_MAX: usize = 512 << 10;
 const BYTES_MAX: u64 = 256 << 20;
 /// A path that changes all the time is sent with these pauses.
-const PAUSES: Backoff = Backoff::millis(500, 10_000);
-/// So many bytes of it may be sent each second: a small file never rests for longer than that.
-const BYTES_A_SECOND: u64 = 1 << 20;
+const PAUSES: Backoff = Backoff::millis(500, 1000);
+/// A big one rests twice as long as its transfer took, but no longer than this.
+const BIG_PAUSE_MAX: Duration = Duration::from_secs(10);
+/// With a shorter pause it delays the others so little that no cut leaves it out.
+const SLOW: Duration = Duration::from_secs(2);
 /// After so much time beyond its pause a path is calm again.
 const CALM: Duration = Duration::from_secs(1);
 /// So many paths and their pauses are remembered before the calm ones are forgotten.
@@ -53,6 +56,16 @@ struct BacklogEntry {
     held: Option<Instant>,
 }
 
+impl BacklogEntry {
+    /// Whether its pause is not over. Changes up to `urgent` have none.
+    fn rests(&self, urgent: u64, now: Instant) -> bool {
+        self.sequence > urgent && self.held.is_some_and(|held| held > now)
+    }
+}
+
+/// Whether a path is taken now.
+type DueFn<'a> = &'a dyn Fn(&Path, &BacklogEntry) -> bool;
+
 /// A rename that the receiver can repeat.
 #[derive(Clone, Debug)]
 struct Move {
@@ -71,16 +84,17 @@ pub(super) struct InFlightPath {
     pub(super) amount: Amount,
     /// The version that was there when it was told; `None`: nothing, or a directory.
     pub(super) version: Option<u64>,
+    /// When it was taken from the backlog.
+    pub(super) begun: StartTime,
     since: Instant,
     sequence: u64,
 }
 
 /// One piece of news under way.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct InFlightBatch {
     pub(super) number: u64,
     pub(super) handed: Vec<InFlightPath>,
-    pub(super) begun: StartTime,
 }
 
 /// A moment, by both clocks.
@@ -138,6 +152,8 @@ pub(super) struct Backlog {
     /// The last path that was handed out: the next batch goes on behind it.
     last: Option<Arc<Path>>,
     pub(super) number: u64,
+    /// The receiver asks for cuts.
+    pub(super) takes_cuts: bool,
 }
 
 /// When a path was sent last, and how long it rests after that.
@@ -145,6 +161,12 @@ pub(super) struct Backlog {
 struct PathThrottle {
     sent: Instant,
     pause: Duration,
+}
+
+impl PathThrottle {
+    fn is_calm(self, now: Instant) -> bool {
+        now > self.sent + self.pause * 2 + CALM
+    }
 }
 
 impl Backlog {
@@ -164,7 +186,7 @@ impl Backlog {
             left: None,
             wanted: begun.at,
             begun: Some(begun),
-            busy: false,
+            busy: self.takes_cuts,
         });
     }
 
@@ -184,16 +206,16 @@ impl Backlog {
     pub(super) fn compare(&mut self, now: Instant) {
         if self.whole.is_none() {
             let amount = Amount::default();
-            let (since, begun, busy) = (None, None, false);
+            let (since, begun, busy) = (None, None, self.takes_cuts);
             self.whole =
                 Some(FullCompare { upto: 0, since, amount, left: None, wanted: now, begun, busy });
         }
     }
 
-    /// Whether it is at a comparison already, as far as the owner knows. It begins with one.
+    /// Whether its next report of a comparison may be that of an earlier one.
     fn is_comparing(&self, now: Instant) -> bool {
         let begun = self.whole.as_ref().and_then(|whole| whole.begun);
-        begun.is_some_and(|begun| now > begun.at + BEGINS)
+        self.takes_cuts || begun.is_some_and(|begun| now > begun.at + BEGINS)
     }
 
     /// What was under way when the connection ended did not arrive.
@@ -307,22 +329,90 @@ impl Backlog {
         if self.due(urgent).is_none_or(|due| due > now) {
             return None;
         }
-        if let Some(whole) = self.whole.as_mut().filter(|whole| whole.begun.is_none()) {
-            whole.begun = Some(begun);
+        if self.request_comparison(begun) {
             return Some(NextUpdate::Whole);
         }
-        let mut handed = self.hand_moves();
-        if self.moves.is_empty() {
-            self.hand_paths(&mut handed, urgent, now);
-        }
+        let is_due = |_: &Path, lack: &BacklogEntry| !lack.rests(urgent, now);
+        let handed = self.hand(&is_due, begun);
         self.number += 1;
-        let flight = InFlightBatch { number: self.number, handed, begun };
+        let flight = InFlightBatch { number: self.number, handed };
         self.flight = Some(flight.clone());
         Some(NextUpdate::Fetch(flight))
     }
 
+    /// Whether the receiver has to be asked for a comparison. It is from now on.
+    pub(super) fn request_comparison(&mut self, begun: StartTime) -> bool {
+        let whole = self.whole.as_mut().filter(|whole| whole.begun.is_none());
+        whole.map(|whole| whole.begun = Some(begun)).is_some()
+    }
+
+    /// The paths that no comparison covers.
+    fn pending(&self) -> impl Iterator<Item = (&Arc<Path>, &BacklogEntry)> {
+        self.paths.iter().filter(|(_, lack)| lack.sequence > self.covered())
+    }
+
+    /// The changes that are not taken; `None`: some were missed.
+    pub(super) fn changes(&self) -> Option<Vec<ChangedPath>> {
+        let renamed = self.moves.iter().map(|moved| (&moved.from, true));
+        let all = self.pending().map(|(path, lack)| (path, lack.tree)).chain(renamed);
+        let all = all.map(|(path, tree)| ChangedPath { path: path.to_path_buf(), tree });
+        (self.untold() != Some(0)).then(|| all.collect())
+    }
+
+    /// The big files that took long to send a moment ago, and have changed again.
+    pub(super) fn resting_big_files(&self, urgent: u64, now: Instant) -> Vec<Arc<Path>> {
+        let is_slow = |path: &Path| self.paces.get(path).is_some_and(|pace| pace.pause >= SLOW);
+        let big =
+            self.pending().filter(|(path, it)| is_slow(path) && !it.tree && it.amount.bytes > BIG);
+        big.filter(|(_, it)| it.rests(urgent, now)).map(|(path, _)| path.clone()).collect()
+    }
+
+    /// Takes the changes for a cut, except those that it `skips`. Returns whether all have fitted.
+    pub(super) fn take_all(&mut self, skips: &dyn Fn(&Path) -> bool) -> (Vec<InFlightPath>, bool) {
+        let handed = self.hand(&|path, _| !skips(path), StartTime::now());
+        // Only appended: the longer a cut takes, the more likely a write disturbs it.
+        self.number += 1;
+        let flight = self.flight.get_or_insert_default();
+        flight.number = self.number;
+        flight.handed.extend_from_slice(&handed);
+        (handed, self.moves.is_empty() && self.pending().all(|(path, _)| skips(path)))
+    }
+
+    /// Adds to what the receiver stages, as a new batch. All of it is missing until the commit.
+    pub(super) fn add_to_flight(&mut self, handed: Vec<InFlightPath>) {
+        let mut all: BTreeMap<Arc<Path>, InFlightPath> = BTreeMap::new();
+        for mut one in self.flight.take().into_iter().flat_map(|it| it.handed).chain(handed) {
+            match all.get(&one.path) {
+                // The change of a directory's mode says nothing of what is in it.
+                Some(earlier) if earlier.tree && !one.tree && one.version.is_none() => continue,
+                Some(earlier) => (one.since, one.sequence) = (earlier.since, earlier.sequence),
+                None if all.len() >= PATHS_MAX => continue,
+                None => {}
+            }
+            all.insert(one.path.clone(), one);
+        }
+        self.number += 1;
+        self.flight =
+            Some(InFlightBatch { number: self.number, handed: all.into_values().collect() });
+    }
+
+    /// Whether the receiver knows of every comparison that has to precede its commit.
+    pub(super) fn allow_commit(&mut self) -> bool {
+        let Some(whole) = &mut self.whole else { return true };
+        whole.busy &= whole.begun.is_none();
+        whole.begun.is_some()
+    }
+
+    fn hand(&mut self, is_due: DueFn<'_>, begun: StartTime) -> Vec<InFlightPath> {
+        let mut handed = self.hand_moves(begun);
+        if self.moves.is_empty() {
+            self.hand_paths(&mut handed, is_due, begun);
+        }
+        handed
+    }
+
     /// Renames come first, and in their order.
-    fn hand_moves(&mut self) -> Vec<InFlightPath> {
+    fn hand_moves(&mut self, begun: StartTime) -> Vec<InFlightPath> {
         let mut names = 0;
         let fits = |moved: &&Move| {
             names += moved.from.as_os_str().len() + moved.to.as_os_str().len();
@@ -343,6 +433,7 @@ impl Backlog {
                 from,
                 amount,
                 version: None,
+                begun,
                 since,
                 sequence,
             });
@@ -352,24 +443,23 @@ impl Backlog {
 
     /// The others, from where the last batch ended: so a path that changes all the time holds up
     /// nobody.
-    fn hand_paths(&mut self, handed: &mut Vec<InFlightPath>, urgent: u64, now: Instant) {
+    fn hand_paths(&mut self, handed: &mut Vec<InFlightPath>, is_due: DueFn<'_>, begun: StartTime) {
         let covered = self.covered();
-        let is_due = |lack: &BacklogEntry| {
-            lack.sequence > covered
-                && (lack.sequence <= urgent || lack.held.is_none_or(|held| held <= now))
-        };
         let last = self.last.clone();
         let (mut names, mut bytes) = (0, 0);
         let fits = |(path, lack): &(&Arc<Path>, &BacklogEntry)| {
             names += path.as_os_str().len();
-            // A big file is fetched beside the others, and takes no room of theirs.
+            // Release 0.2.0 fetches big files beside the others. A cut has to take them all.
             bytes += lack.amount.bytes.min(if lack.tree { u64::MAX } else { BIG });
-            names <= NAMES_MAX / 2 && bytes <= BYTES_MAX
+            names <= NAMES_MAX / 2 && (self.takes_cuts || bytes <= BYTES_MAX)
         };
         let after = |path: &Arc<Path>| last.as_ref().is_none_or(|last| path > last);
         let behind = self.paths.iter().filter(|(path, _)| after(path));
         let before = self.paths.iter().filter(|(path, _)| !after(path));
-        let mut due = behind.chain(before).filter(|(_, lack)| is_due(lack)).peekable();
+        let mut due = behind
+            .chain(before)
+            .filter(|(path, lack)| lack.sequence > covered && is_due(path, lack))
+            .peekable();
         let room = ENTRIES_MAX - handed.len();
         let first = due.peek().map(|(path, _)| (*path).clone());
         let mut taken: Vec<Arc<Path>> =
@@ -377,10 +467,13 @@ impl Backlog {
         if taken.is_empty() && handed.is_empty() {
             taken.extend(first);
         }
+        if self.paces.len() >= PACES_MAX {
+            self.paces.retain(|_, pace| !pace.is_calm(begun.at));
+        }
         for path in taken {
             let Some(lack) = self.paths.remove(&path) else { continue };
             let BacklogEntry { since, sequence, tree, amount, .. } = lack;
-            self.pace(&path, amount.bytes, now);
+            self.pace(&path, begun.at);
             self.last = Some(path.clone());
             handed.push(InFlightPath {
                 path,
@@ -388,6 +481,7 @@ impl Backlog {
                 from: None,
                 amount,
                 version: None,
+                begun,
                 since,
                 sequence,
             });
@@ -395,14 +489,9 @@ impl Backlog {
     }
 
     /// A path is sent: if it was so shortly before, it rests twice as long after this.
-    fn pace(&mut self, path: &Arc<Path>, bytes: u64, now: Instant) {
-        let is_calm = |pace: &PathThrottle| now > pace.sent + pace.pause * 2 + CALM;
-        if self.paces.len() >= PACES_MAX {
-            self.paces.retain(|_, pace| !is_calm(pace));
-        }
-        let most = Duration::from_secs(1 + bytes / BYTES_A_SECOND);
-        let before = self.paces.get(path).filter(|pace| !is_calm(pace));
-        let pause = before.map_or(PAUSES.first, |pace| PAUSES.after(pace.pause).min(most));
+    fn pace(&mut self, path: &Arc<Path>, now: Instant) {
+        let before = self.paces.get(path).filter(|pace| !pace.is_calm(now));
+        let pause = before.map_or(PAUSES.first, |pace| PAUSES.after(pace.pause));
         if before.is_some() || self.paces.len() < PATHS_MAX {
             self.paces.insert(path.clone(), PathThrottle { sent: now, pause });
         }
@@ -425,12 +514,23 @@ impl Backlog {
 
     /// What was under way has arrived.
     pub(super) fn arrived(&mut self) {
-        self.flight = None;
+        let (sent, handed) =
+            (Instant::now(), self.flight.take().into_iter().flat_map(|it| it.handed));
+        for big in handed.filter(|it| !it.tree && it.amount.bytes > BIG) {
+            let pause = (big.begun.at.elapsed() * 2).clamp(PAUSES.first, BIG_PAUSE_MAX);
+            if let Some(lack) = self.paths.get_mut(&big.path) {
+                lack.held = Some(sent + pause);
+            }
+            self.paces.insert(big.path, PathThrottle { sent, pause });
+        }
     }
 
     /// The receiver compares, and has still to fetch so much.
     pub(super) fn progressed(&mut self, left: Amount) {
-        let whole = self.whole.as_mut().filter(|whole| whole.begun.is_some() && !whole.busy);
+        let whole = self
+            .whole
+            .as_mut()
+            .filter(|whole| whole.begun.is_some() && (self.takes_cuts || !whole.busy));
         // The last files count as missing until they are on its disk.
         if let Some(whole) = whole.filter(|_| left.files > 0) {
             whole.left = Some(left);
@@ -496,7 +596,11 @@ impl Backlog {
             _ => lack.amount,
         };
         let flight = self.flight.iter().flat_map(|flight| &flight.handed);
-        let flight = flight.map(|handed| (handed.since, handed.amount));
+        // A file that has changed again counts once.
+        let flight = flight.map(|it| match !it.tree && self.paths.contains_key(&it.path) {
+            true => (it.since, Amount::default()),
+            false => (it.since, it.amount),
+        });
         let lacked = self.paths.values().map(|lack| (lack.since, besides(lack)));
         for (since, amount) in flight.chain(lacked) {
             oldest = Some(oldest.map_or(since, |oldest| oldest.min(since)));
@@ -595,11 +699,10 @@ mod tests {
         let mut count = 0;
         while let Some(NextUpdate::Fetch(flight)) = lacks.next(0, later(60)) {
             let entry = |one: &InFlightPath| ChangeEntry {
-                bytes: 0,
-                directory: false,
                 path: WirePath::from(&*one.path),
                 tree: true,
                 from: one.from.as_deref().map(WirePath::from),
+                ..ChangeEntry::default()
             };
             let entries: Vec<ChangeEntry> = flight.handed.iter().map(entry).collect();
             count += entries.len();

@@ -1,8 +1,7 @@
 //! The generation that a receiver has reached once it has fetched the changes announced to it.
 //!
-//! The generation counts batches of writes. It is raised, on disk, at the first change after a
-//! receiver was promised the present one: so the owner's record is ahead exactly while something is
-//! unsent, and a week without a receiver costs one write.
+//! The generation is raised, on disk, at the first change after a receiver was promised the present
+//! one: so the owner's record is ahead exactly while something is unsent.
 use latido_core::replica::Replica;
 use std::collections::VecDeque;
 
@@ -31,6 +30,11 @@ impl GenerationMarks {
     /// Whether the generation has to be raised.
     pub(super) fn is_due(&self) -> bool {
         self.is_due
+    }
+
+    /// Whether the present generation was promised to nobody.
+    pub(super) fn is_open(&self) -> bool {
+        self.is_open
     }
 
     /// Whether the next write opens an epoch.

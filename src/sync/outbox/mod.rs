@@ -3,7 +3,9 @@
 //! One thread watches the files, and one thread per receiver sends it the changed paths. Data is
 //! read from disk at the time of sending, so no file contents are kept here.
 mod backlog;
+mod cuts;
 mod hard_links;
+mod inspection;
 mod marks;
 mod session;
 mod source_dirs;
@@ -12,10 +14,11 @@ mod switchover;
 mod tests;
 mod writes;
 
+pub(super) use cuts::{FROZEN, frozen_files};
 pub(super) use source_dirs::is_full;
 
 use super::pattern::Patterns;
-use super::protocol::Amount;
+use super::protocol::{Amount, CutRequest};
 use super::record::RecordWriter;
 use backlog::{Backlog, NoticedChange};
 use hard_links::HardLinks;
@@ -64,7 +67,7 @@ pub(super) struct SyncOutbox {
     others: Vec<String>,
     patterns: Patterns,
     place: PathBuf,
-    ground: SourceDirs,
+    sources: SourceDirs,
     recorder: Arc<RecordWriter>,
     state: Mutex<OutboxState>,
     /// Signalled when `state` changes.
@@ -90,6 +93,10 @@ struct OutboxState {
     /// Requests to detect all changes up to now: how many were made, and how many are complete.
     asked: u64,
     noticed: u64,
+    polls: WatcherPolls,
+    hazards: crate::hazards::FileHazards,
+    /// An administrator has stopped the group, and may be replacing its files.
+    is_stopped: bool,
     sessions: u64,
     peers: BTreeMap<String, OutboxPeer>,
     marks: GenerationMarks,
@@ -105,10 +112,19 @@ struct OutboxState {
     handed_until: Option<Instant>,
 }
 
+/// Requests to read the kernel's queue at once, which do not wait for the record.
+#[derive(Default)]
+struct WatcherPolls {
+    wanted: u64,
+    done: u64,
+}
+
 /// One receiver.
 #[derive(Default)]
 struct OutboxPeer {
     lacks: Backlog,
+    /// Its request that has no answer yet.
+    request: Option<CutRequest>,
     complete: bool,
     trouble: Option<Message>,
     /// The session number, connection and start time; `None` if disconnected.
@@ -160,7 +176,7 @@ impl SyncOutbox {
         };
         let outbox = Arc::new(SyncOutbox {
             patterns: Patterns::new(&sync.exclude),
-            ground: SourceDirs::new(&sync.paths),
+            sources: SourceDirs::new(&sync.paths, recorder.clone()),
             sync,
             others,
             place,
@@ -169,8 +185,11 @@ impl SyncOutbox {
             news: Condvar::new(),
             verdict: Mutex::new(()),
         });
-        let watcher = outbox.clone();
+        super::tree::remove_all(&frozen_files(&outbox.place, &outbox.sync.group));
+        let (watcher, inspector) = (outbox.clone(), outbox.clone());
         thread::start("sync-watch", STACK, move || watcher.watch(watch))?;
+        thread::start("sync-inspect", STACK, move || inspector.inspect())
+            .inspect_err(|_| outbox.close())?;
         Ok(outbox)
     }
 
@@ -189,6 +208,11 @@ impl SyncOutbox {
 
     pub(super) fn is_closed(&self) -> bool {
         self.lock().closed
+    }
+
+    /// Notes whether an administrator has stopped the group.
+    pub(super) fn set_stopped(&self, is_stopped: bool) {
+        self.lock().is_stopped = is_stopped;
     }
 
     /// Requests a full comparison from every receiver.
@@ -223,7 +247,7 @@ impl SyncOutbox {
 
     fn known_unfit(&self) -> Option<Message> {
         let group = &self.sync.group;
-        self.ground.trouble().or_else(|| {
+        self.sources.trouble().or_else(|| {
             if self.lock().suspect_since.is_some() {
                 return Some(msg!(sync_source_emptied, group));
             }
@@ -241,7 +265,9 @@ impl SyncOutbox {
         });
         let mut state = self.lock();
         (state.suspect_since, state.filling) = (None, false);
-        drop((state, verdict));
+        drop(state);
+        self.sources.accept_disks();
+        drop(verdict);
         self.survey(None);
         self.news.notify_all();
     }
@@ -278,7 +304,7 @@ impl SyncOutbox {
     /// Problems that need attention, each with its remedy.
     pub(super) fn troubles(&self) -> Vec<Message> {
         let unfit = self.known_unfit().filter(|_| !self.lock().filling);
-        let mut troubles: Vec<Message> = unfit.into_iter().chain(self.ground.full()).collect();
+        let mut troubles: Vec<Message> = unfit.into_iter().chain(self.sources.full()).collect();
         let state = self.lock();
         troubles.extend(state.trouble.clone());
         if let Some(coverage) = state.coverage.filter(|coverage| coverage.unwatched > 0) {
@@ -288,6 +314,7 @@ impl SyncOutbox {
             Some(msg!(labelled, label = node, text = peer.trouble.as_ref()?))
         };
         troubles.extend(state.peers.iter().filter_map(told));
+        troubles.extend_from_slice(&state.hazards.warnings);
         troubles
     }
 
@@ -368,9 +395,9 @@ impl SyncOutbox {
             if state.closed {
                 return Ok(());
             }
-            let asked = state.asked;
+            let (asked, poll) = (state.asked, state.polls.wanted);
             let is_urgent = asked != state.noticed;
-            if is_urgent {
+            if is_urgent || poll != state.polls.done {
                 // Make the watcher check everything now, without blocking.
                 changes.waker().set();
             }
@@ -381,7 +408,10 @@ impl SyncOutbox {
             let seen = changes.read(twins.wait().unwrap_or(limit).min(limit))?;
             let is_quiet = seen.changes.is_empty();
             self.note(&seen, &mut twins, &mut unrecorded);
-            self.lock().evaluated = changes.dirs();
+            state = self.lock();
+            (state.evaluated, state.polls.done) = (changes.dirs(), poll);
+            drop(state);
+            self.news.notify_all();
             if is_urgent || twins.wait() == Some(Duration::ZERO) {
                 self.note_twins(&mut twins);
             }
@@ -396,7 +426,11 @@ impl SyncOutbox {
             state.noticed = asked;
             self.news.notify_all();
             let end = Instant::now() + PAUSE;
-            while !is_quiet && !state.closed && state.asked == asked && Instant::now() < end {
+            while !is_quiet
+                && !state.closed
+                && (state.asked, state.polls.wanted) == (asked, poll)
+                && Instant::now() < end
+            {
                 state = self.wait(state, end.saturating_duration_since(Instant::now()));
             }
         }
@@ -422,7 +456,16 @@ impl SyncOutbox {
                 }
             }
         }
-        found.iter().for_each(|changed| twins.add(&changed.path));
+        for changed in &found {
+            twins.add(&changed.path);
+            // No event names what a new directory had before it was watched.
+            if changed.tree && changed.from.is_none() && !replaced {
+                self.walk(&changed.path, &mut |path, _| {
+                    twins.add(path);
+                    true
+                });
+            }
+        }
         // Only a full comparison checks whether an empty disk is meant to be empty.
         let was_suspect = self.lock().suspect_since.is_some();
         self.verify(unrecorded, replaced, !found.is_empty() || seen.lost);
@@ -462,7 +505,10 @@ impl SyncOutbox {
     fn find(&self, path: &Path, is_new: bool, from: Option<Arc<Path>>) -> Option<NoticedChange> {
         let found = std::fs::symlink_metadata(path).ok();
         let is_gone = found.is_none();
-        if is_gone && self.sync.paths.iter().any(|root| root == path) {
+        if is_gone
+            && self.sync.paths.iter().any(|root| root == path)
+            && !self.recorder.is_single_file(path)
+        {
             // Its disk may have disappeared. That must not delete files on other nodes.
             return None;
         }
@@ -492,8 +538,11 @@ impl SyncOutbox {
         amount
     }
 
-    /// Visits every synchronised entry under a directory until `visit` returns false.
+    /// Visits what is copied of a directory, or a single file, until `visit` returns false.
     fn walk(&self, path: &Path, visit: &mut dyn FnMut(&Path, &std::fs::Metadata) -> bool) {
+        if let Some(file) = std::fs::symlink_metadata(path).ok().filter(|it| it.is_file()) {
+            visit(path, &file);
+        }
         let mut directories = vec![path.to_owned()];
         while let Some(directory) = directories.pop() {
             for entry in std::fs::read_dir(&directory).into_iter().flatten().flatten() {

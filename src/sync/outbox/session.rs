@@ -1,14 +1,17 @@
 //! The session with one receiver; its messages are in `protocol.rs`.
 use super::super::known_versions::{self, KnownVersions};
 use super::super::protocol::{
-    Amount, BIG, ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome, WirePath,
+    Amount, BIG, ChangeBatch, ChangeEntry, CutRequest, CutSignal, Hello, LINE_MAX, OwnerLayout,
+    ReceiverReport, UsedAccount, Welcome, WirePath,
 };
 use super::backlog::{InFlightBatch, InFlightPath, NextUpdate, StartTime};
+use super::cuts::Cutter;
 use super::{OutboxState, STACK, SyncOutbox};
 use latido_api::replica::{ChangeLog, new_epoch};
 use latido_core::replica::{Integrity, Replica};
 use latido_messages::{Message, msg};
 use latido_platform::thread;
+use latido_replication::role::is_protected;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -31,6 +34,27 @@ const NOTED: usize = 4096;
 /// What a receiver says of its trouble is cut off there, in characters.
 const TROUBLE_MAX: usize = 500;
 
+/// The reason for the next message to a receiver.
+enum SessionStep {
+    Update(NextUpdate),
+    /// It has to ask for a cut.
+    Due,
+    Answer(CutRequest),
+    /// Only its backlog and generation.
+    Status,
+}
+
+/// What a receiver has been sent.
+struct SentSoFar {
+    at: Instant,
+    /// It had a backlog then.
+    lacked: bool,
+    /// It has yet to ask for the cut that is due.
+    due: bool,
+    promised: Option<Replica>,
+    accounts: Vec<UsedAccount>,
+}
+
 impl SyncOutbox {
     /// Tells one receiver what it lacks, until the connection or the outbox ends. Its `Hello` has
     /// been read; `term`: the ownership under which this node sends.
@@ -42,12 +66,14 @@ impl SyncOutbox {
     /// Why a receiver gets nothing. One that has no better files gets these, whatever they are.
     fn refusal(&self, hello: &Hello) -> Option<Message> {
         let own = self.recorder.replica();
-        if hello.replica.is_some_and(|theirs| theirs.is_better_than(&own)) && !hello.yields {
+        if hello.replica.is_some_and(|theirs| is_protected(&theirs, &own, hello.cuts))
+            && !hello.yields
+        {
             return Some(msg!(sync_receiver_is_better, node = hello.node));
         }
         // A release without records may have better ones.
         let compared = hello.replica.is_some() || own.integrity != Integrity::Damaged;
-        if own.integrity != Integrity::Complete && compared && self.ground.trouble().is_none() {
+        if own.integrity != Integrity::Complete && compared && self.sources.trouble().is_none() {
             self.accept(|replica| replica.accept(new_epoch()));
         }
         self.unfit()
@@ -78,11 +104,21 @@ impl SyncOutbox {
         let exclude = self.sync.exclude.clone();
         let (log, replica) = (self.unseen_by(node), Some(self.recorder.replica()));
         let unseen = log.is_some();
-        say(stream, &Welcome { term, paths, exclude, unseen, log, replica, ..Welcome::default() })?;
+        let cutter = Cutter::new(self, (node, session));
+        let single = self.sync.paths.iter().filter(|it| self.recorder.is_single_file(it));
+        let layout = hello.cuts.then(|| OwnerLayout {
+            frozen: cutter.frozen.as_path().into(),
+            single_files: single.map(|it| it.as_path().into()).collect(),
+            file_systems: self.sources.file_systems(),
+        });
+        say(
+            stream,
+            &Welcome { term, layout, paths, exclude, unseen, log, replica, ..Welcome::default() },
+        )?;
         let (ears, mouth) = (stream.try_clone()?, self.clone());
         let name = node.to_owned();
         let hears = thread::start("sync-hears", STACK, move || mouth.hear(&name, session, &ears))?;
-        let result = self.tell(node, session, stream);
+        let result = self.send_changes((node, session), cutter, stream);
         let _ = stream.shutdown(std::net::Shutdown::Both);
         let _ = hears.join();
         self.lock().leave(node, session);
@@ -90,79 +126,95 @@ impl SyncOutbox {
         result
     }
 
-    /// Tells the news as they come.
-    fn tell(&self, node: &str, session: u64, stream: &UnixStream) -> io::Result<()> {
-        let mut told = Instant::now();
-        let (mut lacked, mut promised) = (false, None);
+    /// Waits until there is something to send, and returns it with the generation that the receiver
+    /// reaches by it. `None`: the session is over.
+    fn next_step(
+        &self,
+        (node, session): (&str, u64),
+        sent: &SentSoFar,
+    ) -> Option<(SessionStep, Option<Replica>)> {
+        let mut state = self.lock();
         loop {
-            let mut state = self.lock();
-            let (next, reaches) = loop {
-                let (closed, urgent) = (state.closed, state.urgent);
-                let Some(peer) = state.current(node, session).filter(|_| !closed) else {
-                    return Ok(());
-                };
-                let next = peer.lacks.next(urgent, StartTime::now());
-                let beat = told + BEAT;
-                let now = Instant::now();
-                // That it has everything it hears at once: a moment later this node may be dead.
-                let has_all = lacked && peer.sum().0.is_none();
-                let until = peer.lacks.due(urgent).map_or(beat, |due| due.min(beat));
-                let untold = peer.lacks.untold();
-                if next.is_some() || untold.is_none() {
-                    let sequence = state.sequence;
-                    state.marks.seal(sequence, self.recorder.replica());
-                }
-                let reaches: Option<Replica> = state.marks.before(untold);
-                if next.is_some()
-                    || has_all
-                    || now >= beat
-                    || reaches.is_some() && reaches != promised
-                {
-                    break (next, reaches);
-                }
-                state = self.wait(state, until.saturating_duration_since(now));
+            let (closed, urgent, now) = (state.closed, state.urgent, StartTime::now());
+            let peer = state.current(node, session).filter(|_| !closed)?;
+            let due = peer.lacks.due(urgent).filter(|_| !sent.due);
+            let step = if !peer.lacks.takes_cuts {
+                peer.lacks.next(urgent, now).map(SessionStep::Update)
+            } else if peer.lacks.request_comparison(now) {
+                Some(SessionStep::Update(NextUpdate::Whole))
+            } else {
+                let due = due.filter(|due| *due <= now.at).map(|_| SessionStep::Due);
+                peer.request.take().map(SessionStep::Answer).or(due)
             };
-            drop(state);
-            if self.unfit().is_some() {
-                // It comes again, and is told why there is nothing.
-                return Ok(());
+            // It learns at once that it has everything: a moment later this node may be dead.
+            let has_all = sent.lacked && peer.sum().0.is_none();
+            let untold = peer.lacks.untold();
+            if matches!(step, Some(SessionStep::Update(_) | SessionStep::Due)) || untold.is_none() {
+                let sequence = state.sequence;
+                state.marks.seal(sequence, self.recorder.replica());
             }
-            let whole = matches!(next, Some(NextUpdate::Whole));
-            let handed = match next {
-                Some(NextUpdate::Fetch(flight)) => Some(self.look_up(flight)),
-                _ => None,
-            };
-            let mut state = self.lock();
-            let log = self.unseen_by(node);
-            let Some(peer) = state.current(node, session) else { return Ok(()) };
-            if let Some(handed) = &handed {
-                peer.lacks.describe(handed);
-                if handed.is_empty() {
-                    self.news.notify_all();
-                    continue;
-                }
+            let (reaches, beat) = (state.marks.before(untold), sent.at + BEAT);
+            if step.is_some()
+                || has_all
+                || now.at >= beat
+                || reaches.is_some() && reaches != sent.promised
+            {
+                return Some((step.unwrap_or(SessionStep::Status), reaches));
             }
-            let handed = handed.unwrap_or_default();
-            let (since, amount) = peer.sum();
-            let behind = since.map_or(0, |since| since.elapsed().as_millis().max(1));
-            let news = ChangeBatch {
-                number: if handed.is_empty() { 0 } else { peer.lacks.number },
-                entries: handed.iter().map(entry).collect(),
-                size: handed.iter().map(|one| one.amount.bytes).fold(0, u64::saturating_add),
-                last: peer.lacks.is_all_told(),
-                whole,
-                by_content: std::mem::take(&mut peer.by_content),
-                unseen: log.is_some(),
-                log: log.filter(|_| whole),
-                reaches,
-                behind_ms: u64::try_from(behind).unwrap_or(u64::MAX),
-                files: amount.files,
-                bytes: amount.bytes,
-            };
-            drop(state);
-            say(stream, &news)?;
-            (told, lacked, promised) = (Instant::now(), since.is_some(), reaches);
+            let until = due.map_or(beat, |due| due.min(beat));
+            state = self.wait(state, until.saturating_duration_since(now.at));
         }
+    }
+
+    /// Sends the changes as they come.
+    fn send_changes(
+        &self,
+        (node, session): (&str, u64),
+        mut cutter: Cutter<'_>,
+        stream: &UnixStream,
+    ) -> io::Result<()> {
+        let (lacked, due, promised, accounts) = Default::default();
+        let mut sent = SentSoFar { at: Instant::now(), lacked, due, promised, accounts };
+        while let Some((step, reaches)) = self.next_step((node, session), &sent) {
+            if self.unfit().is_some() {
+                // It connects again, and is refused with the reason.
+                break;
+            }
+            let mut batch = ChangeBatch { reaches, ..ChangeBatch::default() };
+            match step {
+                SessionStep::Status => {}
+                SessionStep::Due => (batch.signal, sent.due) = (Some(CutSignal::Due), true),
+                SessionStep::Answer(request) if request.has_cut && cutter.is_intact() => {
+                    batch.signal = Some(CutSignal::Commit(request.ticket));
+                }
+                SessionStep::Answer(request) => {
+                    (batch.entries, batch.size) = cutter.cut();
+                    (batch.signal, sent.due) = (Some(CutSignal::Stage(request.ticket)), false);
+                }
+                SessionStep::Update(NextUpdate::Whole) => batch.whole = true,
+                SessionStep::Update(NextUpdate::Fetch(flight)) => {
+                    let handed = self.look_up(flight);
+                    batch.entries = handed.iter().map(entry).collect();
+                    batch.size =
+                        handed.iter().map(|it| it.amount.bytes).fold(0, u64::saturating_add);
+                    if let Some(peer) = self.lock().current(node, session) {
+                        peer.lacks.describe(&handed);
+                    }
+                    self.news.notify_all();
+                }
+            }
+            let mut state = self.lock();
+            if state.hazards.accounts != sent.accounts {
+                sent.accounts.clone_from(&state.hazards.accounts);
+                batch.accounts = Some(sent.accounts.clone());
+            }
+            let Some(peer) = state.current(node, session) else { break };
+            peer.add_status(&mut batch, self.unseen_by(node));
+            drop(state);
+            say(stream, &batch)?;
+            (sent.at, sent.lacked, sent.promised) = (Instant::now(), batch.behind_ms > 0, reaches);
+        }
+        Ok(())
     }
 
     /// What is there now of the paths that are told. What was in a directory that has become a file
@@ -228,17 +280,18 @@ impl SyncOutbox {
             peer.trouble = Some(trouble).filter(|trouble| !trouble.is_empty());
         }
         peer.lacks.progressed(report.left);
+        peer.request = report.request.or(peer.request);
         let since = peer.deferred.map_or_else(Instant::now, |(_, since)| since);
         peer.deferred = (report.deferred.files > 0).then_some((report.deferred, since));
         // Big files that it has put off it does not have yet.
-        let most = if peer.deferred.is_some() { BIG } else { u64::MAX };
+        let most = if peer.deferred.is_some() && !peer.lacks.takes_cuts { BIG } else { u64::MAX };
         if !report.fetched.is_empty() {
             known.note(&report.fetched);
         }
         peer.big.retain(|_, _| report.deferred.files > 0);
         if let Some(flight) = peer.lacks.flight(report.done).cloned() {
             let big = flight.handed.iter().filter(|one| one.amount.bytes > most);
-            peer.big.extend(big.map(|one| (one.path.clone(), (one.amount.bytes, flight.begun.at))));
+            peer.big.extend(big.map(|one| (one.path.clone(), (one.amount.bytes, one.begun.at))));
             drop(state);
             // First: who waits for the files may make this node a receiver, who needs to know.
             self.note_arrived(known, &flight, most);
@@ -274,9 +327,11 @@ impl SyncOutbox {
 
     /// Notes the versions that the receiver has now.
     fn note_arrived(&self, known: &KnownVersions, flight: &InFlightBatch, most: u64) {
-        let mut notes = PendingVersions { known, begun: flight.begun, most, versions: Vec::new() };
-        for InFlightPath { path, tree, version, .. } in &flight.handed {
-            if *tree {
+        let mut notes =
+            PendingVersions { known, begun: StartTime::now(), most, versions: Vec::new() };
+        for InFlightPath { path, tree, version, begun, .. } in &flight.handed {
+            notes.begun = *begun;
+            if *tree && path.symlink_metadata().is_ok_and(|it| it.is_dir()) {
                 notes.add_below(self, path);
             } else if let (Some(version), Ok(found)) = (version, std::fs::symlink_metadata(path)) {
                 // What has changed since then it may not have.
@@ -338,6 +393,22 @@ impl Drop for PendingVersions<'_> {
     }
 }
 
+impl super::OutboxPeer {
+    /// Adds what every batch says about the receiver's backlog.
+    fn add_status(&mut self, batch: &mut ChangeBatch, unseen: Option<ChangeLog>) {
+        let (since, amount) = self.sum();
+        let behind = since.map_or(0, |since| since.elapsed().as_millis().max(1));
+        if batch.signal.is_some() || !batch.entries.is_empty() {
+            batch.number = self.lacks.number;
+        }
+        batch.last = self.lacks.is_all_told();
+        batch.by_content = std::mem::take(&mut self.by_content);
+        (batch.unseen, batch.log) = (unseen.is_some(), unseen.filter(|_| batch.whole));
+        batch.behind_ms = u64::try_from(behind).unwrap_or(u64::MAX);
+        (batch.files, batch.bytes) = (amount.files, amount.bytes);
+    }
+}
+
 impl OutboxState {
     /// A receiver has come. Returns the number of its connection; an older one of it ends.
     fn arrive(&mut self, hello: &Hello, stream: UnixStream) -> u64 {
@@ -345,6 +416,7 @@ impl OutboxState {
         self.sequence += 1;
         let peer = self.peers.entry(hello.node.clone()).or_default();
         (peer.has_record, peer.reached, peer.deferred) = (hello.replica.is_some(), None, None);
+        (peer.lacks.takes_cuts, peer.request) = (hello.cuts, None);
         peer.lacks.begin(self.sequence, peer.complete, StartTime::now());
         if let Some((_, before, _)) = peer.session.replace((self.sessions, stream, Instant::now()))
         {
@@ -354,7 +426,7 @@ impl OutboxState {
     }
 
     /// The receiver of a connection, if that is still its last one.
-    fn current(&mut self, node: &str, session: u64) -> Option<&mut super::OutboxPeer> {
+    pub(super) fn current(&mut self, node: &str, session: u64) -> Option<&mut super::OutboxPeer> {
         let peer = self.peers.get_mut(node)?;
         peer.session.as_ref().is_some_and(|(number, ..)| *number == session).then_some(peer)
     }
@@ -371,7 +443,14 @@ fn entry(handed: &InFlightPath) -> ChangeEntry {
     let from = handed.from.as_deref().map(WirePath::from);
     let bytes = if handed.version.is_some() { handed.amount.bytes } else { 0 };
     let directory = handed.version.is_none() && handed.path.is_dir();
-    ChangeEntry { path: WirePath::from(&*handed.path), tree: handed.tree, from, directory, bytes }
+    ChangeEntry {
+        path: WirePath::from(&*handed.path),
+        tree: handed.tree,
+        from,
+        directory,
+        bytes,
+        ..ChangeEntry::default()
+    }
 }
 
 /// Writes one line.

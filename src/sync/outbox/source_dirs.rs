@@ -2,16 +2,21 @@
 //!
 //! Where a disk is not mounted its directory is empty, and all other nodes would remove their
 //! files.
+use crate::area::file_system_of;
+use crate::record::RecordWriter;
+use latido_api::replica::has_entries;
 use latido_messages::{Message, msg};
 use latido_platform::changes::{disks_below, missing_mount, mount_of};
 use latido_platform::thread::lock;
+use latido_replication::source::Replacement;
 use rustix::fs::{StatVfsMountFlags, statvfs};
 use std::collections::BTreeSet;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 /// The directories that are sent.
-pub(super) struct SourceDirs(Mutex<Vec<SourceDir>>);
+pub(super) struct SourceDirs(Mutex<Vec<SourceDir>>, Arc<RecordWriter>);
 
 /// One of them.
 struct SourceDir {
@@ -20,17 +25,54 @@ struct SourceDir {
     mount: Option<PathBuf>,
     /// Where other disks were mounted below it.
     below: BTreeSet<PathBuf>,
+    /// The file systems on which the files were last accepted.
+    accepted: Vec<(PathBuf, Option<u64>)>,
+}
+
+/// The mount points and devices of a path's files.
+fn disks_of(path: &Path) -> Vec<(PathBuf, Option<u64>)> {
+    let device = |disk: PathBuf| (disk.clone(), std::fs::metadata(disk).ok().map(|it| it.dev()));
+    mount_of(path).into_iter().chain(disks_below(path)).map(device).collect()
 }
 
 impl SourceDirs {
-    pub(super) fn new(paths: &[PathBuf]) -> SourceDirs {
-        SourceDirs(Mutex::new(paths.iter().map(|path| SourceDir::new(path)).collect()))
+    pub(super) fn new(paths: &[PathBuf], recorder: Arc<RecordWriter>) -> SourceDirs {
+        SourceDirs(Mutex::new(paths.iter().map(|path| SourceDir::new(path)).collect()), recorder)
     }
 
     /// Why nothing may be sent, with the cure; `None`: all is there.
     pub(super) fn trouble(&self) -> Option<Message> {
         let mut places = lock(&self.0);
-        places.iter_mut().find_map(SourceDir::trouble)
+        places.iter_mut().find_map(|it| it.trouble(&self.1))
+    }
+
+    /// What is in the place of the files now.
+    pub(super) fn replacement(&self) -> Replacement {
+        if self.trouble().is_some() {
+            return Replacement::Missing;
+        }
+        let places = lock(&self.0);
+        if !places.iter().any(|it| has_entries(&it.path)) {
+            Replacement::Empty
+        } else if places.iter().any(|it| it.accepted != disks_of(&it.path)) {
+            Replacement::OtherDisk
+        } else {
+            Replacement::SameDisk
+        }
+    }
+
+    /// The present file systems are the right ones.
+    pub(super) fn accept_disks(&self) {
+        lock(&self.0).iter_mut().for_each(|it| it.accepted = disks_of(&it.path));
+    }
+
+    /// The types of those file systems.
+    pub(super) fn file_systems(&self) -> Vec<u32> {
+        lock(&self.0)
+            .iter()
+            .flat_map(|it| &it.accepted)
+            .filter_map(|it| file_system_of(&it.0))
+            .collect()
     }
 
     /// Which disk takes nothing more, with the cure. What it has is sent all the same.
@@ -53,11 +95,16 @@ pub(in super::super) fn is_full(disk: &Path) -> bool {
 
 impl SourceDir {
     fn new(path: &Path) -> SourceDir {
-        SourceDir { path: path.to_owned(), mount: mount_of(path), below: disks_below(path) }
+        SourceDir {
+            path: path.to_owned(),
+            mount: mount_of(path),
+            below: disks_below(path),
+            accepted: disks_of(path),
+        }
     }
 
-    fn trouble(&mut self) -> Option<Message> {
-        let SourceDir { path, mount, below } = self;
+    fn trouble(&mut self, recorder: &RecordWriter) -> Option<Message> {
+        let SourceDir { path, mount, below, .. } = self;
         let path = path.as_path();
         let now = mount_of(path);
         let is_gone = match (&*mount, &now) {
@@ -80,6 +127,7 @@ impl SourceDir {
         // Disks may be mounted later, with the group.
         (*mount, *below) = (now, found);
         match std::fs::metadata(path) {
+            _ if recorder.is_single_file(path) => None,
             Ok(found) if found.is_dir() => None,
             Ok(_) => Some(msg!(sync_source_not_directory, path)),
             Err(_) => Some(msg!(sync_source_missing, path)),

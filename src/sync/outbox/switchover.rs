@@ -97,7 +97,14 @@ impl SyncOutbox {
 
     /// The group starts here again.
     pub(in super::super) fn resume(&self) {
-        self.lock().handed_until = None;
+        let mut state = self.lock();
+        state.handed_until = None;
+        let was_stopped = std::mem::take(&mut state.is_stopped);
+        drop(state);
+        // Nothing has been put in the place of the files.
+        if was_stopped && self.lock().suspect_since.is_some() && self.judge_files(true).0 {
+            self.recorder.update(|record| record.live.damaged = true);
+        }
     }
 
     /// Detects, records and sends all changes so far. Returns the number of the last one; `None` on

@@ -1,7 +1,7 @@
 //! Tests of the outbox with real files and a mock receiver.
+use super::super::area::OWN;
 use super::super::known_versions::{self, KnownVersions};
 use super::super::protocol::{ChangeBatch, ChangeEntry, Hello, LINE_MAX, ReceiverReport, Welcome};
-use super::super::rsync::OWN;
 use super::*;
 use latido_testing::{on_own_disk, wait_for};
 use serde::Serialize;
@@ -625,7 +625,7 @@ mod as_root {
                 let (from, to) = (backup.join(mount_point), ground.www(mount_point));
                 rustix::mount::mount_bind(from, to).expect("mounted");
                 assert!(!fetched || outbox.unfit().is_some(), "a receiver may fetch the backup");
-                until(|| outbox.recorder.replica().integrity == Integrity::Altered);
+                until(|| outbox.recorder.replica().integrity == Integrity::Damaged);
             });
         }
     }

@@ -2,13 +2,12 @@
 //! without anybody having removed them.
 use super::super::protocol::EXACT_MAX;
 use super::backlog::NoticedChange;
-use super::marks::GenerationMarks;
-use super::{OutboxPeer, SyncOutbox, rested};
+use super::{SyncOutbox, rested};
 use latido_api::replica::{ChangeLog, FileTime, ReplicaRecord, Sample, SampleResult, new_epoch};
-use latido_core::generation::Generation;
 use latido_core::replica::Integrity;
 use latido_platform::changes::WatchedDirs;
 use latido_platform::thread::lock;
+use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt;
@@ -20,8 +19,7 @@ use std::time::{Duration, Instant};
 const LATER: Duration = Duration::from_secs(2);
 /// A directory may be away for so long before it counts as lost: it may be swapped for another one.
 const SWAP: Duration = Duration::from_secs(2);
-/// A replaced directory is verified when nothing has changed in it for so long, because a restore
-/// that is still running can look like a deployment.
+/// A replaced directory is sent when nothing has changed in it for so long.
 const QUIET: Duration = Duration::from_millis(500);
 /// A busy service delays that by so long at most.
 const FILLING_MAX: Duration = Duration::from_secs(5);
@@ -50,8 +48,6 @@ pub(super) struct Unrecorded {
     verify_at: Instant,
     /// When something last changed while the files were not trusted.
     filled_at: Option<Instant>,
-    /// Files that are older than this have come with a replaced directory, and not from a service.
-    replaced_at: FileTime,
 }
 
 impl Unrecorded {
@@ -59,7 +55,6 @@ impl Unrecorded {
         let now = Instant::now();
         let (paths, written, more, urgent) = (BTreeMap::new(), Sample::default(), false, false);
         let (record_at, refill_at, verify_at) = (now, now, now);
-        let (filled_at, replaced_at) = (None, FileTime::default());
         Unrecorded {
             paths,
             written,
@@ -68,8 +63,7 @@ impl Unrecorded {
             record_at,
             refill_at,
             verify_at,
-            filled_at,
-            replaced_at,
+            filled_at: None,
         }
     }
 
@@ -98,6 +92,15 @@ fn time(seconds: i64, nanos: i64) -> Duration {
     Duration::new(seconds.max(0) as u64, nanos as u32)
 }
 
+/// Whether a changed file was just created or written. A start script's `chown -R` changes every
+/// file, and nothing that could be lost.
+fn is_fresh(path: &Path, meta: &Metadata) -> bool {
+    const SECONDS: u64 = 2;
+    let born = statx(CWD, path, AtFlags::SYMLINK_NOFOLLOW, StatxFlags::BTIME);
+    let times = [meta.mtime(), born.map_or(0, |it| it.stx_btime.tv_sec)];
+    times.iter().any(|at| at.abs_diff(meta.ctime()) <= SECONDS)
+}
+
 impl SyncOutbox {
     /// Records what is due, or everything (`now`). Every change before `watched` has been noticed.
     pub(super) fn record(&self, changes: &mut Unrecorded, watched: FileTime, now: bool) {
@@ -110,6 +113,7 @@ impl SyncOutbox {
         let (sound, surveyed) = (state.suspect_since.is_none(), !state.surveying);
         let present = self.recorder.replica().generation;
         let has_all = |node| state.peers.get(node).is_some_and(|peer| peer.has(&present));
+        let is_unsent = raise || state.marks.is_open();
         let all_level = self.others.iter().all(has_all);
         drop(state);
         let due = now || changes.urgent || Instant::now() >= changes.record_at;
@@ -120,8 +124,9 @@ impl SyncOutbox {
         // The first change of a burst is mostly a file that is still empty.
         let pause = if raise { LOOK } else { LATER };
         (changes.urgent, changes.record_at) = (false, Instant::now() + pause);
-        let (sample, logged) = self.examine(&paths);
-        let has_roots = self.sync.paths.iter().all(|root| root.is_dir());
+        let (sample, logged, files) = self.examine(&paths);
+        let has_roots =
+            self.sync.paths.iter().all(|root| root.is_dir() || self.recorder.is_single_file(root));
         let evaluated = self.lock().evaluated.clone();
         self.recorder.update(|record| {
             if all_level && record.unseen_by.is_empty() {
@@ -131,6 +136,11 @@ impl SyncOutbox {
             record.log.overflowed |= more;
             if raise {
                 record.change(|replica| replica.write(epoch));
+            }
+            if is_unsent {
+                // They decide which side gives way if the copies diverge (rule 16).
+                let more = files.saturating_sub(raise.into());
+                record.change(|replica| replica.generation = replica.generation.with_writes(more));
             }
             if sound && has_roots {
                 self.renew_sample(&mut record.sample, sample, &evaluated);
@@ -173,16 +183,17 @@ impl SyncOutbox {
         self.renew_sample(&mut changes.written, sample, &evaluated);
     }
 
-    /// The files at changed paths, and those of the paths that explain a difference.
-    fn examine<'p>(&self, paths: &'p BTreeMap<Arc<Path>, bool>) -> (Sample, Vec<&'p Path>) {
+    /// The files at changed paths, the paths that explain a difference, and the number of files.
+    fn examine<'p>(&self, paths: &'p BTreeMap<Arc<Path>, bool>) -> (Sample, Vec<&'p Path>, u32) {
         let (mut sample, mut logged, roots) = (Sample::default(), Vec::new(), &self.sync.paths);
-        let mut left = GATHERED_MAX;
+        let (mut left, mut written) = (GATHERED_MAX, 0);
         for (path, tree) in paths {
             let found = fs::symlink_metadata(path).ok();
             let is_directory = found.as_ref().is_some_and(Metadata::is_dir);
             // The change of a directory's mode says nothing of what is in it.
             if *tree || !is_directory {
                 logged.push(&**path);
+                written += usize::from(*tree || found.as_ref().is_none_or(|it| is_fresh(path, it)));
             }
             found.iter().for_each(|meta| sample.written(roots, path, meta));
             if *tree && is_directory && left > 0 {
@@ -193,7 +204,8 @@ impl SyncOutbox {
                 });
             }
         }
-        (sample, logged)
+        let files = written + GATHERED_MAX - left;
+        (sample, logged, files as u32)
     }
 
     /// Walks through all files and fills the sample. Whatever has changed after `since`, before the
@@ -250,7 +262,7 @@ impl SyncOutbox {
             if is_due {
                 changes.verify_at = now + LATER;
             }
-            if !is_due || self.ground.trouble().is_none() {
+            if !is_due || self.sources.trouble().is_none() {
                 return;
             }
         }
@@ -258,34 +270,27 @@ impl SyncOutbox {
             let written = std::mem::take(&mut changes.written);
             self.recorder.update(|record| record.sample.merge(&self.sync.paths, written));
         }
-        let sample = self.recorder.with(|record| record.sample.clone());
-        let finding = sample.verify(&self.sync.paths, true);
-        // An old copy may lie below a disk that is not mounted.
-        let least = if self.ground.trouble().is_some() {
-            SampleResult::Altered
-        } else {
-            SampleResult::Emptied
-        };
-        let lost = finding >= least;
+        let is_stopped = self.lock().is_stopped;
+        let (lost, lacks_files) = self.judge_files(is_stopped);
         if replaced || changed && since.is_some() {
             changes.filled_at = Some(now);
         }
-        if replaced {
-            changes.replaced_at = FileTime(FileTime::now().0.saturating_sub(LOOK));
-        }
         let is_busy = changes.filled_at.is_some_and(|at| now - at < QUIET);
         // Where nothing was amiss at any time, what follows is the services' work.
-        let waits =
-            since.map_or(finding != SampleResult::Intact, |since| now - since < FILLING_MAX);
+        let waits = since.map_or(lacks_files, |since| is_stopped || now - since < FILLING_MAX);
         let filling = !lost && is_busy && waits;
         if lost || filling {
             let mut state = self.lock();
             (state.suspect_since, state.filling) = (since.or(Some(now)), filling);
         }
         if filling {
+            // The group must not start on another copy meanwhile.
+            self.lock().marks.changed();
+            self.sources.accept_disks();
             return;
         }
-        let damaged = lost && since.is_some_and(|since| now - since >= SWAP);
+        // A damaged copy is filled from a peer, which would overwrite a restore.
+        let damaged = lost && !is_stopped && since.is_some_and(|since| now - since >= SWAP);
         let was_damaged = self.recorder.replica().integrity == Integrity::Damaged;
         if damaged != was_damaged && (damaged || !lost) {
             self.recorder.update(|record| record.live.damaged = damaged);
@@ -293,26 +298,19 @@ impl SyncOutbox {
         if lost || !replaced && since.is_none() {
             return;
         }
-        // What the service writes into an old backup does not make that a new release.
-        let before = sample.has_reverted().then_some(changes.replaced_at);
-        let is_old = finding == SampleResult::Altered && !self.has_written(sample.newest(), before);
-        let (is_small, replicated) = (self.is_small(), self.replicated_generation());
+        self.sources.accept_disks();
+        let is_small = self.is_small();
         // Nobody has seen how the files have come to be what they are.
         self.recorder.update(|record| {
             record.unseen_by.clone_from(&self.others);
             record.forget_log();
-            if is_old {
-                // The unsent writes went with the directory: they must not make it the newest copy.
-                record.change(|replica| replica.generation = replicated);
-                record.altered();
-            }
+            record.log.replaced_on_purpose = lacks_files && !was_damaged;
         });
         // Nothing is sent before the record has the verdict.
         let mut state = self.lock();
         (state.suspect_since, state.filling) = (None, false);
-        if is_old {
-            state.marks = GenerationMarks::default();
-        } else if !was_damaged {
+        if lacks_files || !was_damaged {
+            changes.urgent = true;
             changes.lose();
             state.marks.changed();
         }
@@ -321,15 +319,18 @@ impl SyncOutbox {
         state.peers.values_mut().for_each(|peer| peer.by_content |= is_small);
     }
 
-    /// The generation that all receivers have reached, except those that are more than `lag`
-    /// behind: a backup may well be newer than their files.
-    fn replicated_generation(&self) -> Generation {
-        let own = self.recorder.replica().generation;
-        let follows =
-            |peer: &&OutboxPeer| peer.sum().0.is_none_or(|since| since.elapsed() < self.sync.lag);
-        let state = self.lock();
-        let reached = state.peers.values().filter(follows).filter_map(|peer| peer.reached);
-        reached.fold(own, |least, theirs| if least.contains(&theirs) { theirs } else { least })
+    /// Whether the files have vanished, and whether some of them are missing or older.
+    pub(super) fn judge_files(&self, is_stopped: bool) -> (bool, bool) {
+        let (sample, replica) = self.recorder.with(|it| (it.sample.clone(), it.replica()));
+        let finding = sample.verify(&self.sync.paths, true);
+        // What a service writes does not repair a damaged copy.
+        let is_damaged =
+            replica.integrity == Integrity::Damaged && finding >= SampleResult::Emptied;
+        let lacks_files = finding != SampleResult::Intact;
+        (
+            is_damaged || self.sources.replacement().has_vanished(lacks_files, is_stopped),
+            lacks_files,
+        )
     }
 
     /// Whether all files may be compared by content.
@@ -342,19 +343,5 @@ impl SyncOutbox {
             });
         }
         bytes <= EXACT_MAX
-    }
-
-    /// Whether some file was written after this second, and `before` then: a new release has one,
-    /// an old backup has not.
-    fn has_written(&self, after: i64, before: Option<FileTime>) -> bool {
-        let mut found = false;
-        for root in &self.sync.paths {
-            self.walk(root, &mut |_, meta| {
-                let is_early = before.is_none_or(|it| time(meta.mtime(), meta.mtime_nsec()) < it.0);
-                found |= meta.is_file() && meta.mtime() > after && is_early;
-                !found
-            });
-        }
-        found
     }
 }

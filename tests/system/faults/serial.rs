@@ -32,7 +32,7 @@ fn a_line_discipline_is_removed_and_another_program_on_a_silent_port_is_named() 
         assert_eq!(exit, latido_lab::Exit::Code(0), "{output}");
     };
     // 27 is N_NULL, which every kernel has. ldattach stays, and keeps the port open.
-    sh(&format!("ldattach 27 {}/ttyUSB0", pair.node("pi").dir().display()));
+    sh(&format!("ldattach 27 {}", pair.lab.cable(0).unwrap().path(CableEnd::First).display()));
     ours.wait("another program has changed the settings");
     pair.serial_is("pi", "up");
     pair.serial_is("laptop", "up");

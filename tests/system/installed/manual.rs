@@ -1,6 +1,7 @@
 //! The tutorial and the recipes, followed block by block.
 use super::lan::{FILE, LAPTOP, Lan, NAS, PAIR, PI};
 use super::machine::Machine;
+use std::collections::BTreeSet;
 
 /// An HTTPS server in the place of ntfy.sh, which logs what is posted to it.
 const NTFY: &str = r#"set -e
@@ -111,4 +112,59 @@ fn uploads_survive_a_switchover_and_a_replaced_node() {
     follow(&page("replace-node.md"), &[&laptop, &pi]);
     laptop.until("moved", || laptop.run("latido switchover --to pi").code == Some(0));
     assert_eq!(laptop.does("curl -fsS http://192.168.0.20/hello.txt"), "hello\n");
+}
+
+#[test]
+fn no_accepted_mail_is_lost_by_a_takeover_during_delivery() {
+    const SEND: &str = "for n in $(seq 9999); do [ -e /tmp/enough ] && exit
+        printf 'Subject: mail\\n\\nnumber %s\\n' $n |
+            timeout 3 curl -fs --crlf -T - --mail-rcpt info@example.org smtp://192.168.0.20 &&
+            echo $n >>/tmp/accepted
+        sleep 0.1
+    done";
+    let lan = Lan::new();
+    let [laptop, pi, client] = [LAPTOP, PI, NAS].map(|model| lan.install(model));
+    laptop.succeeds(PAIR);
+    for node in [&laptop, &pi] {
+        // As after its installation as an "Internet Site".
+        node.does("systemctl add-wants postfix.service postfix@-.service");
+        node.write("/etc/postfix/main.cf", "myhostname = mail.example.org\nalias_maps =\n");
+        node.does("postconf compatibility_level=3.6 smtpd_peername_lookup=no");
+    }
+    laptop.does("nft add rule inet filter input tcp dport '{ 25, 993 }' accept");
+    let said = follow(&page("mail.md"), &[&laptop, &pi]).concat();
+    assert!(said.contains("moved to pi") && said.contains("Subject: hello"), "{said}");
+
+    let numbers = |text: String| text.lines().map(str::to_owned).collect::<BTreeSet<_>>();
+    let stored =
+        |node: &Machine| {
+            numbers(node.does(
+                "cat /srv/mail/info/new/* /srv/mail/info/cur/* 2>&1 | sed -n 's/^number //p'",
+            ))
+        };
+    client.write("/tmp/send", SEND);
+    client.does("systemd-run -u send sh /tmp/send");
+    laptop.until("mail to be copied", || stored(&laptop).len() > 10);
+    let copied = stored(&laptop);
+    let disk = lan.cut_power(PI, pi);
+    laptop.until("a takeover", || laptop.has(super::lan::ADDRESS));
+    let served = stored(&laptop);
+    assert!(served.is_superset(&copied), "{served:?}");
+    laptop.until("more mail", || stored(&laptop).len() > served.len() + 10);
+    client.does("touch /tmp/enough");
+    client.until("the last mail", || client.run("systemctl is-active send").code != Some(0));
+
+    // Each node delivers its queue when it runs the group.
+    let pi = lan.power_on(PI, disk);
+    for (name, node) in [("pi", &pi), ("laptop", &laptop)] {
+        node.until(name, || node.run("latido takeover").code == Some(0));
+        node.until("an empty queue", || node.run("postqueue -f; postqueue -j").text.is_empty());
+    }
+    laptop.does("latido sync resolve --merge");
+    let accepted = numbers(client.does("cat /tmp/accepted"));
+    laptop.until("all mail", || stored(&laptop).is_superset(&accepted));
+    let found = "curl -fsSk -u info:change-me 'imaps://192.168.0.20/INBOX?BODY%20number' | wc -w";
+    let readable = client.does(found).trim().parse::<usize>().expect("a count")
+        - "* SEARCH".split(' ').count();
+    assert!(readable >= accepted.len(), "{readable} of {accepted:?}");
 }

@@ -170,3 +170,20 @@ fn nothing_is_restored_through_a_link() {
     assert!(!files.disk(winner, &format!("{winner}-moved/new")).exists(), "{said}");
     assert!(files.kept(loser).contains(&(format!("/srv/ftp/{winner}/new"), "new".to_owned())));
 }
+
+#[test]
+fn a_restore_that_is_interrupted_changes_nothing_and_the_group_starts_again() {
+    let files = Files::stopped("manual", "bwlimit = 256\n");
+    files.start();
+    files.sh("laptop", "mkdir new; echo 1 >new/a; head -c 3M /dev/urandom >new/b; mv new ftp");
+    files.scene.wait("two conflict copies", || (files.kept("laptop").len() == 2).then_some(()));
+    std::thread::scope(|scope| {
+        let restore = scope.spawn(|| files.kept_command("laptop", &["--restore", "/srv/ftp/new"]));
+        files.scene.wait("the stop", || files.scene.log("pi").find("stopped here"));
+        let pi = files.scene.lab.node("pi");
+        pi.signal(files.companion("pi"), rustix::process::Signal::KILL).expect("killed");
+        assert_eq!(restore.join().expect("no panic").0, 1);
+    });
+    assert!(!files.disk(files.calm(), "new").exists());
+    assert_eq!(files.kept("laptop").len(), 2);
+}

@@ -57,7 +57,9 @@ fn set_up_names_a_database_unless_it_is_excluded() {
     files.write("pi", "text.db", &"x".repeat(4096));
     let (code, said) = files.scene.latido("pi", &["sync", "setup", "--dry-run"]);
     assert!(
-        code == 0 && said.contains("/srv/ftp/notes (SQLite)") && said.contains("DRBD"),
+        code == 0
+            && said.contains("SQLite database /srv/ftp/notes: use DRBD")
+            && said.contains("on all nodes: ftp ("),
         "{said}"
     );
     assert!(!said.contains("cache.tmp") && !said.contains("text.db"), "{said}");

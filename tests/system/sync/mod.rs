@@ -1,12 +1,17 @@
 //! Files that are the same on all nodes of a group: real daemons, with the system's rsync, ssh and
 //! sshd.
+mod applications;
 mod away;
 mod conflicts;
 mod databases;
 mod days;
+mod hazards;
 mod measure;
 mod newest;
+mod on_purpose;
+mod order;
 mod scene;
+mod single_files;
 mod slow;
 mod switchover;
 mod takeover;

@@ -98,6 +98,27 @@ fn a_node_that_starts_alone_says_so_and_gives_way_to_newer_files() {
 }
 
 #[test]
+fn a_week_of_uploads_beats_a_start_up_note() {
+    let files = with_photos("manual");
+    files.cut("laptop");
+    // They appear at once, and so reach the record with the write that the status shows.
+    files.run("pi", &["sh", "-ec", "cd /srv; mkdir week; seq 30 | split -l1 - week/; mv week ftp"]);
+    files.scene.wait_status("pi", "laptop is behind", |status| {
+        let mut copies = group_of(status, "ftp")?["copies"].as_array()?.iter();
+        copies.any(|copy| copy["relation"] == "older").then_some(())
+    });
+    files.cut("pi");
+    files.boot("laptop");
+    files.scene.settled("ftp", "laptop");
+    files.sh("laptop", "chown root ftp/photo-*");
+    files.upload("started", "today");
+    files.boot("pi");
+    files.has("laptop", "week/aa", Some("1\n"));
+    files.calm();
+    assert_eq!(NODES.map(|node| files.saved_texts(node)), [vec![], vec!["today"]]);
+}
+
+#[test]
 fn a_node_that_is_to_wait_serves_only_when_a_person_says_so() {
     let files = after_a_week("when_unsure = \"wait\"\n");
     files.boot("pi");
@@ -141,29 +162,6 @@ fn an_owner_whose_directory_is_exchanged_gives_the_group_away() {
 }
 
 #[test]
-fn an_old_backup_in_the_owners_place_reverts_nothing() {
-    old_backup("mount --bind /srv/backup /srv/ftp");
-    old_backup("mv /srv/ftp /srv/ftp.old; cp -a /srv/backup /srv/ftp");
-}
-
-/// Most files are restored long before the last one.
-#[test]
-fn an_old_backup_that_is_restored_slowly_reverts_nothing() {
-    old_backup(
-        // Few processes, so that on a busy machine too it ends within the five seconds that a
-        // restore may take (`FILLING_MAX`).
-        "mv /srv/ftp /srv/ftp.old; mkdir /srv/ftp; cp -a /srv/backup/photo-* /srv/ftp
-         for digit in 0 1 2 3 4 5 6 7 8 9; do cp -a /srv/backup/*$digit /srv/ftp; sleep 0.1; done
-         cp -a /srv/backup/* /srv/ftp",
-    );
-}
-
-#[test]
-fn what_a_service_writes_into_an_old_backup_does_not_make_it_the_newest() {
-    old_backup("mv /srv/ftp /srv/ftp.old; mv /srv/backup /srv/ftp; sleep 0.3; date > /srv/ftp/log");
-}
-
-#[test]
 fn a_deployment_is_copied_even_if_its_files_keep_their_size_and_time() {
     let files = with_photos("manual");
     files.write("pi", "page", "v3");
@@ -178,7 +176,7 @@ fn a_deployment_is_copied_even_if_its_files_keep_their_size_and_time() {
 }
 
 #[test]
-fn an_old_backup_loses_against_a_standby_that_lacks_the_last_write() {
+fn an_old_disk_loses_against_a_standby_that_lacks_the_last_write() {
     let files = with_photos("manual");
     files.run("pi", &["cp", "-a", "/srv/ftp", "/srv/backup"]);
     files.write("pi", "order", "new");
@@ -197,7 +195,8 @@ fn an_old_backup_loses_against_a_standby_that_lacks_the_last_write() {
     assert_eq!(files.run("pi", &["cat", "/srv/ftp/order"]), "new");
 }
 
-fn old_backup(swap: &str) {
+#[test]
+fn an_old_disk_in_the_owners_place_reverts_nothing() {
     let files = with_photos("manual");
     files.write("pi", "page", "old");
     files.run("pi", &["sh", "-ec", "touch -d yesterday /srv/ftp/page; cp -a /srv/ftp /srv/backup"]);
@@ -206,7 +205,10 @@ fn old_backup(swap: &str) {
         files.has("laptop", name, Some("new"));
     }
     files.settled("pi");
-    files.run("pi", &["sh", "-ec", swap]);
+    files.run(
+        "pi",
+        &["sh", "-ec", "mount --bind /srv/backup /srv/ftp; sleep 0.3; date >/srv/ftp/log"],
+    );
     files.scene.settled("ftp", "laptop");
     files.settled("laptop");
     for node in NODES {

@@ -72,13 +72,44 @@ impl Files {
     /// A pair that is set up, with one more resource in its group.
     pub(crate) fn with_resource(resource: &str) -> Files {
         let files = Files::stopped("manual", "");
-        let config = CONFIG.replace("{failback}", "manual");
-        files.scene.toml(&config.replace("]\n[metrics]", &format!("{resource}]\n[metrics]")));
-        files.scene.start_all();
-        files.scene.settled("ftp", "pi");
-        files.set_up();
-        files.settled("pi");
+        files.configure("]\n[metrics]", &format!("{resource}]\n[metrics]"));
+        files.start();
         files
+    }
+
+    /// Replaces a text in both nodes' configurations.
+    pub(crate) fn configure(&self, old: &str, new: &str) {
+        for node in NODES {
+            let path = self.scene.lab.node(node).dir().join("latido.toml");
+            let text = fs::read_to_string(&path).expect("read");
+            assert!(text.contains(old), "{text}");
+            fs::write(path, text.replace(old, new)).expect("written");
+        }
+    }
+
+    /// Starts both daemons, sets them up, and waits for the first copy.
+    pub(crate) fn start(&self) {
+        self.scene.start_all();
+        self.scene.settled("ftp", "pi");
+        self.set_up();
+        self.settled("pi");
+    }
+
+    /// Limits what a node sends, until its next boot.
+    pub(crate) fn slow_down(&self, node: &str, rate: &str) {
+        for card in ["eth0", "eth1"] {
+            self.sh(
+                node,
+                &format!(
+                    "tc qdisc replace dev {card} root tbf rate {rate} burst 32k latency 200ms"
+                ),
+            );
+        }
+    }
+
+    /// Runs a shell script in a node's /srv; what it prints.
+    pub(crate) fn sh(&self, node: &str, script: &str) -> String {
+        self.run(node, &["sh", "-ec", &format!("cd /srv; {script}")])
     }
 
     /// A pair that is set up, each node with one disk of 8 MiB for its files and its state, and

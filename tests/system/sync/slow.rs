@@ -8,11 +8,7 @@ use std::time::{Duration, Instant};
 #[ignore = "takes six minutes: cargo test --test system slow_line -- --ignored"]
 fn a_file_may_take_long_on_a_slow_line() {
     let files = Files::pair("manual");
-    for interface in ["eth0", "eth1"] {
-        let limit = ["rate", "4mbit", "burst", "32k", "latency", "400ms"];
-        let command = ["tc", "qdisc", "add", "dev", interface, "root", "tbf"];
-        files.run("pi", &[&command[..], &limit].concat());
-    }
+    files.slow_down("pi", "4mbit");
     let mut noise = vec![0; 160 << 20];
     rustix::rand::getrandom(&mut noise[..1 << 20], rustix::rand::GetRandomFlags::empty())
         .expect("random bytes");

@@ -48,7 +48,7 @@ fn a_shutdown_reports_what_it_could_not_copy_and_the_files_return_with_their_nod
 }
 
 #[test]
-fn a_switchover_waits_for_a_big_upload_and_small_files_do_not() {
+fn a_switchover_waits_for_a_big_upload() {
     let files = Files::strangers_with("manual", "bwlimit = 1024\n");
     files.set_up();
     files.settled("pi");
@@ -60,10 +60,10 @@ fn a_switchover_waits_for_a_big_upload_and_small_files_do_not() {
         (found.split_whitespace().next()?.parse::<u32>().ok()? > 1).then_some(())
     });
     files.upload("order", "17\n");
-    files.has("laptop", "incoming/order", Some("17\n"));
     let (_, list) = files.scene.latido("laptop", &["sync", "pending"]);
     assert!(list.contains("/srv/ftp/video"), "{list}");
-    assert!(!files.disk("laptop", "video").exists(), "the order has waited for the video");
+    let [order, video] = ["incoming/order", "video"].map(|it| files.disk("laptop", it).exists());
+    assert!(video || !order, "the order has overtaken the video");
     let (code, said) = files.scene.latido("pi", &["standby"]);
     assert_eq!(code, 0, "{said}");
     assert_eq!(owner(&files.scene.status("pi")), Some("laptop"));

@@ -155,15 +155,11 @@ fn each_node_is_set_up_when_it_suits_and_what_is_in_the_way_is_said() {
 }
 
 #[test]
-fn check_names_a_file_among_the_paths() {
-    let scene = pair(&SYNC.replace("/srv/www", "/srv/www/index.html"));
+fn check_warns_of_an_account_file_among_the_paths() {
+    let scene = pair(&SYNC.replace("/srv/www", "/etc/passwd"));
     let [option, path] = scene.config_args("pi");
-    let said = || run(&scene, "pi", &[PROGRAM, "check", "--node", "pi", &option, &path]).1;
-    assert!(!said().contains("is not a directory"), "{}", said());
-    done(&scene, "pi", &["touch", "/srv/www/index.html"]);
-    let said = said();
-    assert!(said.contains("/srv/www/index.html is not a directory"), "{said}");
-    assert!(said.contains("use its parent directory"), "{said}");
+    let said = run(&scene, "pi", &[PROGRAM, "check", "--node", "pi", &option, &path]).1;
+    assert!(said.contains("/etc/passwd is copied only while the system accounts"), "{said}");
 }
 
 #[test]

@@ -25,6 +25,11 @@ const ANCHOR: &str = "anchor";
 
 #[test]
 fn random_days_lose_no_write_and_say_what_the_client_sees() {
+    play_days(Day::play);
+}
+
+/// Plays the days that the environment asks for.
+pub(super) fn play_days(day: fn(u64)) {
     let number =
         |name, usual| std::env::var(name).map_or(usual, |it| it.parse().expect("a number"));
     let first = number("LATIDO_DAY", 1);
@@ -33,7 +38,7 @@ fn random_days_lose_no_write_and_say_what_the_client_sees() {
         let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         let fails = |seed: &u64| {
             let (seed, thread) = (*seed, std::thread::Builder::new().name(format!("day {seed}")));
-            thread.spawn(move || Day::play(seed)).expect("a thread").join().is_err()
+            thread.spawn(move || day(seed)).expect("a thread").join().is_err()
         };
         seeds.take_while(|seed| *seed < end).filter(fails).collect::<Vec<_>>()
     };

@@ -1,0 +1,134 @@
+//! The decision what a standby does with one path when it commits the owner's changes.
+use latido_core::mutation::{FileMutation, on};
+
+/// What the owner knows of the version of a file that a standby has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Provenance {
+    /// The owner had it, and was seen to change or delete it.
+    Superseded,
+    /// The owner had it, and may have lost it.
+    MaybeLost,
+    /// The owner never had it.
+    Local,
+}
+
+/// What the standby has at a path.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Existing {
+    /// Nothing.
+    Nothing,
+    /// A directory. Its contents are decided separately.
+    Directory,
+    /// Anything else.
+    File(Provenance),
+}
+
+/// What the owner has there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Arriving {
+    /// Nothing.
+    Nothing,
+    /// A directory.
+    Directory,
+    /// Anything else.
+    File,
+}
+
+/// Why the standby's version is saved first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SaveReason {
+    /// The owner never had it: a conflict copy.
+    Local,
+    /// The owner may have lost it: a conflict copy.
+    Lost,
+    /// The copies have diverged, and a person may choose this side.
+    Undo,
+}
+
+/// What is done with a path, in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileDecision {
+    /// If this fails for a conflict copy, the path is left as it is.
+    pub save: Option<SaveReason>,
+    /// What is there is deleted. A file that replaces a file does not need that.
+    pub delete: bool,
+    /// The owner's version is put in place.
+    pub install: bool,
+}
+
+/// `diverged`: the standby has writes that the owner lacks.
+pub fn decide(existing: Existing, arriving: Arriving, diverged: bool) -> FileDecision {
+    let save = match existing {
+        Existing::Nothing | Existing::Directory => None,
+        Existing::File(Provenance::Local) => Some(SaveReason::Local),
+        Existing::File(Provenance::MaybeLost) => Some(SaveReason::Lost),
+        Existing::File(Provenance::Superseded) => diverged.then_some(SaveReason::Undo),
+    };
+    let delete = match existing {
+        Existing::Nothing => false,
+        Existing::Directory => arriving != Arriving::Directory,
+        Existing::File(_) => arriving != Arriving::File,
+    };
+    let save = save.filter(|_| !on(FileMutation::DeletesUnsaved));
+    FileDecision { save, delete, install: arriving != Arriving::Nothing }
+}
+
+/// The files of all of a group's `paths`, as a comparison has counted them.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct FileCounts {
+    /// Those on the standby.
+    pub here: u64,
+    /// Those on the owner.
+    pub theirs: u64,
+}
+
+impl FileCounts {
+    /// Whether so many deletions, which nobody has observed, wait for a person. `on_purpose`: the
+    /// owner has seen its directory being replaced, as by a restore.
+    pub fn is_mass_deletion(self, files: u64, on_purpose: bool) -> bool {
+        const MANY: u64 = 10;
+        files >= MANY && files * 2 > self.here && !on_purpose || files > 0 && self.theirs == 0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Provenance::*;
+    use super::*;
+
+    #[test]
+    fn what_is_saved_deleted_and_installed() {
+        use {Arriving as A, Existing as E, SaveReason as S};
+        for (existing, arriving, diverged, (save, delete, install)) in [
+            (E::Nothing, A::Nothing, true, (None, false, false)),
+            (E::Nothing, A::File, true, (None, false, true)),
+            (E::Directory, A::Directory, true, (None, false, true)),
+            (E::Directory, A::File, false, (None, true, true)),
+            (E::File(Superseded), A::File, false, (None, false, true)),
+            (E::File(Superseded), A::Nothing, false, (None, true, false)),
+            (E::File(Superseded), A::File, true, (Some(S::Undo), false, true)),
+            (E::File(MaybeLost), A::Nothing, false, (Some(S::Lost), true, false)),
+            (E::File(Local), A::Directory, true, (Some(S::Local), true, true)),
+        ] {
+            let expected = FileDecision { save, delete, install };
+            assert_eq!(decide(existing, arriving, diverged), expected, "{existing:?} {arriving:?}");
+        }
+    }
+
+    #[test]
+    fn which_deletions_wait_for_a_person() {
+        for (case, here, theirs, deleted, on_purpose, waits) in [
+            ("expired sessions", 206, 200, 6, false, false),
+            ("an empty disk", 3, 0, 3, true, true),
+            ("an almost empty disk", 200, 1, 200, false, true),
+            ("a small backup", 200, 20, 200, true, false),
+            ("another site", 200, 190, 200, false, true),
+        ] {
+            assert_eq!(
+                FileCounts { here, theirs }.is_mass_deletion(deleted, on_purpose),
+                waits,
+                "{case}"
+            );
+        }
+    }
+}

@@ -1,0 +1,8 @@
+//! The decisions of file replication, without I/O. The companion `sync` and the simulator run them.
+//!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+pub mod cut;
+pub mod file;
+pub mod role;
+pub mod room;
+pub mod source;

@@ -1,0 +1,49 @@
+//! Tests that what cannot be copied faithfully is reported.
+use super::scene::Files;
+
+/// Gives a node an /etc of its own.
+pub(super) const OWN_ETC: &str = "mkdir etc; cp -a /etc/. etc; mount --bind etc /etc";
+
+#[test]
+fn databases_and_mapped_files_are_named_unless_they_are_silenced() {
+    let files = Files::stopped("manual", "no_warn = [\"*.old\", \"/srv/ftp/b\"]\n");
+    files.sh(
+        "pi",
+        "cd ftp; for name in a.old b notes; do sqlite3 $name 'create table t(x)'; done
+         echo 1 >counter
+         setsid -f /usr/bin/python3 -c 'import mmap, signal; m = mmap.mmap(3, 0); signal.pause()' \\
+             3<>counter >/dev/null 2>&1",
+    );
+    files.start();
+    files.has_problem("pi", "SQLite database /srv/ftp/notes: use DRBD");
+    files.has_problem("pi", "notes*");
+    files.has_problem("pi", "unknown whether the copies of /srv/ftp/counter are up to date");
+    files.sh("pi", "rm ftp/notes ftp/counter");
+    files.has_no_problem("pi", "no_warn");
+}
+
+#[test]
+fn a_user_with_another_id_is_named_until_the_advice_is_followed() {
+    let files = Files::stopped("manual", "");
+    files.sh("pi", &format!("{OWN_ETC}; useradd -rlN -u 701 notes; install -do notes ftp/notes"));
+    files.sh("laptop", &format!("{OWN_ETC}; useradd -rlN -u 702 notes"));
+    files.start();
+    let advice = "usermod -u 701 notes";
+    files.has_problem("laptop", advice);
+    files.sh("laptop", &format!("mount -t tmpfs none /var/log; {advice}"));
+    files.has_no_problem("laptop", "UID");
+}
+
+#[test]
+fn the_files_of_a_vanished_disk_are_not_written_underneath_it() {
+    let files = Files::stopped("manual", "");
+    files.sh("laptop", "mkdir ftp/photos; mount -t tmpfs none ftp/photos");
+    files.write("pi", "photos/one", "1");
+    files.start();
+    assert_eq!(files.sh("laptop", "cat ftp/photos/one; umount -l ftp/photos"), "1");
+    files.write("pi", "photos/two", "2");
+    let advice = "rmdir /srv/ftp/photos";
+    files.has_problem("laptop", advice);
+    files.sh("laptop", advice);
+    files.has("laptop", "photos/one", Some("1"));
+}
