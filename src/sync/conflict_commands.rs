@@ -5,7 +5,7 @@ use super::conflict_store::{
     room_of, walk,
 };
 use super::differences::UNDO;
-use super::duplicate::{LinkedCopies, dress, duplicate, flush_disk};
+use super::duplicate::{LinkedCopies, copy_metadata, duplicate, flush_disk};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
@@ -44,7 +44,7 @@ fn readable<S: serde::Serializer>(path: &Path, serializer: S) -> Result<S::Ok, S
 }
 
 /// All directories below `state_dir` in which a group has conflict copies.
-fn shelves(state_dir: &Path) -> Vec<PathBuf> {
+fn stores(state_dir: &Path) -> Vec<PathBuf> {
     let below = |dir: &Path| -> Vec<PathBuf> {
         let entries = fs::read_dir(dir).into_iter().flatten().flatten();
         let mut all: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
@@ -52,22 +52,22 @@ fn shelves(state_dir: &Path) -> Vec<PathBuf> {
         all
     };
     let places = below(state_dir).into_iter().map(|place| place.join(KEPT));
-    places.flat_map(|kept| below(&kept)).filter(|shelf| shelf.is_dir()).collect()
+    places.flat_map(|kept| below(&kept)).filter(|store| store.is_dir()).collect()
 }
 
 /// Visits the local conflict copies, oldest first. `path` filters by original path, current path or
 /// a parent directory.
 pub fn each_kept(state_dir: &Path, path: Option<&Path>, each: &mut dyn FnMut(ConflictCopy)) {
-    let shelves = shelves(state_dir).into_iter();
-    let mut all: Vec<(PathBuf, PathBuf, BatchInfo)> = shelves
-        .flat_map(|shelf| {
-            let all = batches(&shelf).into_iter();
-            all.map(|(batch, note)| (shelf.clone(), batch, note)).collect::<Vec<_>>()
+    let stores = stores(state_dir).into_iter();
+    let mut all: Vec<(PathBuf, PathBuf, BatchInfo)> = stores
+        .flat_map(|store| {
+            let all = batches(&store).into_iter();
+            all.map(|(batch, note)| (store.clone(), batch, note)).collect::<Vec<_>>()
         })
         .collect();
     all.sort_by(|one, other| one.2.at.total_cmp(&other.2.at));
-    for (shelf, batch, note) in all {
-        let group = shelf.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    for (store, batch, note) in all {
+        let group = store.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let mut files = Vec::new();
         walk(&batch, &mut |place, meta| {
             let was = Path::new("/").join(place.strip_prefix(&batch).unwrap_or(place));
@@ -119,7 +119,7 @@ pub fn remove_kept(state_dir: &Path, path: Option<&Path>) -> io::Result<(u64, u6
 /// The mark cannot be written.
 pub fn review_kept(state_dir: &Path) -> io::Result<u64> {
     let mut files = 0;
-    for (batch, note) in shelves(state_dir).iter().flat_map(|shelf| batches(shelf)) {
+    for (batch, note) in stores(state_dir).iter().flat_map(|store| batches(store)) {
         files += if note.reviewed.is_none() { note.files } else { 0 };
         review(&batch)?;
     }
@@ -154,8 +154,8 @@ pub fn restore_kept(files: &[ConflictCopy]) -> Result<(), (PathBuf, io::Error)> 
     let done = batches.into_iter().try_for_each(|batch| {
         let files: Vec<&ConflictCopy> = files.iter().filter(|file| file.batch == *batch).collect();
         let dir = batch.parent().unwrap_or(batch).to_owned();
-        let shelf = ConflictStore { dir, lasts: Duration::MAX, room: u64::MAX };
-        put_back(&shelf, batch, &files.iter().map(|file| &*file.path).collect::<Vec<_>>())?;
+        let store = ConflictStore { dir, lasts: Duration::MAX, room: u64::MAX };
+        put_back(&store, batch, &files.iter().map(|file| &*file.path).collect::<Vec<_>>())?;
         files.iter().for_each(|file| remove_with_parents(batch, &file.place));
         Ok(())
     });
@@ -164,12 +164,12 @@ pub fn restore_kept(files: &[ConflictCopy]) -> Result<(), (PathBuf, io::Error)> 
 }
 
 /// Copies files of a batch to their original paths and flushes them to disk. The files that they
-/// replace are saved on `shelf`.
+/// replace are saved on `store`.
 ///
 /// # Errors
 /// The path that failed, and why.
 fn put_back(
-    shelf: &ConflictStore,
+    store: &ConflictStore,
     batch: &Path,
     paths: &[&Path],
 ) -> Result<(), (PathBuf, io::Error)> {
@@ -178,7 +178,7 @@ fn put_back(
         move |error: io::Error| (path, error)
     };
     let parent = |path: &Path| path.parent().unwrap_or(Path::new("/")).to_owned();
-    let mut saved = shelf.batch("another version was restored in its place".to_owned()).reviewed();
+    let mut saved = store.batch("another version was restored in its place".to_owned()).reviewed();
     let mut work = || {
         for path in paths {
             refuse_links(&parent(path)).map_err(at(path))?;
@@ -186,7 +186,7 @@ fn put_back(
                 saved.put(path, &|| false).map_err(io::Error::from).map_err(at(path))?;
             }
         }
-        saved.flush().map_err(io::Error::from).map_err(at(&shelf.dir))?;
+        saved.flush().map_err(io::Error::from).map_err(at(&store.dir))?;
         let links = &mut LinkedCopies::default();
         paths.iter().try_for_each(|path| restore(batch, path, links).map_err(at(path)))?;
         let mut disks = BTreeSet::new();
@@ -209,7 +209,7 @@ fn restore(batch: &Path, path: &Path, links: &mut LinkedCopies) -> io::Result<()
     make_parents(batch, parent)?;
     if fs::symlink_metadata(&place)?.is_dir() {
         fs::create_dir(path)?;
-        return dress(&place, path, &fs::metadata(&place)?);
+        return copy_metadata(&place, path, &fs::metadata(&place)?);
     }
     let new = parent.join(format!(".latido-{}", std::process::id()));
     let _ = fs::remove_file(&new);
@@ -239,7 +239,7 @@ fn make_parents(batch: &Path, parent: &Path) -> io::Result<()> {
     for dir in missing.iter().rev() {
         let kept = batch.join(dir.strip_prefix("/").unwrap_or(dir));
         fs::create_dir(dir)?;
-        dress(&kept, dir, &fs::metadata(&kept)?)?;
+        copy_metadata(&kept, dir, &fs::metadata(&kept)?)?;
     }
     Ok(())
 }
@@ -255,16 +255,16 @@ mod as_root {
     /// The age in days that marks a test batch as unreviewed.
     const UNREVIEWED: u64 = 400;
 
-    fn shelf(scratch: &TempDir, mib: u64) -> ConflictStore {
+    fn store(scratch: &TempDir, mib: u64) -> ConflictStore {
         let dir = scratch.join("sync-c-n/kept/www");
         ConflictStore { dir, lasts: Duration::from_secs(30 * DAY), room: mib << 20 }
     }
 
     /// Saves a file, and removes it from its place.
-    fn lose(shelf: &ConflictStore, path: &Path, text: &[u8]) {
+    fn lose(store: &ConflictStore, path: &Path, text: &[u8]) {
         fs::create_dir_all(path.parent().expect("a directory")).expect("made");
         fs::write(path, text).expect("written");
-        let mut batch = shelf.batch("a test".into());
+        let mut batch = store.batch("a test".into());
         batch.put(path, &|| false).expect("saved");
         fs::remove_file(path).expect("removed");
         assert_eq!(batch.settle(&|| false), Some((1, path.to_owned())));
@@ -273,27 +273,27 @@ mod as_root {
     #[test]
     fn a_file_that_cannot_be_saved_leaves_no_conflict_copy() {
         let scratch = TempDir::new();
-        let (shelf, mut dir) = (shelf(&scratch, 9), scratch.join("www"));
+        let (store, mut dir) = (store(&scratch, 9), scratch.join("www"));
         // Below the batch's directory, this path is longer than the kernel allows.
         while dir.as_os_str().len() < 4070 {
             dir.push("ten-bytes");
         }
         fs::create_dir_all(&dir).expect("made");
         fs::write(dir.join("file"), "text").expect("written");
-        let mut batch = shelf.batch("a test".into());
+        let mut batch = store.batch("a test".into());
         assert!(batch.put(&dir.join("file"), &|| false).is_err());
         assert_eq!(batch.settle(&|| false), None);
-        assert_eq!(shelf.files(), 0);
+        assert_eq!(store.files(), 0);
     }
 
     #[test]
     fn files_come_back_and_nothing_is_lost_for_it() {
         let scratch = TempDir::new();
-        let (shelf, file) = (shelf(&scratch, 9), scratch.join("www/a/b"));
-        lose(&shelf, &file, b"first");
-        lose(&shelf, &file, b"second");
-        lose(&shelf, &scratch.join("www/c"), b"other");
-        assert_eq!(shelf.files(), 3);
+        let (store, file) = (store(&scratch, 9), scratch.join("www/a/b"));
+        lose(&store, &file, b"first");
+        lose(&store, &file, b"second");
+        lose(&store, &scratch.join("www/c"), b"other");
+        assert_eq!(store.files(), 3);
         let kept = all_kept(&scratch, Some(&scratch.join("www/a")));
         assert_eq!(kept.len(), 2);
         assert!(kept[0].group == "www" && kept[0].why == "a test" && kept[0].bytes > 0);
@@ -321,14 +321,14 @@ mod as_root {
         assert!(left.len() == 1 && fs::read(&left[0].place).expect("kept") == b"SECOND");
         assert_eq!(fs::read_dir(file.parent().expect("it")).expect("read").count(), 1);
         assert_eq!(remove_kept(&scratch, None).expect("removed").0, 1);
-        assert!(shelf.files() == 0 && fs::read_dir(&shelf.dir).expect("read").next().is_none());
+        assert!(store.files() == 0 && fs::read_dir(&store.dir).expect("read").next().is_none());
     }
 
     #[test]
     fn nothing_comes_back_through_a_link_of_another_user() {
         let scratch = TempDir::new();
         let (link, outside) = (scratch.join("home/ana/notes"), scratch.join("outside"));
-        lose(&shelf(&scratch, 9), &link.join("today"), b"hers");
+        lose(&store(&scratch, 9), &link.join("today"), b"hers");
         fs::rename(&link, &outside).expect("moved");
         std::os::unix::fs::symlink(&outside, &link).expect("a link");
         let give = |user| std::os::unix::fs::lchown(&link, Some(user), None);
@@ -346,7 +346,7 @@ mod as_root {
     #[test]
     fn only_those_go_that_were_reviewed_over_a_day_ago_and_the_oldest_first() {
         let scratch = TempDir::new();
-        let shelf = shelf(&scratch, 3);
+        let store = store(&scratch, 3);
         let text = vec![b'x'; 1 << 20];
         let age = |batch: &Path, days: u64| {
             let file = batch.with_added_extension("json");
@@ -358,8 +358,8 @@ mod as_root {
             fs::write(&file, serde_json::to_vec(&note).expect("written")).expect("written");
         };
         for (number, days) in [(0, 9), (1, 40), (2, 0)] {
-            lose(&shelf, &scratch.join(format!("www/{number}")), &text);
-            let all = batches(&shelf.dir);
+            lose(&store, &scratch.join(format!("www/{number}")), &text);
+            let all = batches(&store.dir);
             let batch = all.iter().find(|(batch, _)| {
                 batch
                     .join(scratch.strip_prefix("/").expect("full"))
@@ -374,22 +374,22 @@ mod as_root {
                 .collect()
         };
         assert_eq!(names(), ["1", "0", "2"]);
-        lose(&shelf, &scratch.join("www/3"), &text);
+        lose(&store, &scratch.join("www/3"), &text);
         assert_eq!(names(), ["0", "2", "3"]);
-        lose(&shelf, &scratch.join("www/4"), &text);
+        lose(&store, &scratch.join("www/4"), &text);
         assert_eq!(names(), ["2", "3", "4"]);
         fs::write(scratch.join("www/5"), &text).expect("written");
-        let mut batch = shelf.batch("a test".into());
+        let mut batch = store.batch("a test".into());
         batch.put(&scratch.join("www/5"), &|| false).expect_err("all are young");
         assert_eq!(batch.settle(&|| false), None);
         assert_eq!(names(), ["2", "3", "4"]);
-        let batch = batches(&shelf.dir).remove(0).0;
+        let batch = batches(&store.dir).remove(0).0;
         age(&batch, UNREVIEWED);
-        shelf.tidy();
-        shelf.batch("a test".into()).put(&scratch.join("www/5"), &|| false).expect_err("no room");
+        store.tidy();
+        store.batch("a test".into()).put(&scratch.join("www/5"), &|| false).expect_err("no room");
         assert_eq!(names().len(), 3);
         age(&batch, 31);
-        shelf.tidy();
+        store.tidy();
         assert_eq!(names().len(), 2);
         assert!(!stamp(SystemTime::now()).contains('/'));
     }

@@ -3,7 +3,7 @@
 //!
 //! They lie in `PLACE/kept/GROUP/2026-12-23T05-10-11/`, by its full path. Beside each such
 //! directory a [`BatchInfo`] says where it comes from.
-use super::duplicate::{LinkedCopies, copy_apart, dress, duplicate, flush_disk};
+use super::duplicate::{LinkedCopies, copy_apart, copy_metadata, duplicate, flush_disk};
 use super::known_versions::version;
 use latido_config::{Durability, FileSync, StateFile};
 use latido_platform::calendar::{Calendar, is_set};
@@ -14,12 +14,12 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Component, Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// What was reviewed less than so long ago makes no room for others.
+/// An acknowledged copy is kept at least this long, even if room is needed.
 const YOUNG: Duration = Duration::from_secs(86_400);
 /// The directory of all that was saved.
 pub(super) const KEPT: &str = "kept";
 
-/// What is said of one batch.
+/// The metadata of one batch.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct BatchInfo {
@@ -27,7 +27,7 @@ pub(super) struct BatchInfo {
     pub(super) at: f64,
     /// Why it was saved.
     pub(super) why: String,
-    /// So many files, directories not counted.
+    /// The number of files, without directories.
     pub(super) files: u64,
     pub(super) bytes: u64,
     /// When a person has reviewed it, in seconds since 1970. It expires only from then on.
@@ -39,7 +39,7 @@ pub(super) struct BatchInfo {
 #[derive(Debug)]
 pub(super) struct ConflictStore {
     pub(super) dir: PathBuf,
-    /// After so long it is removed.
+    /// How long acknowledged copies are kept.
     pub(super) lasts: Duration,
     /// Bytes of everything together.
     pub(super) room: u64,
@@ -176,12 +176,12 @@ impl ConflictStore {
         }
     }
 
-    /// So many files are kept.
+    /// The number of saved files.
     pub(super) fn files(&self) -> u64 {
         batches(&self.dir).iter().map(|(_, note)| note.files).sum()
     }
 
-    /// So many of them nobody has reviewed.
+    /// The number of those that are not acknowledged.
     pub(super) fn unreviewed(&self) -> u64 {
         let all = batches(&self.dir).into_iter().filter(|(_, note)| note.reviewed.is_none());
         all.map(|(_, note)| note.files).sum()
@@ -203,7 +203,7 @@ impl ConflictStore {
         }
     }
 
-    /// All batches whose age is known. Where nobody had set the clock, it counts from now on.
+    /// All batches whose age is known. One that was saved before the clock was set is dated now.
     fn dated(&self) -> Vec<(PathBuf, BatchInfo)> {
         let now = now();
         if !is_set(span(now)) {
@@ -219,13 +219,13 @@ impl ConflictStore {
         all
     }
 
-    /// So many bytes may still be put here.
+    /// The bytes left within the limit.
     fn spare(&self) -> u64 {
         let taken = batches(&self.dir).iter().map(|(_, note)| note.bytes).sum();
         self.room.saturating_sub(taken)
     }
 
-    /// Makes room for so many bytes more: the oldest go first.
+    /// Makes room for more bytes by removing the oldest batches.
     fn make_room(&self, bytes: u64) -> Result<(), SaveError> {
         let mut over = bytes.saturating_sub(self.spare());
         let old = |note: &BatchInfo| note.age() >= YOUNG;
@@ -246,7 +246,7 @@ impl ConflictStore {
     /// A new batch; nothing is made before something is put there.
     pub(super) fn batch(&self, why: String) -> Batch<'_> {
         Batch {
-            shelf: self,
+            store: self,
             dir: None,
             why,
             bytes: 0,
@@ -260,11 +260,11 @@ impl ConflictStore {
 
 /// What is saved at once.
 pub(super) struct Batch<'a> {
-    shelf: &'a ConflictStore,
+    store: &'a ConflictStore,
     dir: Option<PathBuf>,
     why: String,
     bytes: u64,
-    /// So many it may have; not known before the first.
+    /// Its limit in bytes, determined when the first file is saved.
     spare: Option<u64>,
     /// A person has asked for what displaces these files.
     reviewed: bool,
@@ -279,7 +279,7 @@ fn real_parent(path: &Path) -> Option<PathBuf> {
 }
 
 impl Batch<'_> {
-    /// The same, taking as much as the disk does if a person has said so.
+    /// Lifts the size limit, if an administrator has confirmed the change.
     pub(super) fn without_limit(self, said: bool) -> Self {
         Batch { spare: said.then_some(u64::MAX), ..self }
     }
@@ -321,16 +321,16 @@ impl Batch<'_> {
         let meta = fs::symlink_metadata(path).map_err(failed)?;
         let room = room_of(&meta);
         let wanted = self.bytes + room;
-        if *self.spare.get_or_insert_with(|| self.shelf.spare()) < wanted {
-            self.shelf.make_room(wanted)?;
-            self.spare = Some(self.shelf.spare());
+        if *self.spare.get_or_insert_with(|| self.store.spare()) < wanted {
+            self.store.make_room(wanted)?;
+            self.spare = Some(self.store.spare());
         }
         let dir = self.directory().map_err(failed)?;
         let to = place_in(&dir, path);
         if meta.is_dir() {
-            return dress_parents(&dir, &path.join("x")).map_err(failed);
+            return copy_parents(&dir, &path.join("x")).map_err(failed);
         }
-        match dress_parents(&dir, path).and_then(|()| copy(&self.links.source(path, &to), &to)) {
+        match copy_parents(&dir, path).and_then(|()| copy(&self.links.source(path, &to), &to)) {
             Ok(()) => {
                 self.bytes += room;
                 let then = (meta.ino(), version(path, &meta));
@@ -359,11 +359,11 @@ impl Batch<'_> {
         if let Some(dir) = &self.dir {
             return Ok(dir.clone());
         }
-        fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.shelf.dir)?;
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.store.dir)?;
         let stamp = stamp(SystemTime::now());
         for number in 1.. {
             let name = if number == 1 { stamp.clone() } else { format!("{stamp}-{number}") };
-            let dir = self.shelf.dir.join(name);
+            let dir = self.store.dir.join(name);
             match fs::DirBuilder::new().mode(0o700).create(&dir) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => return Err(error),
@@ -403,7 +403,7 @@ impl Batch<'_> {
                 kept.push(path);
             }
         }
-        // What cannot be counted is counted when somebody looks.
+        // A failed count is repeated later.
         let _ = recount(&dir);
         kept.first().cloned().map(|first| (kept.len(), first))
     }
@@ -450,14 +450,14 @@ pub(super) fn place_in(batch: &Path, path: &Path) -> PathBuf {
 }
 
 /// Makes the directories above a file, as they are in its old place.
-pub(super) fn dress_parents(batch: &Path, path: &Path) -> io::Result<()> {
+pub(super) fn copy_parents(batch: &Path, path: &Path) -> io::Result<()> {
     let (mut from, mut to) = (PathBuf::from("/"), batch.to_owned());
     let parts = path.parent().into_iter().flat_map(Path::components);
     for part in parts.filter(|part| matches!(part, Component::Normal(_))) {
         from.push(part);
         to.push(part);
         match fs::create_dir(&to) {
-            Ok(()) => dress(&from, &to, &fs::metadata(&from)?)?,
+            Ok(()) => copy_metadata(&from, &to, &fs::metadata(&from)?)?,
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             Err(error) => return Err(error),
         }

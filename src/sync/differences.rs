@@ -47,7 +47,7 @@ pub(super) struct FileDifference {
 pub(super) struct Differences {
     file: PathBuf,
     /// This node's versions of the files that only the owner had changed, space permitting.
-    pub(super) shelf: ConflictStore,
+    pub(super) store: ConflictStore,
 }
 
 impl Differences {
@@ -55,7 +55,7 @@ impl Differences {
         let dir = place.join(UNDO).join(sync.group.replace('/', "_"));
         Differences {
             file: dir.with_added_extension("json"),
-            shelf: ConflictStore { dir, ..ConflictStore::of(place, sync) },
+            store: ConflictStore { dir, ..ConflictStore::of(place, sync) },
         }
     }
 
@@ -73,7 +73,7 @@ impl Differences {
             serde_json::to_writer(&mut lines, difference)?;
             lines.push(b'\n');
         }
-        fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.shelf.dir)?;
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.store.dir)?;
         let mut file = OpenOptions::new().append(true).create(true).mode(0o600).open(&self.file)?;
         file.write_all(&lines).and_then(|()| file.sync_data())
     }
@@ -100,9 +100,9 @@ impl Differences {
 
     /// Deletes the undo data when the conflict is resolved or there is none.
     pub(super) fn clear(&self) {
-        if self.file.exists() || self.shelf.dir.exists() {
+        if self.file.exists() || self.store.dir.exists() {
             let _ = fs::remove_file(&self.file);
-            let _ = fs::remove_dir_all(&self.shelf.dir);
+            let _ = fs::remove_dir_all(&self.store.dir);
         }
     }
 }

@@ -12,7 +12,7 @@ use std::io::{self, Read as _};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-/// So many bytes are copied between two looks whether it is still wanted.
+/// The bytes copied between two checks for cancellation.
 const PART: u64 = 8 << 20;
 /// Longest list of names, and longest value, of extended attributes (xattr(7)).
 const ATTRIBUTE_MAX: usize = 1 << 16;
@@ -57,7 +57,7 @@ pub(super) fn copy_version(
     to: &Path,
     given_up: &dyn Fn() -> bool,
 ) -> io::Result<()> {
-    let done = copy(from, to, meta, given_up).and_then(|()| dress(from, to, meta));
+    let done = copy(from, to, meta, given_up).and_then(|()| copy_metadata(from, to, meta));
     if done.as_ref().is_err_and(|error| error.kind() != io::ErrorKind::AlreadyExists) {
         let _ = fs::remove_file(to);
     }
@@ -122,7 +122,7 @@ fn copy(from: &Path, to: &Path, meta: &Metadata, given_up: &dyn Fn() -> bool) ->
 ///
 /// # Errors
 /// The kernel's.
-pub(super) fn dress(from: &Path, to: &Path, meta: &Metadata) -> io::Result<()> {
+pub(super) fn copy_metadata(from: &Path, to: &Path, meta: &Metadata) -> io::Result<()> {
     let (owner, group) = (Uid::from_raw(meta.uid()), Gid::from_raw(meta.gid()));
     chownat(CWD, to, Some(owner), Some(group), AtFlags::SYMLINK_NOFOLLOW)?;
     if !meta.is_symlink() {

@@ -1,6 +1,6 @@
 //! The steps of a commit. They are written down first, so that an interrupted commit is completed.
 use crate::area::{StagingArea, keeping_time};
-use crate::duplicate::{copy_apart, dress, flush_disk};
+use crate::duplicate::{copy_apart, copy_metadata, flush_disk};
 use crate::known_versions::version;
 use crate::protocol::WirePath;
 use crate::tree::{found_among, place_among};
@@ -58,7 +58,7 @@ impl CommitJournal {
         // Last, because the steps have changed their times. The next comparison repairs a failure.
         for (path, (staged, meta)) in directories {
             let path = if roots.contains(path) { &path.join("") } else { path };
-            let _ = dress(staged, path, &meta);
+            let _ = copy_metadata(staged, path, &meta);
         }
         first
     }

@@ -17,7 +17,7 @@ use std::sync::{Mutex, MutexGuard};
 const FILE: &str = "versions";
 /// Bytes of a version on the disk.
 const WIDTH: usize = 8;
-/// So many new ones are searched apart from the sorted rest.
+/// The most new versions before they are merged into the sorted list.
 const FRESH_MAX: usize = 1 << 16;
 /// A longer file is begun anew: that makes copies too many, and no disk full.
 const LENGTH_MAX: u64 = 256 << 20;
@@ -30,7 +30,7 @@ const DIRECTORY: u32 = 0o040_000;
 #[derive(Debug)]
 pub(super) struct KnownVersions {
     file: PathBuf,
-    /// Read when somebody first asks.
+    /// Loaded on first use.
     all: Mutex<Option<Versions>>,
 }
 
@@ -133,7 +133,7 @@ impl KnownVersions {
         Ok(())
     }
 
-    /// Opened each time: somebody else may have replaced the file.
+    /// Opens the file each time, because another thread may have replaced it.
     fn append(&self, bytes: &[u8]) -> std::io::Result<()> {
         self.make_directory()?;
         let mut file = OpenOptions::new().append(true).create(true).mode(0o600).open(&self.file)?;

@@ -19,18 +19,18 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Between two looks at the kernel's queue while files arrive, which fill it quickly, and else.
+/// The intervals for reading the kernel's queue: during a commit, and otherwise.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
-/// The first comparison waits so long for the watch. What began before it proves nothing.
+/// How long the first comparison waits for the watch. One that begins earlier proves nothing.
 const READY: Duration = Duration::from_secs(5);
-/// A takeover waits so long for a look that is under way.
+/// How long a takeover waits for a read of that queue.
 const LAST_LOOK: Duration = Duration::from_millis(200);
-/// Whoever waits for the thread that watches looks so often.
+/// The polling interval while waiting for the watcher thread.
 const LOOK: Duration = Duration::from_millis(2);
 /// More changed paths than this are repaired by a comparison of everything.
 const PATHS_MAX: usize = 1000;
 
-/// What somebody else has changed.
+/// What other programs have changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LocalChanges {
     pub(super) paths: BTreeSet<PathBuf>,
@@ -59,13 +59,13 @@ struct LocalWatchState {
     /// What the receiver itself is changing now, with the inode of each directory that is to stay:
     /// one that somebody moves away meanwhile makes no other event than the receiver does.
     own: BTreeMap<PathBuf, Option<u64>>,
-    /// Those of them that it has written. The kernel's news do not say who has removed one.
+    /// Those of them that it has written. An event does not show who has deleted one.
     arrived: BTreeSet<PathBuf>,
-    /// Counts the looks at which something else may have changed.
+    /// Counts the reads that may have found a local change.
     count: u64,
     /// What it had counted when the last comparison began that has made everything the same.
     repaired: Option<u64>,
-    /// What the receiver has not been told yet.
+    /// What the receiver has not taken yet.
     found: LocalChanges,
     /// Nothing is looked at: a first copy would only flood the kernel's queue.
     paused: bool,
@@ -84,7 +84,7 @@ impl LocalWatcher {
         let mut state = lock(&self.state);
         (state.tried, state.changes) = (true, changes);
         state.count += 1;
-        while !halt.is_said() {
+        while !halt.is_requested() {
             self.busy.clear();
             self.look(&mut state);
             let is_idle = state.own.is_empty();
@@ -101,7 +101,7 @@ impl LocalWatcher {
     pub(super) fn expect(&self, path: &Path) {
         let mut state = lock(&self.state);
         if state.own.is_empty() {
-            // What has happened there so far was somebody else.
+            // All events so far come from other programs.
             self.look(&mut state);
             self.busy.set();
         }
@@ -178,7 +178,7 @@ impl LocalWatcher {
     /// A comparison of everything begins. [`compared`](Self::compared) wants what this returns.
     pub(super) fn comparing(&self, halt: &Halt) -> u64 {
         let end = Instant::now() + READY;
-        while !lock(&self.state).tried && !halt.is_said() && Instant::now() < end {
+        while !lock(&self.state).tried && !halt.is_requested() && Instant::now() < end {
             halt.wait(None, LOOK);
         }
         self.done();
@@ -196,7 +196,7 @@ impl LocalWatcher {
         let end = Instant::now() + LAST_LOOK;
         while Instant::now() < end {
             if let Ok(mut state) = self.state.try_lock() {
-                // So that it looks whether the directories are still the same ones.
+                // This makes it check for replaced directories too.
                 state.changes.iter().for_each(|changes| changes.waker().set());
                 self.look(&mut state);
                 return (
@@ -224,7 +224,7 @@ impl LocalWatcher {
             state.count += 1;
             return;
         };
-        // The receiver sets the times of the `paths` themselves; `replaced` tells of the rest.
+        // The receiver sets the times of the `paths` themselves; `replaced` covers the rest.
         let is_strange = |path: &PathBuf| {
             let is_own = state.own.contains_key(path) || self.roots.contains(path) && path.is_dir();
             !is_own && self.patterns.carry(&self.roots, path, path.is_dir())

@@ -52,7 +52,7 @@ impl Patterns {
 enum PatternAnchor {
     /// All of it.
     Whole,
-    /// So many names at its end.
+    /// Its last components, this many.
     Last(usize),
     /// What begins with any of its names.
     Any,
@@ -60,7 +60,7 @@ enum PatternAnchor {
 
 #[derive(Clone, Debug)]
 struct Pattern {
-    /// False: what fits is carried, whatever the patterns after it say.
+    /// False: a match is included, whatever patterns follow.
     leaves_out: bool,
     /// It fits directories only.
     directories: bool,

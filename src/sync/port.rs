@@ -30,16 +30,16 @@ const SAME_MAX: usize = 8;
 const BACKLOG: i32 = 32;
 /// Between two tries to open the port.
 const PAUSE: Duration = Duration::from_secs(2);
-/// Between two looks whether what was missing is there.
+/// The interval between checks for missing programs and keys.
 const LOOK: Duration = Duration::from_secs(5);
-/// Who connects says something within this time. It is sshd that has patience with its clients.
+/// The timeout for a client's first byte. After that, sshd's timeouts apply.
 const GREETING: Duration = Duration::from_secs(5);
-/// Who acknowledges nothing for so long is gone. sshd's own question (ClientAliveInterval) is never
-/// asked of a connection on which it has more to say all the time.
+/// The timeout for unacknowledged data. sshd's ClientAliveInterval does not cover a connection that
+/// always has data to send.
 const GONE: Duration = Duration::from_secs(10);
 /// Longest line of sshd's that is read in one piece, in bytes.
 const LINE_MAX: u64 = 1024;
-/// What sshd says when the directory is not there into which it locks itself.
+/// sshd's message if its privilege separation directory is missing.
 const NO_DIRECTORY: &str = "Missing privilege separation directory:";
 
 /// The port. It stays open as long as the process lives.
@@ -50,11 +50,11 @@ struct PortShared {
     settings: Mutex<Arc<SyncSettings>>,
     /// When the engine was asked for them again.
     asked: Mutex<Option<Instant>>,
-    /// Why nobody can come in.
+    /// Why no connection is accepted.
     closed: Mutex<Option<Message>>,
     /// Why no sshd can be started.
     unfit: Mutex<Option<Message>>,
-    /// Why sshd lets nobody in.
+    /// Why sshd refuses all logins.
     refuses: Mutex<Option<Message>>,
     /// The connections that have not authenticated yet.
     strangers: ConnLimiter,
@@ -79,7 +79,7 @@ impl SyncPort {
         Ok(port)
     }
 
-    /// Why the other nodes cannot fetch files here, with the cure.
+    /// Why peers cannot fetch files here, with the fix.
     pub(super) fn troubles(&self) -> Vec<Message> {
         let of = |place: &Mutex<Option<Message>>| lock(place).clone();
         let all = [of(&self.0.closed), of(&self.0.unfit), of(&self.0.refuses)];
@@ -122,7 +122,7 @@ impl SyncPort {
         }
     }
 
-    /// Takes those who come. Now and then it looks whether what was missing is there.
+    /// Accepts connections, and periodically checks again for what was missing.
     fn accept(&self, listener: &TcpListener) {
         loop {
             wait_readable(&[Some(listener.as_fd())], Some(LOOK));
@@ -182,7 +182,7 @@ impl SyncPort {
         }
     }
 
-    /// Reads what an sshd says until it ends.
+    /// Reads an sshd's log until it exits.
     fn listen_to(&self, pipe: File, pass: ConnPermit) {
         let (mut lines, mut pass) = (BufReader::new(pipe), Some(pass));
         let (mut line, mut silent) = (Vec::new(), true);
@@ -200,7 +200,7 @@ impl SyncPort {
             line.clear();
             silent = false;
         }
-        // It says a word about everybody, except those whom the system's access lists turn away.
+        // It logs every client, except those that the system's access lists reject.
         let denied = std::fs::read_to_string("/etc/hosts.deny").unwrap_or_default();
         if silent && denies(&denied) {
             let why = msg!(sync_hosts_deny);
@@ -215,7 +215,7 @@ fn denies(text: &str) -> bool {
     text.lines().any(|line| !line.trim().is_empty() && !line.starts_with('#'))
 }
 
-/// What an sshd says when it would let nobody in, whoever comes.
+/// Recognises a log line that means that sshd refuses all logins.
 fn obstacle(line: &str) -> Option<Message> {
     let (_, why) = line.strip_prefix("User root ")?.split_once("not allowed because ")?;
     let fix = match why {
@@ -278,7 +278,7 @@ fn listener() -> io::Result<TcpListener> {
     }
 }
 
-/// The first byte that somebody sends, which stays there.
+/// Peeks at a client's first byte.
 fn first(stream: &TcpStream) -> Option<u8> {
     let mut byte = [0];
     stream.set_read_timeout(Some(GREETING)).ok()?;

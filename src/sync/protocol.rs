@@ -21,12 +21,12 @@ use std::path::{Path, PathBuf};
 
 /// Longest line, in bytes.
 pub(super) const LINE_MAX: u64 = 4 << 20;
-/// Entries in one piece of news, at most.
+/// The most entries that are taken from the backlog at once.
 pub(super) const ENTRIES_MAX: usize = 4096;
 
 /// A larger file does not hold up the others while it is being written. In bytes.
 pub(super) const BIG: u64 = 4 << 20;
-/// So many files of a [`HeldFiles`] are named.
+/// The most names in a [`HeldFiles`].
 const HELD_MAX: usize = 1000;
 
 /// Who wants the files of which group.
@@ -54,7 +54,7 @@ pub(super) struct Welcome {
     pub(super) messages: MessageTable,
     /// The ownership under which it sends.
     pub(super) term: u32,
-    /// What its file says: both must name the same directories.
+    /// Its configuration, which must match the receiver's.
     pub(super) paths: Vec<WirePath>,
     pub(super) exclude: Vec<String>,
     /// As in [`ChangeBatch`].
@@ -138,10 +138,10 @@ impl Welcome {
     }
 }
 
-/// Up to so many bytes, files are compared by their content and not only by size and time.
+/// Up to this many bytes, files are compared by content, and not only by size and time.
 pub(super) const EXACT_MAX: u64 = 16 << 20;
 
-/// What has changed at the owner's; without entries it only says that it lives.
+/// The owner's changes. Without entries it is a keep-alive.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct ChangeBatch {
@@ -164,7 +164,7 @@ pub(super) struct ChangeBatch {
     pub(super) unseen: bool,
     /// With `unseen` and `whole`: the changes that it has seen all the same.
     pub(super) log: Option<ChangeLog>,
-    /// What the receiver's copy is, once it has done all that it was told up to here.
+    /// What the receiver's copy is once it has committed all batches up to this one.
     pub(super) reaches: Option<Replica>,
     /// The oldest change that the receiver lacks is so old, in milliseconds; 0: it has all.
     pub(super) behind_ms: u64,
@@ -206,18 +206,18 @@ impl Amount {
     }
 }
 
-/// What the receiver says.
+/// The receiver's progress.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct ReceiverReport {
-    /// The news of this number has arrived, on its disk.
+    /// The number of the last batch that is on its disk.
     pub(super) done: u64,
     pub(super) request: Option<CutRequest>,
     /// Everything has been compared, and is as the owner had it when that began.
     pub(super) compared: bool,
     /// What a comparison has still to fetch.
     pub(super) left: Amount,
-    /// What stands in the way, with the cure; empty: nothing any more.
+    /// Its problem, with the fix; empty: the problem has ended.
     pub(super) trouble: Option<String>,
     /// The id and the arguments of `trouble`.
     #[serde(skip_serializing_if = "MessageTable::is_empty")]

@@ -35,11 +35,11 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// The owner says something every 2 s. One that is silent for so long is gone.
+/// The owner sends a batch every 2 s. The connection is closed after this much silence.
 const SILENCE: Duration = Duration::from_secs(20);
 /// Before the next attempt to reach the owner.
 const AGAIN: Backoff = Backoff::millis(500, 3000);
-/// A connection that has lasted for so long was a good one.
+/// A connection that lasts this long resets the back-off.
 const GOOD: Duration = Duration::from_secs(60);
 const STACK: usize = 1 << 20;
 
@@ -70,7 +70,7 @@ pub(super) struct Receiver {
 struct ReceiverShared {
     sync: FileSync,
     me: String,
-    /// The owner, its term, and the words that reach it now.
+    /// The owner, its term, and the current ssh command.
     node: String,
     term: u32,
     ssh: Mutex<Vec<String>>,
@@ -84,7 +84,7 @@ struct ReceiverShared {
     state: Mutex<ReceiverState>,
     /// To the owner, while it is connected.
     owner: Mutex<Option<Arc<OwnedFd>>>,
-    /// The kernel writes to the disk; nobody else changes anything.
+    /// The worker is waiting for the disk, and changes nothing meanwhile.
     flushing: Mutex<bool>,
 }
 
@@ -156,7 +156,7 @@ impl Receiver {
 
     /// Ends it at once. When this returns nothing of it changes a file any more.
     pub(super) fn stop(&self) {
-        self.shared.halt.say();
+        self.shared.halt.request();
         let Some(writer) = lock(&self.writer).take() else { return };
         // A disk may take long to write what it has; that changes nothing.
         while !writer.is_finished() && !*lock(&self.shared.flushing) {
@@ -181,13 +181,13 @@ impl Receiver {
         lock(&self.shared.state).report(Instant::now())
     }
 
-    /// What needs somebody, each with what to do.
+    /// The problems, each with its fix.
     pub(super) fn troubles(&self) -> Vec<Message> {
         let lossy = lock(&self.shared.copy.lossy).clone();
         lossy.into_iter().chain(lock(&self.shared.state).troubles(Instant::now())).collect()
     }
 
-    /// Why the files here are too old, in words; `None`: they are younger than `lag`.
+    /// Why the files here are too old; `None`: they are within `lag`.
     pub(super) fn behind(&self, lag: Duration) -> Option<Message> {
         lock(&self.shared.state).behind(Instant::now(), lag)
     }
@@ -238,7 +238,7 @@ impl ReceiverShared {
     /// The thread that does it.
     fn talk(&self) {
         let mut pause = AGAIN.first;
-        while !self.halt.is_said() {
+        while !self.halt.is_requested() {
             let began = Instant::now();
             let renewed = self.renewed();
             let why = match renewed {
@@ -288,12 +288,12 @@ impl ReceiverShared {
         let mut last = String::new();
         let mut on_line = |line: OutputLine<'_>| {
             let done = match line {
-                OutputLine::Complained(line) => {
+                OutputLine::Stderr(line) => {
                     last = String::from_utf8_lossy(line).trim().to_owned();
                     Ok(())
                 }
-                OutputLine::Said(line) if welcomed => self.hear(line),
-                OutputLine::Said(line) => self.welcome(line, &output).map(|()| {
+                OutputLine::Stdout(line) if welcomed => self.hear(line),
+                OutputLine::Stdout(line) => self.welcome(line, &output).map(|()| {
                     welcomed = true;
                     self.work.set();
                 }),
@@ -312,14 +312,14 @@ impl ReceiverShared {
         }))
     }
 
-    /// It must send as the present owner, and both must carry the same.
+    /// Checks that the peer is the current owner, and has the same `paths` and `exclude`.
     fn welcome(&self, line: &[u8], output: &Arc<OwnedFd>) -> Result<(), Message> {
         let not = |_| msg!(sync_unexpected_answer, answer = String::from_utf8_lossy(line));
         let welcome: Welcome = serde_json::from_slice(line).map_err(not)?;
         if let Some(why) = &welcome.refused {
             return Err(msg!(sync_refused, why = welcome.messages.get(why)));
         }
-        // A higher one is the present one, of which the engine here is about to hear (rule 12).
+        // With a higher term, it is this node's engine that is behind (rule 12).
         let (term, present) = (welcome.term, self.term);
         if term < present {
             return Err(msg!(sync_old_term, term, present));
@@ -355,10 +355,10 @@ impl ReceiverShared {
     }
 
     fn hear(&self, line: &[u8]) -> Result<(), Message> {
-        let news: ChangeBatch = serde_json::from_slice(line)
+        let batch: ChangeBatch = serde_json::from_slice(line)
             .map_err(|error| msg!(sync_bad_changes, error = error.to_string()))?;
-        lock(&self.copy.trust).hear(&news, &self.copy.recorder.replica());
-        lock(&self.state).heard(news, Instant::now());
+        lock(&self.copy.trust).hear(&batch, &self.copy.recorder.replica());
+        lock(&self.state).heard(batch, Instant::now());
         self.work.set();
         Ok(())
     }

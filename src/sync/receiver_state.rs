@@ -10,14 +10,14 @@ use latido_platform::backoff::Backoff;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-/// The owner says something every 2 s. After so long it is not known any more how things are.
+/// The owner sends a batch every 2 s. Its last one is outdated after this time.
 const FRESH: Duration = Duration::from_secs(8);
 /// A connection that fails while a group moves is no trouble yet.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// After a failure everything is compared again, after these pauses.
 const AGAIN: Backoff = Backoff::millis(1000, 300_000);
-/// If it was only about some files the others are not to wait for so long: no longer than this
-/// many times what the comparison takes, and a little more.
+/// If only some files have failed, the pause is at most this multiple of a comparison's duration,
+/// plus this time.
 const SHARE: (u32, Duration) = (20, Duration::from_secs(5));
 /// More waiting entries are given up for a comparison.
 const WAITING_MAX: usize = 16 * ENTRIES_MAX;
@@ -27,13 +27,13 @@ const REPAIRS: Backoff = Backoff::millis(250, 60_000);
 /// What is to be done next.
 #[derive(Debug)]
 pub(super) enum ReceiverTask {
-    /// Nothing, at most for so long.
+    /// Nothing, for at most this time.
     Wait(Duration),
     /// `true`: by content, and not only by size and time.
     Compare(bool),
     /// Apply the owner's changes.
     Follow,
-    /// Undo what somebody has changed here.
+    /// Revert local changes.
     Repair(LocalChanges),
 }
 
@@ -55,15 +55,15 @@ pub(super) struct ReceiverState {
     is_connected: bool,
     /// Everything was compared once.
     is_complete: bool,
-    /// The last news.
+    /// When the last batch was received.
     heard: Option<Instant>,
     /// When the oldest change was made that is missing.
     oldest: Option<Instant>,
     files: u64,
     bytes: u64,
-    /// There is nothing else than what the last news have told.
+    /// The last batch had all remaining changes.
     last: bool,
-    /// What this copy is once it has all that it was told, and what the owner has heard that it is.
+    /// What this copy is once it has all announced changes, and what was last reported.
     reaches: Option<Replica>,
     reported: Option<Replica>,
     /// Counts the reasons without whose comparison it is not that; how many of them the one that is
@@ -80,7 +80,7 @@ pub(super) struct ReceiverState {
     cut: CutProgress,
     /// The accounts that own the owner's files.
     accounts: Vec<UsedAccount>,
-    /// What somebody has changed here, and so many of these files are being repaired.
+    /// The local changes that wait, and the number of files being repaired.
     local: Option<LocalChanges>,
     repairing: u64,
     /// Not before then, and the pause after that.
@@ -90,7 +90,7 @@ pub(super) struct ReceiverState {
     left: Amount,
     waiting: VecDeque<ChangeBatch>,
     entries: usize,
-    /// The last news that were taken, and the last ones that the owner knows to be here.
+    /// The numbers of the last batch that was taken, and of the last one that was committed.
     taken: u64,
     arrived: u64,
     /// Something was left out: only a comparison makes up for it.
@@ -155,7 +155,7 @@ impl ReceiverState {
         }
     }
 
-    /// The owner has welcomed this node. What it said before may be incomplete.
+    /// The owner has accepted a connection. Changes may have been missed before that.
     pub(super) fn connected(&mut self, now: Instant) {
         (self.is_connected, self.cut) = (true, CutProgress::Overtaken);
         self.unreached = None;
@@ -187,33 +187,33 @@ impl ReceiverState {
         self.entries = 0;
     }
 
-    /// The owner has said something.
-    pub(super) fn heard(&mut self, mut news: ChangeBatch, now: Instant) {
+    /// Processes a batch from the owner.
+    pub(super) fn heard(&mut self, mut batch: ChangeBatch, now: Instant) {
         self.heard = Some(now);
-        let behind = Duration::from_millis(news.behind_ms);
-        self.oldest = (news.behind_ms > 0).then(|| now.checked_sub(behind).unwrap_or(self.began));
-        (self.last, self.reaches) = (news.last, news.reaches.or(self.reaches));
-        (self.files, self.bytes) = (news.files, news.bytes);
-        self.by_content |= news.by_content;
-        if news.whole || news.by_content {
+        let behind = Duration::from_millis(batch.behind_ms);
+        self.oldest = (batch.behind_ms > 0).then(|| now.checked_sub(behind).unwrap_or(self.began));
+        (self.last, self.reaches) = (batch.last, batch.reaches.or(self.reaches));
+        (self.files, self.bytes) = (batch.files, batch.bytes);
+        self.by_content |= batch.by_content;
+        if batch.whole || batch.by_content {
             // Release 0.2.0 expects a report for each comparison that has begun.
             if self.takes_cuts {
                 self.cut = CutProgress::Overtaken;
             }
             self.needs_comparison(now);
         }
-        if let Some(accounts) = news.accounts.take() {
+        if let Some(accounts) = batch.accounts.take() {
             self.accounts = accounts;
         }
         let awaits = |ticket| ticket == self.ticket && matches!(self.cut, CutProgress::Pending);
-        match news.signal {
+        match batch.signal {
             Some(CutSignal::Due) => self.is_due = true,
             Some(CutSignal::Commit(ticket)) if awaits(ticket) => self.cut = CutProgress::Commit,
             Some(CutSignal::Stage(ticket)) if awaits(ticket) => {
-                self.taken = news.number;
-                self.cut = CutProgress::Stage(Box::new(news));
+                self.taken = batch.number;
+                self.cut = CutProgress::Stage(Box::new(batch));
             }
-            None if news.number > 0 => self.enqueue(news, now),
+            None if batch.number > 0 => self.enqueue(batch, now),
             _ => {}
         }
     }
@@ -233,9 +233,9 @@ impl ReceiverState {
     }
 
     /// Keeps a batch of an owner that takes no cuts.
-    fn enqueue(&mut self, news: ChangeBatch, now: Instant) {
-        self.entries += news.entries.len();
-        self.waiting.push_back(news);
+    fn enqueue(&mut self, batch: ChangeBatch, now: Instant) {
+        self.entries += batch.entries.len();
+        self.waiting.push_back(batch);
         if self.entries > WAITING_MAX {
             self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
             self.forget_waiting();
@@ -244,7 +244,7 @@ impl ReceiverState {
         }
     }
 
-    /// Several news at once, if they are small.
+    /// Takes the next batch, merged with the following ones if they are small.
     pub(super) fn take(&mut self) -> Option<ChangeBatch> {
         let mut all = self.waiting.pop_front()?;
         while let Some(next) = self.waiting.front()
@@ -267,7 +267,7 @@ impl ReceiverState {
             return ReceiverTask::Compare(self.by_content);
         }
         if self.blocked {
-            // The comparison finds all that they say.
+            // The next comparison finds these changes too.
             self.taken = self.waiting.back().map_or(self.taken, |last| last.number);
             self.forget_waiting();
         }
@@ -313,7 +313,7 @@ impl ReceiverState {
         self.committed()
     }
 
-    /// What is missing here although the owner has heard that its news have arrived.
+    /// The files that differ because of local changes.
     pub(super) fn deferred(&self) -> Amount {
         let by_hand = self.local.as_ref().map_or(0, |local| local.paths.len() as u64);
         Amount { files: by_hand + self.repairing, bytes: 0 }
@@ -326,7 +326,7 @@ impl ReceiverState {
         self.reaches.filter(|_| has_all && sound && !self.needs_repair())
     }
 
-    /// Whether the owner has yet to hear that this copy is that.
+    /// Whether this has yet to be reported. It counts as reported from now on.
     pub(super) fn is_unreported(&mut self, reached: Replica) -> bool {
         self.reported.replace(reached) != Some(reached)
     }
@@ -351,14 +351,14 @@ impl ReceiverState {
         (self.comparing, self.covers) = (now, self.needs);
         self.cut = CutProgress::Pending;
         (self.owes, self.blocked) = (false, false);
-        // Unless somebody wants another one meanwhile.
+        // Unless another one is requested meanwhile.
         self.compare_at = now + Duration::from_secs(366 * 86_400);
     }
 
     /// The comparison has come so far that this is left to fetch.
     pub(super) fn progressed(&mut self, left: Amount) -> ReceiverReport {
         self.left = left;
-        // Files come again, perhaps for hours: nobody is to look for a broken cable meanwhile.
+        // The connection works again, and the comparison may take hours.
         let ended = self.trouble.take_if(|_| self.lost && !self.owes);
         ReceiverReport { left, trouble: ended.map(|_| String::new()), ..ReceiverReport::default() }
     }
@@ -373,7 +373,7 @@ impl ReceiverState {
         if !self.owes && self.trouble.is_none() {
             self.arrived = self.taken;
             if self.last && self.waiting.is_empty() && self.deferred().files == 0 {
-                // Who owns the group next counts by this: the owner may not come to say it.
+                // A takeover reports this backlog, and the owner may die before it confirms it.
                 (self.oldest, self.files, self.bytes) = (None, 0, 0);
             }
         }
@@ -400,7 +400,7 @@ impl ReceiverState {
         ReceiverReport { done: self.arrived, compared: true, trouble, ..ReceiverReport::default() }
     }
 
-    /// Something is missing now that nobody will send again.
+    /// A task has failed, so a comparison is needed.
     pub(super) fn failed(&mut self, fault: &RsyncError, now: Instant) -> ReceiverReport {
         let (text, blocked) = match fault {
             RsyncError::Halted => return ReceiverReport::default(),
@@ -452,7 +452,7 @@ impl ReceiverState {
         let unreached = self.unreached.as_ref().filter(|(since, _)| now - *since >= PATIENCE);
         let owner = &self.owner;
         let unreached = unreached.map(|(_, why)| msg!(sync_not_receiving, owner, why));
-        // Without a connection that says why, or will soon.
+        // The connection's own error is the better explanation.
         let trouble = self.trouble.clone().filter(|_| self.is_connected || !self.lost);
         unreached
             .into_iter()

@@ -1,5 +1,5 @@
-//! The generation record of one group, as the companion changes it: the engine hears of each change
-//! before anybody else does.
+//! The companion's access to a group's generation record. The engine is the first to learn of each
+//! change.
 use super::outbox::is_full;
 use latido_api::replica::{RecordFile, ReplicaRecord};
 use latido_api::{Client, ControlRequest, Order};
@@ -91,7 +91,7 @@ impl RecordWriter {
         }
     }
 
-    /// What needs somebody.
+    /// A problem that needs an administrator.
     pub(super) fn trouble(&self) -> Option<Message> {
         let Some(why) = self.with(|record| record.live.unsaved.clone()) else {
             let place = self.place.display();

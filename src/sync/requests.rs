@@ -160,10 +160,8 @@ fn ask_there(
         input.write_all(line).and_then(|()| input.rewind())?;
         read_lines(command, Some(input.into()), &Halt::new()?, PATIENCE, &mut |line| {
             match line {
-                OutputLine::Said(line) => hear(line),
-                OutputLine::Complained(line) => {
-                    last = String::from_utf8_lossy(line).trim().to_owned()
-                }
+                OutputLine::Stdout(line) => hear(line),
+                OutputLine::Stderr(line) => last = String::from_utf8_lossy(line).trim().to_owned(),
             }
             true
         })

@@ -33,7 +33,7 @@ const TIMEOUT: &str = "--timeout=3600";
 pub(super) struct FsLimits {
     no_acls: bool,
     no_attributes: bool,
-    /// The file system here keeps times to so many seconds only; `None`: to the nanosecond.
+    /// The resolution of the local file system's times, in seconds; `None`: nanoseconds.
     coarse: Option<u8>,
 }
 
@@ -92,7 +92,7 @@ pub(super) struct RsyncItem {
     pub(super) bytes: u64,
     /// When it was modified at the owner's, in seconds since 1970.
     pub(super) modified: Option<i64>,
-    /// Relative to the directory that is carried; empty: that one.
+    /// Relative to the copied directory; empty: that directory.
     pub(super) name: PathBuf,
     /// Another name of the same file.
     pub(super) leader: Option<PathBuf>,
@@ -102,7 +102,7 @@ pub(super) struct RsyncItem {
 pub(super) struct Rsync<'a> {
     pub(super) sync: &'a FileSync,
     pub(super) owner: &'a str,
-    /// The words that reach it.
+    /// The ssh command.
     pub(super) ssh: &'a Mutex<Vec<String>>,
     pub(super) halt: &'a Halt,
     pub(super) limits: RefCell<BTreeMap<PathBuf, FsLimits>>,
@@ -167,7 +167,7 @@ impl Rsync<'_> {
         let mut command = self.program("-dlptgoDHSAX");
         command.args(["--files-from=-", "--from0"]).arg(source(self.owner, from)).arg(to.join(""));
         let ended = read_lines(command, Some(list), self.halt, SILENCE, &mut |line| {
-            if let OutputLine::Complained(line) = line {
+            if let OutputLine::Stderr(line) = line {
                 complaints.hear(line);
             }
             true
@@ -187,10 +187,10 @@ impl Rsync<'_> {
             let list = list_of(scope).map_err(|error| complaints.of_io(&error))?;
             let mut on_line = |line: OutputLine<'_>| {
                 match line {
-                    OutputLine::Said([b'=', item @ ..]) => each(item),
-                    OutputLine::Said(line) if is_afresh(scope, dry) => each(line),
-                    OutputLine::Said(_) => {}
-                    OutputLine::Complained(line) => match blocked(line).filter(|_| dry) {
+                    OutputLine::Stdout([b'=', item @ ..]) => each(item),
+                    OutputLine::Stdout(line) if is_afresh(scope, dry) => each(line),
+                    OutputLine::Stdout(_) => {}
+                    OutputLine::Stderr(line) => match blocked(line).filter(|_| dry) {
                         Some(item) => each(&item),
                         None => complaints.hear(line),
                     },
@@ -350,7 +350,7 @@ fn guest(ssh: &[String]) -> Vec<String> {
     ssh.iter().cloned().chain(words.into_iter().filter(|_| alone)).collect()
 }
 
-/// These words as one, as the option `-e` of rsync takes it: it knows quotes, and no backslash.
+/// Joins a command for rsync's `-e`, which knows quotes but no backslashes.
 fn joined(words: &[String]) -> String {
     let word = |word: &String| match word.contains([' ', '"', '\'']) {
         true => format!("\"{}\"", word.replace('"', "\"\"")),

@@ -57,7 +57,7 @@ impl DiffListWriter {
 }
 
 impl DiffListReader {
-    /// The next ones, at most so many, until they have so many bytes; none: that was all.
+    /// The next items, up to these limits; none at the end.
     pub(super) fn next(&mut self, most: usize, bytes: u64) -> io::Result<Vec<RsyncItem>> {
         let mut items = Vec::new();
         let mut line = Vec::new();

@@ -78,7 +78,7 @@ pub fn serve(node: &str, runtime: &Path, place: &Path) -> u8 {
 /// Relays between the peer and the companion until one of them disconnects.
 fn relay(word: &str, node: &str, runtime: &Path) -> Result<(), String> {
     let lost = |error: io::Error| format!("connection lost: {error}");
-    let mut door = knock(runtime, &format!("{word} {node}"))?;
+    let mut door = connect(runtime, &format!("{word} {node}"))?;
     let own = |fd: io::Result<std::os::fd::OwnedFd>| fd.map(File::from).map_err(lost);
     // Unbuffered, so that each line is sent immediately.
     let mut input = own(io::stdin().as_fd().try_clone_to_owned())?;
@@ -152,7 +152,7 @@ fn confine(path: &Path) -> Result<(), String> {
 /// Whether this node owns the files and the peer may read them.
 fn may(node: &str, path: &Path, runtime: &Path) -> Result<(), String> {
     let name = serde_json::to_string(&WirePath::from(path)).unwrap_or_default();
-    let door = knock(runtime, &format!("may {node} {}", name.trim_matches('"')))?;
+    let door = connect(runtime, &format!("may {node} {}", name.trim_matches('"')))?;
     let mut answer = String::new();
     let read = door.set_read_timeout(Some(PATIENCE));
     let read = read.and_then(|()| BufReader::new(door).read_line(&mut answer));
@@ -165,7 +165,7 @@ fn may(node: &str, path: &Path, runtime: &Path) -> Result<(), String> {
 }
 
 /// Connects to the companion and sends this line.
-fn knock(runtime: &Path, line: &str) -> Result<UnixStream, String> {
+fn connect(runtime: &Path, line: &str) -> Result<UnixStream, String> {
     let mut door = UnixStream::connect(runtime.join(SYNC_DOOR))
         .map_err(|error| format!("the companion `sync` is not running: {error}"))?;
     let said = door.write_all(format!("{line}\n").as_bytes());

@@ -10,7 +10,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
-/// An address has so long to answer: two tries of the kernel.
+/// The connection timeout for each address, which allows for one retransmission.
 const PATIENCE: Duration = Duration::from_millis(2500);
 
 /// Where a node may be, best first: from where its heartbeats come, and what the configuration
@@ -21,16 +21,16 @@ pub(super) fn addresses(settings: &SyncSettings, report: &Report, node: &str) ->
     latido_api::companion::peer_hosts(known.and_then(|known| known.address.as_deref()), named)
 }
 
-/// Why nobody could be connected to.
+/// Why no connection was made.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ConnectError {
     /// No address of the node is known.
     Nowhere,
-    /// The machine at this address says that nobody listens.
+    /// The connection to this address was refused.
     Closed(String),
     /// What was sent there is not answered, or something in between refuses it.
     Silent(String),
-    /// The name does not resolve, or there is no way there: what the system says.
+    /// The system's error, such as a failed name lookup or a missing route.
     Other(String),
 }
 
@@ -77,7 +77,7 @@ pub(super) fn connect(addresses: &[String]) -> Result<TcpStream, ConnectError> {
 fn unreached(address: &str, error: &std::io::Error) -> ConnectError {
     match error.kind() {
         ErrorKind::ConnectionRefused => ConnectError::Closed(address.to_owned()),
-        // Firewalls that refuse aloud say that the host is unreachable.
+        // A firewall that rejects packets reports the host as unreachable.
         ErrorKind::TimedOut | ErrorKind::HostUnreachable => {
             ConnectError::Silent(address.to_owned())
         }
@@ -102,7 +102,7 @@ pub(super) fn unknown(settings: &SyncSettings, node: &str) -> Message {
 /// While an ssh that was started so lives, those that follow share its connection.
 ///
 /// # Errors
-/// Why there is none, with the cure.
+/// Why there is none, with the fix.
 pub(super) fn words(
     settings: &SyncSettings,
     node: &str,

@@ -10,27 +10,27 @@ use std::time::{Duration, Instant};
 
 /// The length of one wait when silence has no limit.
 const RECHECK: Duration = Duration::from_secs(3600);
-/// So long after its end a program's own children may take to end, too.
+/// How long a program's children may take to exit after it.
 const GONE: Duration = Duration::from_millis(300);
 
 /// Ends all that waits for it, once and for all.
 pub(super) struct Halt {
     wake: Wake,
-    said: AtomicBool,
+    requested: AtomicBool,
 }
 
 impl Halt {
     pub(super) fn new() -> io::Result<Halt> {
-        Ok(Halt { wake: Wake::new()?, said: AtomicBool::new(false) })
+        Ok(Halt { wake: Wake::new()?, requested: AtomicBool::new(false) })
     }
 
-    pub(super) fn say(&self) {
-        self.said.store(true, Ordering::Release);
+    pub(super) fn request(&self) {
+        self.requested.store(true, Ordering::Release);
         self.wake.set();
     }
 
-    pub(super) fn is_said(&self) -> bool {
-        self.said.load(Ordering::Acquire)
+    pub(super) fn is_requested(&self) -> bool {
+        self.requested.load(Ordering::Acquire)
     }
 
     /// Waits for it, for `other`, or until the time is over.
@@ -43,9 +43,9 @@ impl Halt {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum OutputLine<'a> {
     /// On standard output.
-    Said(&'a [u8]),
+    Stdout(&'a [u8]),
     /// On standard error.
-    Complained(&'a [u8]),
+    Stderr(&'a [u8]),
 }
 
 /// Why there are no more lines.
@@ -55,7 +55,7 @@ pub(super) enum OutputEnd {
     Signalled(i32),
     /// Nobody wants it any more.
     Halted,
-    /// It has said nothing for too long, or a line without end.
+    /// It was silent for too long, or printed too long a line.
     Stuck,
 }
 
@@ -82,7 +82,7 @@ pub(super) fn read_lines(
     let (heard, last) = (Instant::now(), PipeRead::Nothing);
     let mut lines = OutputLines { output, errors, halt, on_line, heard, last };
     let end = child.supervise(&mut lines, Some(halt.wake.as_fd()), |lines, now| {
-        let stop = halt.is_said() || lines.last >= PipeRead::Endless;
+        let stop = halt.is_requested() || lines.last >= PipeRead::Endless;
         // `silence` may be `Duration::MAX`.
         if stop { Err(()) } else { Ok(lines.heard.checked_add(silence).unwrap_or(now + RECHECK)) }
     });
@@ -91,7 +91,7 @@ pub(super) fn read_lines(
     }
     let OutputLines { mut output, mut errors, last, .. } = lines;
     let ended = match end {
-        _ if halt.is_said() || last == PipeRead::Enough => OutputEnd::Halted,
+        _ if halt.is_requested() || last == PipeRead::Enough => OutputEnd::Halted,
         Ok(Some(ChildExit::Exited(code))) => OutputEnd::Exited(code),
         Ok(Some(ChildExit::Signalled(signal))) => OutputEnd::Signalled(signal),
         Ok(None) | Err(()) => OutputEnd::Stuck,
@@ -124,11 +124,11 @@ impl OutputLines<'_> {
     /// forked holds them until its `exec`.
     fn finish(&mut self) {
         let Self { output, errors, halt, on_line, last, .. } = self;
-        if halt.is_said() || *last >= PipeRead::Endless {
+        if halt.is_requested() || *last >= PipeRead::Endless {
             return;
         }
-        let wants_more = output.last_line(&mut |line| on_line(OutputLine::Said(line)))
-            && errors.last_line(&mut |line| on_line(OutputLine::Complained(line)));
+        let wants_more = output.last_line(&mut |line| on_line(OutputLine::Stdout(line)))
+            && errors.last_line(&mut |line| on_line(OutputLine::Stderr(line)));
         if !wants_more {
             *last = PipeRead::Enough;
         }
@@ -138,8 +138,8 @@ impl OutputLines<'_> {
 impl ChildOutput for OutputLines<'_> {
     fn read(&mut self) {
         let Self { output, errors, halt, on_line, .. } = self;
-        let said = output.read(halt, &mut |line| on_line(OutputLine::Said(line)));
-        self.last = said.max(errors.read(halt, &mut |line| on_line(OutputLine::Complained(line))));
+        let said = output.read(halt, &mut |line| on_line(OutputLine::Stdout(line)));
+        self.last = said.max(errors.read(halt, &mut |line| on_line(OutputLine::Stderr(line))));
         if self.last == PipeRead::Some {
             self.heard = Instant::now();
         }
@@ -150,7 +150,7 @@ impl ChildOutput for OutputLines<'_> {
     }
 }
 
-/// What came of a look into a pipe. Of two results the later variant counts.
+/// The result of reading a pipe. Of two results, the later variant counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum PipeRead {
     Nothing,
@@ -160,7 +160,7 @@ enum PipeRead {
 }
 
 struct Pipe {
-    /// `None`: nobody can write into it any more.
+    /// `None`: its other end is closed.
     end: Option<OwnedFd>,
     begun: Vec<u8>,
 }
@@ -178,7 +178,7 @@ impl Pipe {
     fn read(&mut self, halt: &Halt, on_line: &mut dyn FnMut(&[u8]) -> bool) -> PipeRead {
         let mut read = PipeRead::Nothing;
         let mut part = vec![0; 1 << 16];
-        while !halt.is_said()
+        while !halt.is_requested()
             && let Some(end) = &self.end
         {
             let count = match rustix::io::read(end, &mut part) {
@@ -240,8 +240,8 @@ mod tests {
         let mut lines = Vec::new();
         let mut on_line = |line: OutputLine<'_>| {
             let (mark, bytes) = match line {
-                OutputLine::Said(bytes) => ("1:", bytes),
-                OutputLine::Complained(bytes) => ("2:", bytes),
+                OutputLine::Stdout(bytes) => ("1:", bytes),
+                OutputLine::Stderr(bytes) => ("2:", bytes),
             };
             lines.push(format!("{mark}{}", String::from_utf8_lossy(bytes)));
             !bytes.ends_with(b"enough")
@@ -280,7 +280,7 @@ mod tests {
         let other = std::sync::Arc::clone(&halt);
         let ender = std::thread::spawn(move || {
             std::thread::sleep(Duration::from_millis(100));
-            other.say();
+            other.request();
         });
         let start = Instant::now();
         let (ended, lines) = run("sleep 61 & echo $!; wait", &halt, Duration::from_secs(60));

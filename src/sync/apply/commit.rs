@@ -80,7 +80,7 @@ impl Applier<'_> {
             staged.chain(self.stage.removals.keys().cloned()).collect();
         let mut plan = CommitPlan::default();
         while let Some(path) = paths.pop_first() {
-            if self.rsync.halt.is_said() {
+            if self.rsync.halt.is_requested() {
                 return Err(RsyncError::Halted);
             }
             if let Err(why) = self.plan_path(&path, (&mut plan, &mut paths), saved) {
@@ -148,7 +148,7 @@ impl Applier<'_> {
             self.stage.removals.get(path) == Some(&RemovalCause::Renamed) && old.nlink() > 1;
         // A file that was copied by hand has the same content, but another time.
         let is_alike = |(place, _): &(PathBuf, Metadata)| {
-            has_same_content(path, place, &|| self.rsync.halt.is_said())
+            has_same_content(path, place, &|| self.rsync.halt.is_requested())
         };
         let loses_nothing = provenance == Provenance::Superseded
             || is_renamed

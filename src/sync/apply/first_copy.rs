@@ -62,7 +62,7 @@ impl Applier<'_> {
                 self.sample.offer(&self.rsync.sync.paths, path, meta);
             }
         });
-        // An empty directory is compared in no time, and rsync may have printed other words.
+        // Zero may mean that rsync's statistics have another format.
         let is_all = found == theirs && found.files > 0;
         if is_all {
             known.append(&mut versions);

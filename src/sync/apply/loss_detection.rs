@@ -9,7 +9,7 @@ use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-/// So many paths of the owner's news are remembered.
+/// The most announced paths that are remembered.
 const EXPLAINED_MAX: usize = 100_000;
 
 /// How far the owner's files are believed.
@@ -30,27 +30,27 @@ pub(crate) struct OwnerTrust {
 }
 
 impl OwnerTrust {
-    /// By the owner's first words, beside this node's copy.
+    /// The trust at the start of a session.
     pub(crate) fn of(welcome: &Welcome, own: &Replica) -> OwnerTrust {
         let unrelated = welcome
             .replica
             .is_some_and(|owner| own.generation.relation(&owner.generation) == Relation::Unrelated);
         let foreign = unrelated || !own.integrity.is_whole();
-        let mut doubt = OwnerTrust { owner: welcome.replica, foreign, ..OwnerTrust::default() };
-        doubt.believe(welcome.unseen, welcome.log.as_ref().filter(|_| !unrelated), own);
-        doubt
+        let mut trust = OwnerTrust { owner: welcome.replica, foreign, ..OwnerTrust::default() };
+        trust.believe(welcome.unseen, welcome.log.as_ref().filter(|_| !unrelated), own);
+        trust
     }
 
-    /// What the owner says with each piece of news.
-    pub(crate) fn hear(&mut self, news: &ChangeBatch, own: &Replica) {
-        self.believe(news.unseen, news.log.as_ref(), own);
-        if let (Some(owner), Some(later)) = (&mut self.owner, news.reaches)
+    /// Updates it from a batch.
+    pub(crate) fn hear(&mut self, batch: &ChangeBatch, own: &Replica) {
+        self.believe(batch.unseen, batch.log.as_ref(), own);
+        if let (Some(owner), Some(later)) = (&mut self.owner, batch.reaches)
             && later.generation.contains(&owner.generation)
         {
             *owner = later;
         }
         // The change of a directory's mode says nothing of what is in it.
-        let entries = news.entries.iter().filter(|entry| entry.tree || !entry.directory);
+        let entries = batch.entries.iter().filter(|entry| entry.tree || !entry.directory);
         let paths = entries.flat_map(|entry| entry.from.iter().chain([&entry.path]));
         if self.unseen && !self.foreign && self.explained.len() < EXPLAINED_MAX {
             self.explained.extend(paths.map(|path| hash_of(&path.0)));

@@ -225,7 +225,7 @@ impl<'a> Applier<'a> {
             self.patterns.carry(roots, path, meta.is_dir())
                 && (meta.is_dir() || self.copy.known.has(version(path, meta)))
         };
-        self.stage.repeat_rename((from, to), &may_move, &|| halt.is_said());
+        self.stage.repeat_rename((from, to), &may_move, &|| halt.is_requested());
         self.remove(from, &|_| true);
     }
 
@@ -281,7 +281,7 @@ impl<'a> Applier<'a> {
         made.map_err(|error| fault_of(&error, area.parent()))?;
         // A single file is polled, so a change of its attributes would look like one by hand.
         for path in paths.iter().filter(|_| !area.is_for_a_file()) {
-            self.stage.add_basis(path, &|| self.rsync.halt.is_said());
+            self.stage.add_basis(path, &|| self.rsync.halt.is_requested());
         }
         let names = paths.iter().map(|path| area.name(path).to_owned());
         // The directory itself comes with each name.

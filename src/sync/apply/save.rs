@@ -42,7 +42,7 @@ impl<'a> SavedVersions<'a> {
         let batch = |why: String| copy.conflicts.batch(why).without_limit(confirmed);
         let local = batch(format!("changed here, and never copied to {owner}"));
         let lost = batch(format!("{owner} may have lost it"));
-        let undo = copy.differences.shelf.batch(String::new());
+        let undo = copy.differences.store.batch(String::new());
         SavedVersions { copy, sync, owner, halt, diverged, local, lost, undo, sides: Vec::new() }
     }
 
@@ -59,7 +59,7 @@ impl<'a> SavedVersions<'a> {
             SaveReason::Undo => (&mut self.undo, ChangedSide::There),
         };
         let (group, owner) = (&self.sync.group, self.owner);
-        let why = match batch.put(path, &|| self.halt.is_said()) {
+        let why = match batch.put(path, &|| self.halt.is_requested()) {
             _ if reason == SaveReason::Undo => {
                 self.sides.push((path.into(), side));
                 return Ok(());
@@ -98,7 +98,7 @@ impl<'a> SavedVersions<'a> {
             && !self.copy.differences.read().iter().any(is_replaced)
         {
             // Without this copy, the journal is not restored.
-            let _ = self.undo.put_snapshot(path, &|| self.halt.is_said());
+            let _ = self.undo.put_snapshot(path, &|| self.halt.is_requested());
             self.sides.push((path.into(), ChangedSide::There));
         }
     }
@@ -110,7 +110,7 @@ impl<'a> SavedVersions<'a> {
             return Err(RsyncError::All(msg!(sync_conflicts_unwritable, error, place)));
         }
         // The flush may have been slow, and the group may be waiting to start here.
-        if self.halt.is_said() { Err(RsyncError::Halted) } else { Ok(()) }
+        if self.halt.is_requested() { Err(RsyncError::Halted) } else { Ok(()) }
     }
 
     /// Records which side changed each file. The owner's versions are in place but not recorded
@@ -141,7 +141,7 @@ impl<'a> SavedVersions<'a> {
 
     /// Drops the copies of files that have stayed in place, and reports the others.
     pub(super) fn report(self) {
-        let (group, owner, given_up) = (&self.sync.group, self.owner, || self.halt.is_said());
+        let (group, owner, given_up) = (&self.sync.group, self.owner, || self.halt.is_requested());
         if let Some((files, first)) = self.local.settle(&given_up) {
             (self.copy.notify)(&msg!(sync_saved_own, group, files, owner, first));
         }

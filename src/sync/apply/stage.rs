@@ -4,7 +4,7 @@
 //! rsync transfers only what differs.
 use super::is_same_file;
 use crate::area::StagingArea;
-use crate::duplicate::{dress, duplicate};
+use crate::duplicate::{copy_metadata, duplicate};
 use crate::tree::{here, remove_all, visit};
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
@@ -77,7 +77,7 @@ impl Stage {
                 fs::create_dir(&place)?;
                 if let Some(meta) = here(&area.top, area.name(dir)).filter(Metadata::is_dir) {
                     // rsync sets them again, unless the directory has vanished.
-                    let _ = dress(&dir.join(""), &place, &meta);
+                    let _ = copy_metadata(&dir.join(""), &place, &meta);
                 }
             }
         }

@@ -124,8 +124,8 @@ impl SyncGroup {
     fn list(&self, say: &mut dyn FnMut(QueryReply)) {
         let differences = Differences::of(&self.place, &self.sync);
         let conflicts = ConflictStore::of(&self.place, &self.sync);
-        for (shelf, undo) in [(&conflicts, false), (&differences.shelf, true)] {
-            for (batch, note) in batches(&shelf.dir) {
+        for (store, undo) in [(&conflicts, false), (&differences.store, true)] {
+            for (batch, note) in batches(&store.dir) {
                 walk(&batch, &mut |place, meta| {
                     let path = Path::new("/").join(place.strip_prefix(&batch).unwrap_or(place));
                     let (at, why, reviewed) = (note.at, note.why.clone(), note.reviewed.is_some());

@@ -291,16 +291,16 @@ impl SyncGroups {
     pub(super) fn may_read(&self, node: &str, path: &Path) -> Result<(), String> {
         let (me, shown) = (&self.settings.node, path.display());
         let has_saved = |part: &SyncGroup| {
-            let shelves = [
+            let stores = [
                 ConflictStore::of(&part.place, &part.sync),
-                Differences::of(&part.place, &part.sync).shelf,
+                Differences::of(&part.place, &part.sync).store,
             ];
-            let is_batch = |shelf: &ConflictStore| {
-                path.parent() == Some(&shelf.dir) && path.file_name().is_some()
+            let is_batch = |store: &ConflictStore| {
+                path.parent() == Some(&store.dir) && path.file_name().is_some()
             };
             let is_frozen = path.starts_with(frozen_files(&part.place, &part.sync.group))
                 && path.components().all(|it| it != Component::ParentDir);
-            (is_frozen || shelves.iter().any(is_batch)) && part.others.iter().any(|it| it == node)
+            (is_frozen || stores.iter().any(is_batch)) && part.others.iter().any(|it| it == node)
         };
         if self.parts.iter().any(has_saved) {
             return Ok(());
@@ -429,8 +429,8 @@ impl SyncGroups {
             replace_file(&part.copies(), copies.as_bytes(), 0o600, Durability::PowerCut)
         });
         noted.map_err(|error| msg!(sync_make_writable, place = part.place, error))?;
-        let (name, teller) = (part.sync.group.clone(), self.clone());
-        let tell = Box::new(move |text: &Message| teller.note(&name, Some(CONFLICT), text.clone()));
+        let (name, groups) = (part.sync.group.clone(), self.clone());
+        let tell = Box::new(move |text: &Message| groups.note(&name, Some(CONFLICT), text.clone()));
         let (sync, me) = (part.sync.clone(), self.settings.node.clone());
         let receiver =
             Receiver::start(sync, me, link, (part.place.clone(), part.recorder.clone()), tell)

@@ -115,7 +115,7 @@ impl SyncGroup {
         self.change(|replica| replica.conflicts = conflicts);
     }
 
-    /// Nothing watches the files now: looks whether they are still there, or back.
+    /// Checks whether the files have vanished or returned, while nothing watches them.
     fn verify(&self) {
         let (sample, serves, replica) = self.recorder.with(|record| {
             (record.sample.clone(), record.live.watched_until.is_some(), record.replica())

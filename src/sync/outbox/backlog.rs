@@ -11,14 +11,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-/// Changes are gathered for so long after the first one.
+/// How long changes are collected after the first one.
 const GATHER: Duration = Duration::from_millis(200);
-/// A receiver has surely begun to compare so long after it was asked.
+/// A receiver has begun to compare within this time of the request.
 const BEGINS: Duration = Duration::from_secs(2);
 /// More paths are not remembered: everything is compared instead.
 pub(super) const PATHS_MAX: usize = 100_000;
-/// One piece of news holds no more than these bytes of paths, and of files unless it is a single
-/// one: so what has arrived is known early.
+/// The most bytes of paths, and of files unless there is only one, in a batch. Smaller batches are
+/// acknowledged sooner.
 const NAMES_MAX: usize = 512 << 10;
 const BYTES_MAX: u64 = 256 << 20;
 /// A path that changes all the time is sent with these pauses.
@@ -27,9 +27,9 @@ const PAUSES: Backoff = Backoff::millis(500, 1000);
 const BIG_PAUSE_MAX: Duration = Duration::from_secs(10);
 /// With a shorter pause it delays the others so little that no cut leaves it out.
 const SLOW: Duration = Duration::from_secs(2);
-/// After so much time beyond its pause a path is calm again.
+/// A path's back-off is reset this long after its pause.
 const CALM: Duration = Duration::from_secs(1);
-/// So many paths and their pauses are remembered before the calm ones are forgotten.
+/// With more throttled paths, the calm ones are forgotten.
 const PACES_MAX: usize = 8192;
 
 /// A change, as it is found when it is noticed.
@@ -82,7 +82,7 @@ pub(super) struct InFlightPath {
     pub(super) tree: bool,
     pub(super) from: Option<Arc<Path>>,
     pub(super) amount: Amount,
-    /// The version that was there when it was told; `None`: nothing, or a directory.
+    /// The version that was announced; `None`: nothing, or a directory.
     pub(super) version: Option<u64>,
     /// When it was taken from the backlog.
     pub(super) begun: StartTime,
@@ -90,7 +90,7 @@ pub(super) struct InFlightPath {
     sequence: u64,
 }
 
-/// One piece of news under way.
+/// The changes that are announced, and not acknowledged yet.
 #[derive(Clone, Debug, Default)]
 pub(super) struct InFlightBatch {
     pub(super) number: u64,
@@ -128,7 +128,7 @@ struct FullCompare {
     busy: bool,
 }
 
-/// What a receiver is to be told next.
+/// The next message for a receiver.
 pub(super) enum NextUpdate {
     /// To compare everything.
     Whole,
@@ -249,7 +249,7 @@ impl Backlog {
             self.paths.get(*above).is_some_and(|lack| lack.tree && lack.sequence > covered)
         };
         if let Some(above) = path.ancestors().skip(1).find(holds) {
-            // A count of a large directory is seldom: until then it says too much, not too little.
+            // Large directories are seldom recounted. Until then, overestimate.
             let is_first = self.added.len() >= PATHS_MAX || self.added.insert(path.clone());
             if let Some(lack) = self.paths.get_mut(above).filter(|_| is_first) {
                 lack.amount.add(*amount);
@@ -287,7 +287,7 @@ impl Backlog {
         all.into_iter().filter(|path| self.paths.contains_key(path))
     }
 
-    /// So much is at and below a path now.
+    /// Sets the size of a directory's entry.
     pub(super) fn counted(&mut self, path: &Path, amount: Amount) {
         if let Some(lack) = self.paths.get_mut(path).filter(|lack| lack.tree) {
             lack.amount = amount;
@@ -302,8 +302,8 @@ impl Backlog {
         below.iter().filter_map(|path| self.paths.remove(path)).map(|lack| lack.since).min()
     }
 
-    /// When there will be something to tell; `None`: not before something else happens. Changes up
-    /// to `urgent` wait for nothing.
+    /// When the next batch is due; `None`: not before another event. Changes up to `urgent` are due
+    /// at once.
     pub(super) fn due(&self, urgent: u64) -> Option<Instant> {
         if self.flight.is_some() {
             return None;
@@ -323,7 +323,7 @@ impl Backlog {
         paths.chain(moves).chain(whole.map(|whole| whole.wanted)).min()
     }
 
-    /// Takes what is to be told now. The next batch waits until this one has arrived.
+    /// Takes the next batch for a receiver without cuts, once the last one is acknowledged.
     pub(super) fn next(&mut self, urgent: u64, begun: StartTime) -> Option<NextUpdate> {
         let now = begun.at;
         if self.due(urgent).is_none_or(|due| due > now) {
@@ -356,7 +356,7 @@ impl Backlog {
         let renamed = self.moves.iter().map(|moved| (&moved.from, true));
         let all = self.pending().map(|(path, lack)| (path, lack.tree)).chain(renamed);
         let all = all.map(|(path, tree)| ChangedPath { path: path.to_path_buf(), tree });
-        (self.untold() != Some(0)).then(|| all.collect())
+        (self.unannounced() != Some(0)).then(|| all.collect())
     }
 
     /// The big files that took long to send a moment ago, and have changed again.
@@ -497,7 +497,7 @@ impl Backlog {
         }
     }
 
-    /// Notes more of what is under way; nothing: there is nothing to tell after all.
+    /// Replaces the entries of the batch in flight. Without any, the batch is cancelled.
     pub(super) fn describe(&mut self, handed: &[InFlightPath]) {
         if handed.is_empty() {
             self.flight = None;
@@ -525,7 +525,7 @@ impl Backlog {
         }
     }
 
-    /// The receiver compares, and has still to fetch so much.
+    /// Notes what the receiver's comparison has left to fetch.
     pub(super) fn progressed(&mut self, left: Amount) {
         let whole = self
             .whole
@@ -563,8 +563,8 @@ impl Backlog {
             && lacked.chain(flight.map(|handed| handed.sequence)).all(|it| it > sequence)
     }
 
-    /// The number of the oldest change that it was not told of; `None`: there is none.
-    pub(super) fn untold(&self) -> Option<u64> {
+    /// The number of the oldest change that has not been announced.
+    pub(super) fn unannounced(&self) -> Option<u64> {
         if self.whole.as_ref().is_some_and(|whole| whole.begun.is_none()) {
             return Some(0);
         }
@@ -676,7 +676,7 @@ mod tests {
         assert!(matches!(lacks.next(0, later(10)), Some(NextUpdate::Whole)));
         assert!(lacks.compared().is_none() && !lacks.is_known(), "that was the first one");
         assert!(lacks.compared().is_some() && lacks.is_known());
-        // One that somebody wants hides nothing of what is known.
+        // A requested comparison leaves the backlog known.
         lacks.note(&changed("/srv/a"), 3, later(10).at);
         lacks.compare(later(10).at);
         assert!(lacks.is_known() && !lacks.has_all(3));

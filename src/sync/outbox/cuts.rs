@@ -1,8 +1,8 @@
 //! The cuts for one receiver: `latido_replication::cut` on the real files.
 use super::backlog::{Backlog, InFlightPath};
 use super::{LOOK, SyncOutbox};
-use crate::conflict_store::{dress_parents, place_in};
-use crate::duplicate::{LinkedCopies, copy_version, dress};
+use crate::conflict_store::{copy_parents, place_in};
+use crate::duplicate::{LinkedCopies, copy_metadata, copy_version};
 use crate::known_versions::version;
 use crate::open_files;
 use crate::protocol::{ChangeEntry, EntrySource};
@@ -55,7 +55,7 @@ impl<'a> Cutter<'a> {
     fn backlog<T>(&self, work: impl FnOnce(&mut Backlog, u64) -> T) -> Option<T> {
         let mut state = self.outbox.lock();
         let urgent = state.urgent;
-        Some(work(&mut state.current(self.session.0, self.session.1)?.lacks, urgent))
+        Some(work(&mut state.current(self.session.0, self.session.1)?.backlog, urgent))
     }
 
     /// Whether the receiver, which has staged the last cut, may commit.
@@ -76,7 +76,7 @@ impl<'a> Cutter<'a> {
         self.written = resting.into_iter().flatten().filter_map(with_writer).collect();
         self.unreadable.clear();
         let cut = Cut::take(self, load);
-        self.dress_directories();
+        self.restore_directory_times();
         let (mut entries, mut size) = (Vec::new(), 0);
         let mut taken = std::mem::take(&mut self.taken);
         for one in &mut taken {
@@ -117,12 +117,12 @@ impl<'a> Cutter<'a> {
     }
 
     /// Restores the times of the frozen directories, once they are filled.
-    fn dress_directories(&self) {
+    fn restore_directory_times(&self) {
         let Ok(top) = fs::metadata(&self.frozen) else { return };
         visit(&self.frozen, &top, &mut |copy, meta| {
             let path = Path::new("/").join(copy.strip_prefix(&self.frozen).unwrap_or(copy));
             if let Some(dir) = self.found(&path).filter(|it| it.is_dir() && meta.is_dir()) {
-                let _ = dress(&path.join(""), copy, &dir);
+                let _ = copy_metadata(&path.join(""), copy, &dir);
             }
             true
         });
@@ -162,7 +162,7 @@ impl OwnerFiles for Cutter<'_> {
         state.polls.wanted += 1;
         let wanted = state.polls.wanted;
         state.waker.iter().for_each(|waker| waker.set());
-        self.outbox.news.notify_all();
+        self.outbox.changed.notify_all();
         // Without a watch, which is reported, comparisons are all that there is.
         while state.polls.done < wanted && state.trouble.is_none() {
             if state.closed || Instant::now() >= end {
@@ -239,16 +239,15 @@ impl OwnerFiles for Cutter<'_> {
             remove_all(&copy);
         }
         let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.frozen);
-        let copied =
-            made.and_then(|()| dress_parents(&self.frozen, path)).and_then(|()| {
-                match meta.is_dir() {
-                    true => {
-                        fs::create_dir_all(&copy).and_then(|()| dress(&path.join(""), &copy, &meta))
-                    }
-                    false if first != path => fs::hard_link(first, &copy),
-                    false => copy_version(path, &meta, &copy, &|| false),
-                }
-            });
+        let copied = made.and_then(|()| copy_parents(&self.frozen, path)).and_then(|()| match meta
+            .is_dir()
+        {
+            true => {
+                fs::create_dir_all(&copy).and_then(|()| copy_metadata(&path.join(""), &copy, &meta))
+            }
+            false if first != path => fs::hard_link(first, &copy),
+            false => copy_version(path, &meta, &copy, &|| false),
+        });
         copied.is_ok()
     }
 }

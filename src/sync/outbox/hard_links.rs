@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 /// Between two walks lies this time, at least.
 const BETWEEN: Duration = Duration::from_millis(500);
 
-/// Files that have changed, and whose other names nobody has looked for yet.
+/// Changed files whose other names have yet to be found.
 pub(super) struct HardLinks {
     /// Their inodes. A file of another disk that has the same one is sent along, and does no harm.
     wanted: BTreeSet<u64>,

@@ -5,7 +5,7 @@
 use latido_core::replica::Replica;
 use std::collections::VecDeque;
 
-/// So many promises are remembered. A receiver that is further behind gets none for a while.
+/// The most promises that are remembered. A receiver that is further behind gets none for a while.
 const SEALED_MAX: usize = 64;
 
 /// The generations of one ownership.
@@ -61,9 +61,10 @@ impl GenerationMarks {
         self.is_open = false;
     }
 
-    /// The newest generation without the change `untold`, or any later one.
-    pub(super) fn before(&self, untold: Option<u64>) -> Option<Replica> {
-        let told = |(upto, _): &&(u64, Replica)| untold.is_none_or(|untold| *upto < untold);
+    /// The newest generation without the change `unannounced`, or any later one.
+    pub(super) fn before(&self, unannounced: Option<u64>) -> Option<Replica> {
+        let told =
+            |(upto, _): &&(u64, Replica)| unannounced.is_none_or(|unannounced| *upto < unannounced);
         self.sealed.iter().rev().find(told).map(|(_, replica)| *replica)
     }
 }

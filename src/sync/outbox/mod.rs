@@ -71,7 +71,7 @@ pub(super) struct SyncOutbox {
     recorder: Arc<RecordWriter>,
     state: Mutex<OutboxState>,
     /// Signalled when `state` changes.
-    news: Condvar,
+    changed: Condvar,
     /// Held while the files are verified, so that an older verdict cannot undo their acceptance.
     verdict: Mutex<()>,
 }
@@ -122,7 +122,7 @@ struct WatcherPolls {
 /// One receiver.
 #[derive(Default)]
 struct OutboxPeer {
-    lacks: Backlog,
+    backlog: Backlog,
     /// Its request that has no answer yet.
     request: Option<CutRequest>,
     complete: bool,
@@ -143,7 +143,7 @@ struct OutboxPeer {
 impl OutboxPeer {
     /// The time of the oldest pending change, and the known size of the backlog.
     fn sum(&self) -> (Option<Instant>, Amount) {
-        let (since, mut amount) = self.lacks.sum();
+        let (since, mut amount) = self.backlog.sum();
         self.deferred.iter().for_each(|(deferred, _)| amount.add(*deferred));
         (since.into_iter().chain(self.deferred.map(|(_, since)| since)).min(), amount)
     }
@@ -182,7 +182,7 @@ impl SyncOutbox {
             place,
             recorder,
             state: Mutex::new(state),
-            news: Condvar::new(),
+            changed: Condvar::new(),
             verdict: Mutex::new(()),
         });
         super::tree::remove_all(&frozen_files(&outbox.place, &outbox.sync.group));
@@ -203,7 +203,7 @@ impl SyncOutbox {
         for (_, stream, _) in state.peers.values().filter_map(|peer| peer.session.as_ref()) {
             let _ = stream.shutdown(std::net::Shutdown::Both);
         }
-        self.news.notify_all();
+        self.changed.notify_all();
     }
 
     pub(super) fn is_closed(&self) -> bool {
@@ -218,8 +218,8 @@ impl SyncOutbox {
     /// Requests a full comparison from every receiver.
     pub(super) fn compare_now(&self) {
         let now = Instant::now();
-        self.lock().peers.values_mut().for_each(|peer| peer.lacks.compare(now));
-        self.news.notify_all();
+        self.lock().peers.values_mut().for_each(|peer| peer.backlog.compare(now));
+        self.changed.notify_all();
     }
 
     /// Why receivers must not fetch now; `None` if all source files are present. Blocks for the few
@@ -269,7 +269,7 @@ impl SyncOutbox {
         self.sources.accept_disks();
         drop(verdict);
         self.survey(None);
-        self.news.notify_all();
+        self.changed.notify_all();
     }
 
     /// The pending changes: node, path, size and age.
@@ -277,7 +277,7 @@ impl SyncOutbox {
         let state = self.lock();
         let all = state.peers.iter().flat_map(|(node, peer)| {
             let big = peer.big.iter().map(|(path, (bytes, since))| (&**path, *bytes, *since));
-            let list = big.chain(peer.lacks.list()).take(most);
+            let list = big.chain(peer.backlog.list()).take(most);
             list.map(|(path, bytes, since)| (node.clone(), path.into(), bytes, since.elapsed()))
         });
         all.collect()
@@ -335,7 +335,7 @@ impl SyncOutbox {
         state: MutexGuard<'a, OutboxState>,
         limit: Duration,
     ) -> MutexGuard<'a, OutboxState> {
-        self.news.wait_timeout(state, limit).unwrap_or_else(PoisonError::into_inner).0
+        self.changed.wait_timeout(state, limit).unwrap_or_else(PoisonError::into_inner).0
     }
 
     /// The watcher thread.
@@ -366,7 +366,7 @@ impl SyncOutbox {
             let mut state = outbox.lock();
             state.surveying = false;
             state.waker.iter().for_each(|waker| waker.set());
-            outbox.news.notify_all();
+            outbox.changed.notify_all();
         };
         // An inherited watcher has missed nothing, and its sample is filled.
         self.lock().surveying = gap.is_some();
@@ -411,7 +411,7 @@ impl SyncOutbox {
             state = self.lock();
             (state.evaluated, state.polls.done) = (changes.dirs(), poll);
             drop(state);
-            self.news.notify_all();
+            self.changed.notify_all();
             if is_urgent || twins.wait() == Some(Duration::ZERO) {
                 self.note_twins(&mut twins);
             }
@@ -424,7 +424,7 @@ impl SyncOutbox {
             state = self.lock();
             state.coverage = Some(changes.coverage());
             state.noticed = asked;
-            self.news.notify_all();
+            self.changed.notify_all();
             let end = Instant::now() + PAUSE;
             while !is_quiet
                 && !state.closed
@@ -488,11 +488,11 @@ impl SyncOutbox {
     /// were a new file.
     fn recount(&self) {
         let paths: BTreeSet<Arc<Path>> =
-            self.lock().peers.values_mut().flat_map(|peer| peer.lacks.miscounted()).collect();
+            self.lock().peers.values_mut().flat_map(|peer| peer.backlog.miscounted()).collect();
         for NoticedChange { path, amount, .. } in
             paths.iter().filter_map(|it| self.find(it, true, None))
         {
-            self.lock().peers.values_mut().for_each(|peer| peer.lacks.counted(&path, amount));
+            self.lock().peers.values_mut().for_each(|peer| peer.backlog.counted(&path, amount));
         }
     }
 
@@ -573,7 +573,7 @@ impl OutboxState {
         for changed in found {
             self.sequence += 1;
             let sequence = self.sequence;
-            self.peers.values_mut().for_each(|peer| peer.lacks.note(changed, sequence, now));
+            self.peers.values_mut().for_each(|peer| peer.backlog.note(changed, sequence, now));
         }
     }
 
@@ -581,6 +581,6 @@ impl OutboxState {
     fn lose(&mut self) {
         self.sequence += 1;
         let (sequence, now) = (self.sequence, Instant::now());
-        self.peers.values_mut().for_each(|peer| peer.lacks.lose(sequence, now));
+        self.peers.values_mut().for_each(|peer| peer.backlog.lose(sequence, now));
     }
 }

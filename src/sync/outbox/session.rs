@@ -21,17 +21,17 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
-/// It says so often that it lives.
+/// The keep-alive interval.
 const BEAT: Duration = Duration::from_secs(2);
-/// Who takes nothing for so long is gone.
+/// The write timeout.
 const STUCK: Duration = Duration::from_secs(30);
-/// A receiver waits so long until the files are watched; else it compares everything twice.
+/// How long a new receiver waits for the watch to begin. Otherwise it compares everything twice.
 const READY: Duration = Duration::from_secs(5);
 /// The clock by which the kernel marks files is behind by up to this.
 const TICK: Duration = Duration::from_millis(10);
 /// Versions that are noted at once.
 const NOTED: usize = 4096;
-/// What a receiver says of its trouble is cut off there, in characters.
+/// The most characters of a receiver's problem.
 const TROUBLE_MAX: usize = 500;
 
 /// The reason for the next message to a receiver.
@@ -115,14 +115,15 @@ impl SyncOutbox {
             stream,
             &Welcome { term, layout, paths, exclude, unseen, log, replica, ..Welcome::default() },
         )?;
-        let (ears, mouth) = (stream.try_clone()?, self.clone());
+        let (input, outbox) = (stream.try_clone()?, self.clone());
         let name = node.to_owned();
-        let hears = thread::start("sync-hears", STACK, move || mouth.hear(&name, session, &ears))?;
+        let hears =
+            thread::start("sync-hears", STACK, move || outbox.hear(&name, session, &input))?;
         let result = self.send_changes((node, session), cutter, stream);
         let _ = stream.shutdown(std::net::Shutdown::Both);
         let _ = hears.join();
         self.lock().leave(node, session);
-        self.news.notify_all();
+        self.changed.notify_all();
         result
     }
 
@@ -137,10 +138,10 @@ impl SyncOutbox {
         loop {
             let (closed, urgent, now) = (state.closed, state.urgent, StartTime::now());
             let peer = state.current(node, session).filter(|_| !closed)?;
-            let due = peer.lacks.due(urgent).filter(|_| !sent.due);
-            let step = if !peer.lacks.takes_cuts {
-                peer.lacks.next(urgent, now).map(SessionStep::Update)
-            } else if peer.lacks.request_comparison(now) {
+            let due = peer.backlog.due(urgent).filter(|_| !sent.due);
+            let step = if !peer.backlog.takes_cuts {
+                peer.backlog.next(urgent, now).map(SessionStep::Update)
+            } else if peer.backlog.request_comparison(now) {
                 Some(SessionStep::Update(NextUpdate::Whole))
             } else {
                 let due = due.filter(|due| *due <= now.at).map(|_| SessionStep::Due);
@@ -148,12 +149,14 @@ impl SyncOutbox {
             };
             // It learns at once that it has everything: a moment later this node may be dead.
             let has_all = sent.lacked && peer.sum().0.is_none();
-            let untold = peer.lacks.untold();
-            if matches!(step, Some(SessionStep::Update(_) | SessionStep::Due)) || untold.is_none() {
+            let unannounced = peer.backlog.unannounced();
+            if matches!(step, Some(SessionStep::Update(_) | SessionStep::Due))
+                || unannounced.is_none()
+            {
                 let sequence = state.sequence;
                 state.marks.seal(sequence, self.recorder.replica());
             }
-            let (reaches, beat) = (state.marks.before(untold), sent.at + BEAT);
+            let (reaches, beat) = (state.marks.before(unannounced), sent.at + BEAT);
             if step.is_some()
                 || has_all
                 || now.at >= beat
@@ -198,9 +201,9 @@ impl SyncOutbox {
                     batch.size =
                         handed.iter().map(|it| it.amount.bytes).fold(0, u64::saturating_add);
                     if let Some(peer) = self.lock().current(node, session) {
-                        peer.lacks.describe(&handed);
+                        peer.backlog.describe(&handed);
                     }
-                    self.news.notify_all();
+                    self.changed.notify_all();
                 }
             }
             let mut state = self.lock();
@@ -217,8 +220,8 @@ impl SyncOutbox {
         Ok(())
     }
 
-    /// What is there now of the paths that are told. What was in a directory that has become a file
-    /// or a link is gone with it, and that is told for itself.
+    /// Inspects a batch's paths. Those in a directory that has become a file or a link are dropped,
+    /// because that change has its own entry.
     fn look_up(&self, flight: InFlightBatch) -> Vec<InFlightPath> {
         let (mut handed, mut directories) = (flight.handed, BTreeSet::new());
         handed.retain_mut(|one| {
@@ -246,7 +249,7 @@ impl SyncOutbox {
         handed
     }
 
-    /// Takes what the receiver says, until the connection ends.
+    /// Reads the receiver's reports until the connection ends.
     fn hear(&self, node: &str, session: u64, stream: &UnixStream) {
         let known = KnownVersions::open(&known_versions::place_of(&self.place, &self.sync, node));
         let mut input = BufReader::new(stream);
@@ -262,7 +265,7 @@ impl SyncOutbox {
             }
         }
         self.lock().leave(node, session);
-        self.news.notify_all();
+        self.changed.notify_all();
     }
 
     /// Returns false if the session is over.
@@ -279,17 +282,17 @@ impl SyncOutbox {
             let trouble = report.messages.get(&trouble).one_line(TROUBLE_MAX);
             peer.trouble = Some(trouble).filter(|trouble| !trouble.is_empty());
         }
-        peer.lacks.progressed(report.left);
+        peer.backlog.progressed(report.left);
         peer.request = report.request.or(peer.request);
         let since = peer.deferred.map_or_else(Instant::now, |(_, since)| since);
         peer.deferred = (report.deferred.files > 0).then_some((report.deferred, since));
         // Big files that it has put off it does not have yet.
-        let most = if peer.deferred.is_some() && !peer.lacks.takes_cuts { BIG } else { u64::MAX };
+        let most = if peer.deferred.is_some() && !peer.backlog.takes_cuts { BIG } else { u64::MAX };
         if !report.fetched.is_empty() {
             known.note(&report.fetched);
         }
         peer.big.retain(|_, _| report.deferred.files > 0);
-        if let Some(flight) = peer.lacks.flight(report.done).cloned() {
+        if let Some(flight) = peer.backlog.flight(report.done).cloned() {
             let big = flight.handed.iter().filter(|one| one.amount.bytes > most);
             peer.big.extend(big.map(|one| (one.path.clone(), (one.amount.bytes, one.begun.at))));
             drop(state);
@@ -297,7 +300,7 @@ impl SyncOutbox {
             self.note_arrived(known, &flight, most);
             state = self.lock();
             let Some(peer) = state.current(node, session) else { return false };
-            peer.lacks.arrived();
+            peer.backlog.arrived();
         }
         if let Some(peer) = state.current(node, session) {
             peer.reached = report.reached.or(peer.reached);
@@ -305,9 +308,9 @@ impl SyncOutbox {
         if report.compared
             && let Some(peer) = state.current(node, session)
         {
-            let begun = peer.lacks.compared();
-            peer.complete |= peer.lacks.is_known();
-            let has_seen = peer.lacks.is_known();
+            let begun = peer.backlog.compared();
+            peer.complete |= peer.backlog.is_known();
+            let has_seen = peer.backlog.is_known();
             drop(state);
             if has_seen {
                 self.recorder.update(|record| {
@@ -315,13 +318,13 @@ impl SyncOutbox {
                     record.change(|replica| replica.replicated = true);
                 });
             }
-            self.news.notify_all();
+            self.changed.notify_all();
             if let Some(begun) = begun {
                 let mut notes = PendingVersions { known, begun, most, versions: Vec::new() };
                 self.sync.paths.iter().for_each(|root| notes.add_below(self, root));
             }
         }
-        self.news.notify_all();
+        self.changed.notify_all();
         true
     }
 
@@ -366,7 +369,7 @@ impl PendingVersions<'_> {
     fn add_below(&mut self, outbox: &SyncOutbox, directory: &Path) {
         let elapsed = SystemTime::now().duration_since(self.begun.clock).unwrap_or_default();
         if elapsed.abs_diff(self.begun.at.elapsed()) > TICK * 10 {
-            // The clock was set meanwhile, and the marks tell nothing.
+            // The clock was set meanwhile, so file times prove nothing.
             return;
         }
         let before = self.begun.clock - TICK;
@@ -399,9 +402,9 @@ impl super::OutboxPeer {
         let (since, amount) = self.sum();
         let behind = since.map_or(0, |since| since.elapsed().as_millis().max(1));
         if batch.signal.is_some() || !batch.entries.is_empty() {
-            batch.number = self.lacks.number;
+            batch.number = self.backlog.number;
         }
-        batch.last = self.lacks.is_all_told();
+        batch.last = self.backlog.is_all_told();
         batch.by_content = std::mem::take(&mut self.by_content);
         (batch.unseen, batch.log) = (unseen.is_some(), unseen.filter(|_| batch.whole));
         batch.behind_ms = u64::try_from(behind).unwrap_or(u64::MAX);
@@ -416,8 +419,8 @@ impl OutboxState {
         self.sequence += 1;
         let peer = self.peers.entry(hello.node.clone()).or_default();
         (peer.has_record, peer.reached, peer.deferred) = (hello.replica.is_some(), None, None);
-        (peer.lacks.takes_cuts, peer.request) = (hello.cuts, None);
-        peer.lacks.begin(self.sequence, peer.complete, StartTime::now());
+        (peer.backlog.takes_cuts, peer.request) = (hello.cuts, None);
+        peer.backlog.begin(self.sequence, peer.complete, StartTime::now());
         if let Some((_, before, _)) = peer.session.replace((self.sessions, stream, Instant::now()))
         {
             let _ = before.shutdown(std::net::Shutdown::Both);

@@ -40,7 +40,7 @@ impl SourceDirs {
         SourceDirs(Mutex::new(paths.iter().map(|path| SourceDir::new(path)).collect()), recorder)
     }
 
-    /// Why nothing may be sent, with the cure; `None`: all is there.
+    /// Why nothing may be sent, with the fix; `None`: everything is present.
     pub(super) fn trouble(&self) -> Option<Message> {
         let mut places = lock(&self.0);
         places.iter_mut().find_map(|it| it.trouble(&self.1))
@@ -75,7 +75,7 @@ impl SourceDirs {
             .collect()
     }
 
-    /// Which disk takes nothing more, with the cure. What it has is sent all the same.
+    /// The problem of a full disk. Its files are still sent.
     pub(super) fn full(&self) -> Option<Message> {
         let places = lock(&self.0);
         let mut disks =

@@ -24,7 +24,7 @@ impl OutboxPeer {
 
     /// Whether it has everything up to this change.
     fn has_all(&self, sequence: u64) -> bool {
-        self.lacks.has_all(sequence) && self.deferred.is_none()
+        self.backlog.has_all(sequence) && self.deferred.is_none()
     }
 }
 
@@ -122,7 +122,7 @@ impl SyncOutbox {
         state.asked += 1;
         let asked = state.asked;
         state.waker.iter().for_each(|waker| waker.set());
-        self.news.notify_all();
+        self.changed.notify_all();
         while state.noticed < asked {
             if given_up() || state.closed || Instant::now() >= end + QUICK {
                 return None;
@@ -130,7 +130,7 @@ impl SyncOutbox {
             state = self.wait(state, LOOK);
         }
         state.urgent = state.sequence;
-        self.news.notify_all();
+        self.changed.notify_all();
         Some(state.sequence)
     }
 }

@@ -15,19 +15,19 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// What does not raise the generation is recorded after so long.
+/// The delay for recording changes that do not raise the generation.
 const LATER: Duration = Duration::from_secs(2);
-/// A directory may be away for so long before it counts as lost: it may be swapped for another one.
+/// How long a directory may be missing before it counts as lost. It may be being swapped.
 const SWAP: Duration = Duration::from_secs(2);
-/// A replaced directory is sent when nothing has changed in it for so long.
+/// A replaced directory is sent once it has been unchanged for this time.
 const QUIET: Duration = Duration::from_millis(500);
-/// A busy service delays that by so long at most.
+/// The longest that a busy service can delay that.
 const FILLING_MAX: Duration = Duration::from_secs(5);
-/// Between two looks whether something is due.
+/// The polling interval while something is pending.
 pub(super) const LOOK: Duration = Duration::from_millis(250);
 /// The clock by which the kernel marks files is behind by up to this.
 const TICK: Duration = Duration::from_millis(10);
-/// So many changed paths are gathered, and so many files of a new directory are looked at.
+/// The most changed paths, and files of new directories, that one record update examines.
 const GATHERED_MAX: usize = 1024;
 /// The last files of each batch of changes that are sampled immediately.
 const SAMPLED_AT_ONCE: usize = 8;
@@ -151,7 +151,7 @@ impl SyncOutbox {
         });
         if raise {
             self.lock().marks.raised();
-            self.news.notify_all();
+            self.changed.notify_all();
         }
         let thin = self.recorder.with(|record| record.sample.is_thin());
         if sound && (thin || more) && Instant::now() >= changes.refill_at {
@@ -211,7 +211,7 @@ impl SyncOutbox {
     /// Walks through all files and fills the sample. Whatever has changed after `since`, before the
     /// watch began, counts as written.
     pub(super) fn survey(&self, since: Option<FileTime>) {
-        // Where nobody has set the clock, old files lie in the future.
+        // If the clock is not set, old files lie in the future.
         let is_new = |at: Duration| {
             since.is_some_and(|since| at + TICK >= since.0) && at <= FileTime::now().0
         };

@@ -24,7 +24,7 @@ impl ReceiverShared {
         let (sync, owner, ssh, halt) = (&self.sync, self.node.as_str(), &self.ssh, &self.halt);
         let rsync = Rsync { sync, owner, ssh, halt, limits: Default::default() };
         let applier = &mut Applier::new(rsync, &self.copy);
-        while !self.halt.is_said() {
+        while !self.halt.is_requested() {
             self.work.clear();
             self.notice_local_changes();
             let task = lock(&self.state).next(Instant::now());
@@ -84,7 +84,7 @@ impl ReceiverShared {
             request: Some(CutRequest { ticket, has_cut }),
             ..self.arrived()
         });
-        while !self.halt.is_said() {
+        while !self.halt.is_requested() {
             self.work.clear();
             let progress = lock(&self.state).cut_progress();
             match progress {
@@ -117,7 +117,7 @@ impl ReceiverShared {
         *lock(&self.flushing) = true;
         let flushed = applier.flush();
         let mut flushing = lock(&self.flushing);
-        if self.halt.is_said() {
+        if self.halt.is_requested() {
             return Err(RsyncError::Halted);
         }
         *flushing = false;
@@ -198,7 +198,7 @@ impl ReceiverShared {
         let mut new = own;
         new.received(&reached);
         if new != own {
-            if !reached.generation.contains(&own.generation) || self.halt.is_said() {
+            if !reached.generation.contains(&own.generation) || self.halt.is_requested() {
                 return None;
             }
             self.copy.recorder.update(|record| {

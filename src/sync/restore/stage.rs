@@ -2,7 +2,7 @@
 //! is interrupted changes all files or none.
 use crate::area::StagingArea;
 use crate::conflict_store::{ConflictStore, place_in};
-use crate::duplicate::{LinkedCopies, dress, duplicate, flush_disk};
+use crate::duplicate::{LinkedCopies, copy_metadata, duplicate, flush_disk};
 use crate::journal::{CommitJournal, CommitStep};
 use crate::known_versions::version;
 use crate::protocol::WirePath;
@@ -71,7 +71,7 @@ impl<'a> RestoreStage<'a> {
             let (from, to) = (place_in(batch, path), dir.join(self.staged.len().to_string()));
             match fs::symlink_metadata(&from)? {
                 meta if meta.is_dir() => {
-                    fs::create_dir(&to).and_then(|()| dress(&from, &to, &meta))?
+                    fs::create_dir(&to).and_then(|()| copy_metadata(&from, &to, &meta))?
                 }
                 _ => duplicate(&links.source(&from, &to), &to, &|| false)?,
             }
