@@ -80,6 +80,10 @@ pub struct FileCounts {
     pub here: u64,
     /// Those on the owner.
     pub theirs: u64,
+    /// The bytes of those that would be deleted.
+    pub deleted_bytes: u64,
+    /// The bytes of those that only the owner has, if the copies have a common history.
+    pub added_bytes: u64,
 }
 
 impl FileCounts {
@@ -87,7 +91,10 @@ impl FileCounts {
     /// owner has seen its directory being replaced, as by a restore.
     pub fn is_mass_deletion(self, files: u64, on_purpose: bool) -> bool {
         const MANY: u64 = 10;
-        files >= MANY && files * 2 > self.here && !on_purpose || files > 0 && self.theirs == 0
+        // `git gc` or an archiver may have run just before a power cut.
+        let is_packed = self.added_bytes > self.deleted_bytes / 2;
+        files >= MANY && files * 2 > self.here && !on_purpose && !is_packed
+            || files > 0 && self.theirs == 0
     }
 }
 
@@ -116,6 +123,13 @@ mod tests {
     }
 
     #[test]
+    fn files_that_were_packed_into_one_are_no_mass_deletion() {
+        let counts = FileCounts { here: 90, theirs: 40, deleted_bytes: 5000, added_bytes: 4000 };
+        assert!(!counts.is_mass_deletion(50, false));
+        assert!(FileCounts { added_bytes: 10, ..counts }.is_mass_deletion(50, false));
+    }
+
+    #[test]
     fn which_deletions_wait_for_a_person() {
         for (case, here, theirs, deleted, on_purpose, waits) in [
             ("expired sessions", 206, 200, 6, false, false),
@@ -125,7 +139,8 @@ mod tests {
             ("another site", 200, 190, 200, false, true),
         ] {
             assert_eq!(
-                FileCounts { here, theirs }.is_mass_deletion(deleted, on_purpose),
+                FileCounts { here, theirs, ..FileCounts::default() }
+                    .is_mass_deletion(deleted, on_purpose),
                 waits,
                 "{case}"
             );

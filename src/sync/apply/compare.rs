@@ -270,6 +270,9 @@ impl Applier<'_> {
         // A new, empty disk has `lost+found`.
         let is_entry = !["", "lost+found"].map(Path::new).contains(&&*item.name);
         totals.counts.theirs += u64::from(is_entry && !is_gone);
+        if meta.is_none() && !item.is_dir && !lock(&self.copy.trust).foreign {
+            totals.counts.added_bytes += item.bytes;
+        }
         let Some(meta) = meta.filter(|it| !it.is_dir()) else { return };
         totals.counts.here += 1;
         let changed = Duration::new(meta.ctime() as u64, meta.ctime_nsec() as u32);
@@ -287,6 +290,7 @@ impl Applier<'_> {
         let new = (!is_gone).then(|| (item.bytes, item.modified.unwrap_or(meta.mtime())));
         let provenance = self.provenance(path, meta, new);
         totals.doubtful |= provenance == Provenance::MaybeLost;
+        totals.counts.deleted_bytes += if is_gone { meta.len() } else { 0 };
         totals.deleted += u64::from(is_gone);
         // What the losing side of a split has created is saved without asking.
         let is_foreign = provenance == Provenance::Local && lock(&self.copy.trust).foreign;
