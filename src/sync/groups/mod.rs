@@ -298,8 +298,12 @@ impl SyncGroups {
             let is_batch = |store: &ConflictStore| {
                 path.parent() == Some(&store.dir) && path.file_name().is_some()
             };
-            let is_frozen = path.starts_with(frozen_files(&part.place, &part.sync.group))
-                && path.components().all(|it| it != Component::ParentDir);
+            // Only the copy of one of the `paths`: a link further down may lead anywhere.
+            let name = path.strip_prefix(frozen_files(&part.place, &part.sync.group));
+            let is_frozen = name.map(Path::components).is_ok_and(|mut name| {
+                matches!(name.next(), Some(Component::Normal(_session)))
+                    && part.sync.paths.contains(&Path::new("/").join(name))
+            });
             (is_frozen || stores.iter().any(is_batch)) && part.others.iter().any(|it| it == node)
         };
         if self.parts.iter().any(has_saved) {
@@ -495,5 +499,19 @@ mod tests {
         assert!(!groups.is_waiting());
         groups.follow(&status(None));
         assert!(groups.is_waiting());
+    }
+
+    #[test]
+    fn a_peer_may_read_only_the_frozen_copy_of_one_of_the_paths() {
+        let dir = TempDir::new();
+        let groups = SyncGroups::new(SyncSettings {
+            syncs: vec![FileSync { group: "www".to_owned(), ..FileSync::of("/no/www".into()) }],
+            members: vec![vec!["pi".to_owned()]],
+            place: dir.to_path_buf(),
+            runtime: dir.to_path_buf(),
+            ..SyncSettings::default()
+        });
+        let may = |name| groups.may_read("pi", &frozen_files(&dir, "www").join(name)).is_ok();
+        assert_eq!(["7/no/www", "7/no/www/link", "../no/www"].map(may), [true, false, false]);
     }
 }
