@@ -227,11 +227,19 @@ impl RecordFile {
     pub fn verify(&self) {
         let (sample, replica) = self.with(|record| (record.sample.clone(), record.replica));
         let found = sample.verify(&self.sync.paths, replica.last_owner);
+        // The deletions of the last moments before a power cut are not in the record.
+        let is_packed = found == SampleResult::Damaged
+            && replica.last_owner
+            && sample.may_be_packed(&self.sync.paths);
         let has_files = self.sync.paths.iter().any(|root| sample::has_entries(root));
         self.update(|record| match (record.replica.integrity, found) {
             (Integrity::Empty | Integrity::Foreign, _) => {
                 record.replica.integrity =
                     if has_files { Integrity::Foreign } else { Integrity::Empty };
+            }
+            _ if is_packed => {
+                record.sample.renew(&self.sync.paths);
+                record.altered();
             }
             (_, SampleResult::Intact) if !record.lacks_any_of(&self.sync.paths) => {}
             (_, SampleResult::Intact | SampleResult::Altered) => record.altered(),

@@ -26,6 +26,8 @@ const PATH_MAX: usize = 250;
 const MANY: usize = 4;
 /// So many mount points are remembered.
 const DISKS_MAX: usize = 16;
+/// The most entries that are searched for a pack.
+const SEARCHED_MAX: usize = 10_000;
 
 /// The sample.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -150,6 +152,29 @@ impl Sample {
         };
         let empty = self.disks.iter().filter(|disk| disk.is_dir() && !has_entries(disk));
         empty.filter(is_used).filter(|disk| mount_of(disk).as_ref() != Some(disk)).collect()
+    }
+
+    /// Whether its missing files may have been packed into another one, as by `git gc`: that is no
+    /// older than any of them, and has more than half their size.
+    pub(super) fn may_be_packed(&self, roots: &[PathBuf]) -> bool {
+        if !self.lost_disks(roots).is_empty() || !roots.iter().all(|root| root.exists()) {
+            return false;
+        }
+        let missing = || self.spread.iter().filter(|known| is_missing(&known.path));
+        let bytes: u64 = missing().map(|known| known.size).sum();
+        let newest = missing().map(|known| known.modified).max().unwrap_or(i64::MAX);
+        let (mut open, mut left) = (roots.to_vec(), SEARCHED_MAX);
+        while let Some(dir) = open.pop() {
+            for entry in fs::read_dir(dir).into_iter().flatten().flatten().take(left) {
+                left -= 1;
+                match entry.metadata() {
+                    Ok(meta) if meta.is_dir() => open.push(entry.path()),
+                    Ok(meta) if meta.mtime() >= newest && meta.len() > bytes / 2 => return true,
+                    _ => {}
+                }
+            }
+        }
+        false
     }
 
     /// Whether one of its files is an older version now.

@@ -54,6 +54,19 @@ fn what_has_happened_to_the_files_is_found_at_the_start() {
 }
 
 #[test]
+fn an_owner_that_packed_its_files_just_before_a_power_cut_is_not_damaged() {
+    let node = Node::new();
+    let pack = fs::File::create(node.0.path("www/pack")).expect("created");
+    let created = pack.metadata().and_then(|it| it.modified()).expect("its time");
+    let earlier = created - std::time::Duration::from_secs(3600);
+    pack.set_len(400).and(pack.set_modified(earlier)).expect("written");
+    (0..100).for_each(|number| fs::remove_file(node.file(number)).expect("removed"));
+    assert_eq!(node.replica().integrity, Integrity::Damaged, "an old file is no pack of theirs");
+    pack.set_modified(created).expect("set");
+    assert_eq!(node.replica().integrity, Integrity::Altered);
+}
+
+#[test]
 fn a_torn_slot_leaves_the_record_before_it_and_two_leave_none() {
     let node = Node::new();
     let before = node.replica().generation;
