@@ -155,78 +155,127 @@
 #![cfg_attr(not(test), no_std)]
 #![forbid(unsafe_code)]
 
+#[path = "groups/admin_stop.rs"]
 mod admin_stop;
+#[path = "wire/appendix.rs"]
 mod appendix;
+#[path = "effects/back_off.rs"]
 mod back_off;
 pub mod balance;
 mod cluster;
+#[path = "health/cluster_orders.rs"]
 pub mod cluster_orders;
+#[path = "ownership/orders.rs"]
 mod command;
 pub mod config;
+#[path = "local/identity.rs"]
 mod duplicate_names;
+#[path = "effects/events.rs"]
 mod events;
+#[path = "placement/failures.rs"]
 mod failures;
+#[path = "fencing/mod.rs"]
 mod fence;
+#[path = "peers/foreign_frames.rs"]
 mod foreign_frames;
+#[path = "wire/framing.rs"]
 pub mod framing;
+#[path = "io/generation.rs"]
 pub mod generation;
+#[path = "groups/mod.rs"]
 mod group;
 mod guard;
+#[path = "io/handicap.rs"]
 pub mod handicap;
+#[path = "peers/hangup.rs"]
 mod hangup;
 pub mod health;
+#[path = "health/frames.rs"]
 mod health_frames;
 pub mod id;
+#[path = "cluster/inspect.rs"]
 mod inspect;
 mod invariants;
 pub mod io;
 mod jobs;
+#[path = "peers/mod.rs"]
 mod last_reported;
+#[path = "quorum/longest_lease.rs"]
 mod leases;
 pub mod limits;
+#[path = "peers/links.rs"]
 mod links;
 mod memory;
 #[cfg_attr(not(feature = "_mutate"), allow(dead_code, unreachable_pub))]
 pub mod mutation;
+#[path = "health/observations.rs"]
 pub mod observations;
+#[path = "peers/one_way.rs"]
 mod one_way_peers;
+#[path = "sending/mod.rs"]
 mod outbox;
+#[path = "disks/mod.rs"]
 pub mod outdating;
+#[path = "wire/outline.rs"]
 pub mod outline;
 mod ownership;
 mod pause;
+#[path = "peers/peer.rs"]
 mod peer;
+#[path = "peers/configs.rs"]
 mod peer_configs;
 mod placement;
+#[path = "placement/frames.rs"]
 mod placement_frames;
+#[path = "fencing/power.rs"]
 mod power;
 pub mod provision;
+#[path = "peers/quality/mod.rs"]
 pub mod quality;
 mod quorum;
+#[path = "placement/ranking.rs"]
 pub mod ranking;
+#[path = "peers/receive.rs"]
 mod receive;
+#[path = "sending/rekey/mod.rs"]
 mod rekey;
+#[path = "io/replica.rs"]
 pub mod replica;
+#[path = "replicas/comparison.rs"]
 mod replica_placement;
 mod replicas;
+#[path = "effects/mod.rs"]
 mod save_state;
+#[path = "wire/seal.rs"]
 pub mod seal;
+#[path = "local/shutdown.rs"]
 mod shutdown;
 #[cfg(feature = "_record")]
+#[path = "cluster/snapshot.rs"]
 mod snapshot;
+#[path = "local/startup_wait.rs"]
 mod startup_wait;
+#[path = "cluster/status.rs"]
 mod status;
+#[path = "replicas/switchover.rs"]
 mod switchover;
 #[cfg(test)]
 mod test_settings;
 pub mod time;
+#[path = "io/tracking.rs"]
 pub mod tracking;
+#[path = "cluster/frames.rs"]
 mod transmit;
+#[path = "wire/vote_key.rs"]
 mod vote_key;
+#[path = "quorum/voter.rs"]
 mod voter;
+#[path = "quorum/voter_lists.rs"]
 mod voter_lists;
+#[path = "quorum/watchdog.rs"]
 mod watchdog;
 pub mod wire;
+#[path = "placement/wish.rs"]
 mod wish;
 pub mod witness;
 

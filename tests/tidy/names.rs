@@ -27,7 +27,7 @@ fn no_two_types_share_a_name() {
             .into_iter()
             .for_each(|name| files.entry(name).or_default().push(&source.path));
     }
-    assert_eq!(files["Cluster"], ["src/core/cluster.rs"]);
+    assert_eq!(files["Cluster"], ["src/core/cluster/mod.rs"]);
     files.retain(|_, files| files.len() > 1);
     assert!(files.is_empty(), "give each a name that says what it is: {files:#?}");
 }
