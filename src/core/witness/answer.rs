@@ -14,13 +14,13 @@ use crate::wire::{
 };
 use heapless::Vec;
 
-/// Unproven incarnations that one frame answers.
+/// The maximum number of unproven incarnations that one frame answers.
 const UNPROVEN_MAX: usize = 2;
 
 /// The nodes that one frame answers.
 struct Recipients {
     address: Address,
-    /// `None`: all with that address.
+    /// `None` addresses every node with this address.
     only: Option<Incarnation>,
     /// The number of frames sent to them.
     count: u16,
@@ -33,19 +33,20 @@ impl Recipients {
 }
 
 impl<const CLUSTERS: usize> Witness<CLUSTERS> {
-    /// The next frame that is due to nodes of one cluster; `Some(None)`: it cannot be sent.
+    /// Builds the next frame that is due for the cluster at `index`. Returns `None` if none is due,
+    /// and `Some(None)` if one was due but cannot be sent.
     pub(super) fn answer(
         &mut self,
-        place: usize,
+        index: usize,
         frame: &mut FrameBuf,
         alone: impl FnOnce(Incarnation) -> Option<u16>,
     ) -> Option<Option<WitnessOutput>> {
-        let table = self.tables.get_mut(place)?;
-        let (to, node, unproven) = table.next(self.now)?;
+        let table = self.tables.get_mut(index)?;
+        let (to, node, unproven) = table.next_recipient(self.now)?;
         if unproven {
-            table.spaced = Some(self.now);
+            table.unproven_answered_at = Some(self.now);
         }
-        // Several frames in one microsecond: all but the first run a little ahead of the clock.
+        // Sequence numbers are timestamps, but must differ even within one microsecond.
         let sequence = self.now.micros().max(self.sent + 1);
         let header = Header {
             key: to.key,
@@ -59,7 +60,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
             Some(count) => Recipients { address: to, only: Some(node), count },
             None => Recipients { address: to, only: None, count: table.sent },
         };
-        let board = self.healthy.then_some((&self.health, &self.relays));
+        let board = self.has_health.then_some((&self.health, &self.relays));
         let body = frame.get_mut(HEADER_LEN..)?.get_mut(..BODY_MAX)?;
         let blind = self.now < table.blind_until(self.started);
         let len = table.write(&recipients, self.now, blind, board, body);
@@ -76,7 +77,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
 }
 
 impl Table {
-    /// Writes a frame's body, which answers `recipients`.
+    /// Writes the body of a frame for `recipients`, and returns its length.
     fn write(
         &mut self,
         recipients: &Recipients,
@@ -87,8 +88,8 @@ impl Table {
     ) -> Option<usize> {
         let to = &recipients.address;
         let mut unproven = Vec::<Heard, UNPROVEN_MAX>::new();
-        let kept = self.kept();
-        self.candidates.retain(|known| now.since(known.at) <= kept);
+        let timeout = self.timeout();
+        self.candidates.retain(|known| now.since(known.at) <= timeout);
         for known in &mut self.candidates {
             if known.due
                 && recipients.include(known.address, known.incarnation)
@@ -135,14 +136,21 @@ impl Table {
             writer.put(&self.grant_part(group, to.voters, now))?;
         }
         if let Some((health, relays)) = board {
-            // Where there is no room left, the votes are what matters.
-            let _ = writer.put(health).and_then(|()| self.answers(to, relays, &mut writer));
+            // The board's report is optional. If it does not fit, the votes are sent without it.
+            let _ = writer
+                .put(health)
+                .and_then(|()| self.write_switch_answers(to, relays, &mut writer));
         }
         Some(writer.len())
     }
 
-    /// Writes what came of the requests of those with this address.
-    fn answers(&self, to: &Address, relays: &Relays, writer: &mut Writer<'_>) -> Option<()> {
+    /// Writes the outcomes of the relay requests from the nodes at `to`.
+    fn write_switch_answers(
+        &self,
+        to: &Address,
+        relays: &Relays,
+        writer: &mut Writer<'_>,
+    ) -> Option<()> {
         for (incarnation, answer) in relays.answers() {
             let asked = |voter: &Voter| voter.incarnation == incarnation && voter.address == *to;
             if self.voters.iter().any(asked) {
@@ -153,10 +161,10 @@ impl Table {
     }
 
     fn grant_part(&self, group: &WitnessGroup, voters: u32, now: Instant) -> GrantPart {
-        let Some(grant) = group.binding(now) else { return GrantPart::None };
+        let Some(grant) = group.active_grant(now) else { return GrantPart::None };
         let mut listed = self.voters.iter().filter(|voter| voter.address.voters == voters);
         let Some(voter) = listed.find(|voter| voter.node == grant.node) else {
-            // Its number means somebody else to those who have this list, or it is long silent.
+            // The holder uses another voter list, or was evicted after a long silence.
             return GrantPart::None;
         };
         match voter.sequence.checked_sub(grant.sequence) {
@@ -172,8 +180,8 @@ impl Table {
     }
 }
 
-/// An entry of [`Body::heard`](crate::wire::Body::heard). No links: ours have other numbers than
-/// the node's; what we hear at all is said of the link that carries our frame.
+/// An entry of [`Body::heard`](crate::wire::Body::heard). It names no links, because the node
+/// numbers them differently. The node applies the entry to the link on which it arrives.
 fn heard(node: NodeId, incarnation: Incarnation, sequence: u64, age: u64) -> Heard {
     Heard { node, incarnation, sequence, age, links: LinkSet::EMPTY }
 }

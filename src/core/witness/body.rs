@@ -1,6 +1,5 @@
-//! The body of a frame, read and written piece by piece: a whole one takes three kilobytes.
-//!
-//! The bytes are those of [`Body`](crate::wire::Body); a test compares the two.
+//! A streaming reader and writer for frame bodies. A decoded [`Body`](crate::wire::Body) takes
+//! three kilobytes, too much for a microcontroller. A test checks that the formats match.
 use crate::id::Incarnation;
 use crate::limits::{GROUPS_MAX, VOTERS_MAX};
 use crate::wire::{GrantPart, GroupPart, Heard, NameHash, NodeFlags};
@@ -8,22 +7,22 @@ use core::marker::PhantomData;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// A body whose every part was read once and found sound.
+/// A validated body.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Reader<'a> {
     pub(super) flags: NodeFlags,
     pub(super) voters: u32,
     pub(super) predecessor: Option<Incarnation>,
-    /// The longest lease that its sender knows of, in ms.
+    /// The longest lease known to the sender, in ms.
     pub(super) longest: u32,
     pub(super) witnesses: List<'a, NameHash>,
     pub(super) heard: List<'a, Heard>,
     pub(super) groups: List<'a, GroupPart>,
-    /// What follows the body.
-    pub(super) behind: &'a [u8],
+    /// The bytes after the body.
+    pub(super) trailer: &'a [u8],
 }
 
-/// Elements that are decoded when they are asked for.
+/// A list whose elements are decoded on demand.
 #[derive(Debug)]
 pub(super) struct List<'a, T> {
     bytes: &'a [u8],
@@ -39,7 +38,7 @@ impl<T> Clone for List<'_, T> {
 impl<T> Copy for List<'_, T> {}
 
 impl<'a> Reader<'a> {
-    /// `None`: the bytes are not a body of this version.
+    /// Returns `None` if `bytes` is not a valid body of this protocol version.
     pub(super) fn new(bytes: &'a [u8]) -> Option<Reader<'a>> {
         let (_count, bytes) = take::<u16>(bytes)?;
         let (flags, bytes) = take(bytes)?;
@@ -51,9 +50,9 @@ impl<'a> Reader<'a> {
         let (witnesses, bytes) = List::split(bytes, VOTERS_MAX)?;
         let (heard, bytes) = List::split(bytes, 2 * VOTERS_MAX)?;
         let (groups, bytes) = List::split(bytes, GROUPS_MAX)?;
-        let (_grants, behind) = List::<GrantPart>::split(bytes, GROUPS_MAX)?;
+        let (_grants, trailer) = List::<GrantPart>::split(bytes, GROUPS_MAX)?;
         let voters = voters.0;
-        Some(Reader { flags, voters, predecessor, longest, witnesses, heard, groups, behind })
+        Some(Reader { flags, voters, predecessor, longest, witnesses, heard, groups, trailer })
     }
 }
 
@@ -85,7 +84,7 @@ fn take<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
     postcard::take_from_bytes(bytes).ok()
 }
 
-/// Writes a body piece by piece, in the order of its fields.
+/// Writes a body one field at a time. The caller must keep the order of the fields.
 #[derive(Debug)]
 pub(super) struct Writer<'a> {
     out: &'a mut [u8],
@@ -97,19 +96,18 @@ impl<'a> Writer<'a> {
         Writer { out, len: 0 }
     }
 
-    /// `None`: it does not fit.
+    /// Returns `None` if `item` does not fit.
     pub(super) fn put<T: Serialize>(&mut self, item: &T) -> Option<()> {
         let written = postcard::to_slice(item, self.out.get_mut(self.len..)?).ok()?.len();
         self.len += written;
         Some(())
     }
 
-    /// The number of elements that follow.
+    /// Writes the length prefix of a list.
     pub(super) fn count(&mut self, count: usize) -> Option<()> {
         self.put(&count)
     }
 
-    /// Bytes written.
     pub(super) fn len(&self) -> usize {
         self.len
     }
@@ -168,7 +166,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn reads_what_a_body_is(body in any_body()) {
+        fn reader_decodes_an_encoded_body(body in any_body()) {
             let mut out = [0; 4096];
             let len = body.encode(&mut out).unwrap();
             let read = Reader::new(&out[..len]).unwrap();
@@ -184,7 +182,7 @@ mod tests {
         }
 
         #[test]
-        fn reads_what_a_body_reads(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
+        fn agrees_with_body_decode(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
             prop_assert_eq!(Reader::new(&bytes).is_some(), Body::decode(&bytes).is_ok());
         }
     }

@@ -1,4 +1,4 @@
-//! The votes that a witness hands to its successor, so that this need not be blind (rule 4).
+//! The transfer of a witness's votes to its successor, which can then skip the blackout (rule 4).
 use super::Witness;
 use super::table::{WitnessGrant, WitnessGroup};
 use crate::id::{Incarnation, NodeId, Term};
@@ -8,7 +8,7 @@ use crate::wire::NameHash;
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
-/// The longest lease that is known, and every vote that is bound.
+/// The longest known lease, and all unexpired grants.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HandedVotes(Duration, Vec<HandedVote, GROUPS_MAX>);
 
@@ -17,18 +17,20 @@ pub struct HandedVotes(Duration, Vec<HandedVote, GROUPS_MAX>);
 type HandedVote = (NameHash, NodeId, Incarnation, u64, Duration);
 
 impl Witness<1> {
-    /// Its votes; `None`: it does not know them all. It must never answer again afterwards.
+    /// Returns the votes, or `None` during the blackout, when they are not all known. This witness
+    /// must never answer a node afterwards.
     pub fn hand_over(self, now: Instant) -> Option<HandedVotes> {
         let table = self.tables.first().filter(|_| !self.is_blind(now))?;
         let vote = |group: &WitnessGroup| {
-            let WitnessGrant { node, incarnation, sequence, until, .. } = group.binding(now)?;
+            let WitnessGrant { node, incarnation, sequence, until, .. } =
+                group.active_grant(now)?;
             Some((group.name, node, incarnation, sequence, until.since(now)))
         };
         Some(HandedVotes(table.longest, table.groups.iter().filter_map(vote).collect()))
     }
 
-    /// Takes the votes of the last witness of its name that has answered, before the first frame.
-    /// That one must have handed them over before this one's start.
+    /// Adopts the votes of the previous active witness with this name, which must have handed them
+    /// over before this one started. Call it before the first frame.
     pub fn inherit(&mut self, HandedVotes(longest, votes): &HandedVotes) {
         let started = self.started;
         let Some(table) = self.tables.first_mut() else { return };

@@ -1,27 +1,26 @@
-//! The health report of a witness on a board of its own, behind the body of its frames.
+//! The health report that a microcontroller witness appends to the body of its frames.
 //!
-//! A body ends where its fields end, and whoever reads one asks for no more: what follows it is
-//! for those who know of it. So a node of an older version takes such a frame as any other.
+//! Decoders ignore any bytes after a body, so older nodes still accept these frames.
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
-/// How a board does.
+/// A board's health report.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Health {
-    /// Version of its firmware.
+    /// The firmware version.
     pub version: Version,
     /// Seconds since it started.
     pub uptime: u32,
-    /// How often it has started since it was made, this time included.
+    /// The total number of starts, including this one.
     pub starts: u32,
-    /// Why it started last.
+    /// The cause of the last start.
     pub cause: Cause,
-    /// Its supply, where it can be measured.
+    /// The supply voltage, if the board can measure it.
     pub millivolts: Option<u16>,
 }
 
-/// Version of a firmware.
+/// A firmware version.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Version {
@@ -29,7 +28,7 @@ pub struct Version {
     pub major: u8,
     /// Additions.
     pub minor: u8,
-    /// Corrections.
+    /// Bug fixes.
     pub patch: u8,
 }
 
@@ -46,16 +45,16 @@ pub enum Cause {
     /// Power came on.
     #[default]
     Power,
-    /// Its watchdog: its loop hung, or somebody asked for a reset that leaves no other mark.
+    /// A watchdog reset. Either the main loop hung, or a requested reset was not recorded as such.
     Watchdog,
-    /// It was told to, such as after provisioning.
+    /// A requested restart, for example after provisioning.
     Asked,
-    /// Its reset pin, or a debugger.
+    /// The reset pin or a debugger.
     Pin,
 }
 
 impl Cause {
-    /// In words.
+    /// A description for users.
     pub const fn words(self) -> &'static str {
         match self {
             Cause::Power => "power came on",
@@ -66,7 +65,7 @@ impl Cause {
     }
 }
 
-/// What a witness says of its board, and what follows that.
+/// A health report and the bytes after it.
 pub type HealthAndRest<'a> = (Health, &'a [u8]);
 
 impl Health {
@@ -78,7 +77,7 @@ impl Health {
         millivolts: None,
     };
 
-    /// What follows a body, if it is this, and what follows that.
+    /// Decodes a report from `rest`, the bytes after a body.
     pub fn behind(rest: &[u8]) -> Option<HealthAndRest<'_>> {
         postcard::take_from_bytes(rest).ok()
     }
@@ -90,7 +89,7 @@ mod tests {
     use crate::wire::{BODY_MAX, Body, NodeFlags};
 
     #[test]
-    fn it_stands_behind_a_body_that_is_read_without_it() {
+    fn appended_report_does_not_affect_the_body() {
         let health = Health { uptime: 7, starts: 3, millivolts: Some(4980), ..Health::NONE };
         for witness in [true, false] {
             let flags = NodeFlags::default().with_witness(witness);
@@ -101,8 +100,8 @@ mod tests {
             let more = postcard::to_slice(&health, &mut out[len..]).unwrap().len();
             let whole = &out[..len + more];
             assert_eq!(Body::decode(whole), Ok(body.clone()));
-            let told = witness.then_some((health, &[][..]));
-            assert_eq!(Body::with_board(whole), Ok((body, told)), "only a witness has a board");
+            let expected = witness.then_some((health, &[][..]));
+            assert_eq!(Body::with_board(whole), Ok((body, expected)), "only a witness has a board");
         }
     }
 }

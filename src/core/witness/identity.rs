@@ -4,8 +4,8 @@ use super::table::{Table, Voter, VoterCandidate, WitnessGrant, WitnessGroup};
 use core::hash::{Hash, Hasher};
 
 impl<const CLUSTERS: usize> Witness<CLUSTERS> {
-    /// Feeds everything that what this witness does from now on depends on, as
-    /// [`Cluster::identify`](crate::Cluster::identify) does.
+    /// Hashes all state that affects future behaviour, like
+    /// [`Cluster::identify`](crate::Cluster::identify).
     pub fn identify(&self, hasher: &mut impl Hasher) {
         let Witness {
             name,
@@ -15,22 +15,22 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
             sent,
             links_up,
             tables,
-            // For people.
-            notes: _,
+            // Events, counters and health are only diagnostics.
+            events: _,
             counters: _,
-            cloned,
+            must_restart,
             health: _,
-            healthy: _,
+            has_health: _,
             relays,
         } = self;
-        (name, incarnation, started, now, sent, links_up, cloned, relays).hash(hasher);
+        (name, incarnation, started, now, sent, links_up, must_restart, relays).hash(hasher);
         tables.iter().for_each(|table| table.identify(hasher));
     }
 }
 
 impl Table {
     fn identify(&self, hasher: &mut impl Hasher) {
-        // The keys are settings; nobody decides by the count of frames.
+        // The keys are configuration, and the frame count affects no decision.
         let Table {
             tag,
             ciphers: _,
@@ -38,11 +38,11 @@ impl Table {
             candidates,
             groups,
             longest,
-            spaced,
+            unproven_answered_at,
             sent: _,
             has_inherited,
         } = self;
-        (tag, longest, spaced, has_inherited).hash(hasher);
+        (tag, longest, unproven_answered_at, has_inherited).hash(hasher);
         (voters.len(), candidates.len(), groups.len()).hash(hasher);
         for voter in voters {
             let Voter {
@@ -53,12 +53,12 @@ impl Table {
                 heard_at,
                 echoed,
                 left,
-                told,
+                reported_alive,
                 due,
                 replaced,
             } = voter;
             (node, address, incarnation, sequence, heard_at, echoed).hash(hasher);
-            (left, told, due, replaced).hash(hasher);
+            (left, reported_alive, due, replaced).hash(hasher);
         }
         for candidate in candidates {
             let VoterCandidate { node, address, incarnation, sequence, at, due } = candidate;

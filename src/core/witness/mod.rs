@@ -1,46 +1,43 @@
-//! A witness: the voter's half of the rule `majority`, and nothing else.
+//! The witness: a voter for the rule `majority` that runs no resources.
 //!
-//! It owns nothing, has no configuration but its name and its keys, and keeps nothing on disk: the
-//! same type runs on Linux and on a microcontroller. Three calls, as [`Cluster`](super::Cluster)
-//! has: [`Witness::handle`], [`Witness::poll`], [`Witness::deadline`].
+//! It needs only a name and keys, and stores nothing, so the same type runs on Linux and on a
+//! microcontroller. Like [`Cluster`](crate::Cluster), it is driven by three calls:
+//! [`Witness::handle`], [`Witness::poll`] and [`Witness::deadline`].
 //!
-//! **Which cluster, which voter.** The header's tag says which cluster a frame is of, and its keys
-//! must open it. Every node lists the names of its witnesses: the place of ours in that list is our
-//! number for that node.
+//! **Addressing.** The tag in a frame's header selects the cluster and its keys. Each node lists
+//! the names of its witnesses. The position in that list gives this witness's voter number.
 //!
-//! **Fresh or nothing**, as between nodes (`peer`): nothing is taken from an incarnation before it
-//! has echoed our present one, nothing from a frame that is not newer than every one taken from its
-//! incarnation, and a replaced incarnation is never heard again. A witness has no `dead`. How old
-//! an echo may be it derives from the frame: the longest lease that it claims (which is longer than
-//! `dead`), otherwise ten seconds. That is enough, because age costs only time here, never safety:
-//! a claim binds our vote from its *receipt*, its owner counts from its *sending*, which was
-//! earlier, however late it comes; and whoever has sent a release counts nothing granted before.
-//! An owner that is dead and whose last frame somebody held back keeps our vote for twice the lease
-//! at most.
+//! **Freshness.** As between nodes, a frame counts only if it echoes the witness's current
+//! incarnation and is the newest from its sender. Replaced incarnations are ignored. A witness does
+//! not know `dead`, so the age limit for an echo is the longest lease that the frame claims, or at
+//! least ten seconds if it claims none.
 //!
-//! **It forgets everything when it starts**: then it grants nothing for ten seconds or the longest
-//! lease that it has heard of, whichever is longer: every node tells in every frame of the longest
-//! that may be about, claimed or not. What it granted before has ended by then.
-//! Meanwhile an owner keeps its lease by the votes of the nodes. Only a successor that is given the
-//! [`HandedVotes`] need not wait.
+//! An old frame can delay a takeover, but cannot cause two owners. The witness counts a lease from
+//! the receipt of the claim, while the owner counts from the earlier time of sending. After a
+//! release, the owner ignores all earlier grants. A delayed last frame of a dead owner binds the
+//! vote for at most two leases.
 //!
-//! **One vote, whatever the list of voters.** While a list of voters changes, nodes with the old
-//! and with the new one are about. Nodes are told apart by list *and* number; each is answered in
-//! the terms of its own list: our number in it, the digest of it, and only those nodes that have
-//! it (the numbers of the others mean somebody else to it). Nodes count only grants that are shown
-//! with the digest of their own list, so a frame meant for another list says nothing to them. But
-//! the vote itself is one for all lists: bound to an incarnation (which has one list for life), it
-//! goes to no other before it has ended. Lists differ by one voter, so a majority of the one and a
-//! majority of the other share a voter, and if that is us it has one holder: never two owners. A
-//! node that restarts with another list has no predecessor: what it held runs out by itself.
+//! **Blackout.** After a start, the witness is *blind*: it does not know its earlier grants. It
+//! grants nothing until they must have expired, which takes ten seconds or the longest lease that
+//! any node reports, whichever is longer. Meanwhile the owner renews its lease with the nodes'
+//! votes. A successor that receives [`HandedVotes`] skips the blackout.
 //!
-//! **Groups are named by their hash**, so a changed list of groups calls none by another's name. A
-//! group that is new to us is bound to nobody; one that is listed no more keeps its grant until
-//! that has ended, and its place until another one needs it.
+//! **Changing the voter list.** Nodes with the old and the new list can run at the same time, and
+//! use different voter numbers. So a node is identified by its list and its number. An answer
+//! carries the digest of the recipient's list and mentions only nodes with that list. Nodes ignore
+//! grants with another digest.
 //!
-//! **It speaks when it is spoken to.** Every frame that counts is answered at once, on all links;
-//! those that prove nothing only twenty times a second, so nobody can make it shout. Otherwise it
-//! speaks on its own only when a vote that somebody waits for becomes free.
+//! There is still only one vote per group across all lists. It is bound to an incarnation, whose
+//! list never changes. Two lists differ by one voter, so their majorities share a voter, which
+//! prevents two owners. A node that restarts with another list inherits no grants.
+//!
+//! **Groups** are identified by the hash of their name, so adding or removing one does not affect
+//! the others. A removed group keeps its grant until that expires, and its slot until another group
+//! needs it.
+//!
+//! **Sending.** A fresh frame is answered immediately on all links. Answers to unproven frames are
+//! limited to twenty per second, so replays cannot cause a flood. The witness sends an unsolicited
+//! frame only when a vote passes to a waiting claim.
 mod answer;
 mod body;
 mod hand_over;
@@ -66,14 +63,14 @@ use heapless::{Deque, Vec};
 use power::{RELAYS, Relays, SwitchRequest};
 use table::{FrameContext, FrameVerdict, Table};
 
-/// Keys that one cluster may accept at once, as far as a witness goes.
+/// The maximum number of keys that a witness accepts for one cluster.
 pub const KEYS_MAX: usize = 8;
-/// Events that were not told yet.
-const NOTES_MAX: usize = 8;
+/// The capacity of the event queue.
+const EVENTS_MAX: usize = 8;
 
 type Ciphers = Vec<(u8, XChaCha20Poly1305), KEYS_MAX>;
 
-/// The voter that owns nothing, for up to `CLUSTERS` clusters.
+/// A witness for up to `CLUSTERS` clusters.
 #[derive(Clone)]
 pub struct Witness<const CLUSTERS: usize> {
     name: NameHash,
@@ -84,13 +81,13 @@ pub struct Witness<const CLUSTERS: usize> {
     sent: u64,
     links_up: LinkSet,
     tables: Vec<Table, CLUSTERS>,
-    notes: Notes,
+    events: WitnessEvents,
     counters: WitnessCounters,
-    cloned: bool,
-    /// Told with every frame, if there is any. (No `Option`: a witness that has not begun is all
-    /// zeros, so that a microcontroller need not keep a picture of it in its flash.)
+    must_restart: bool,
+    /// Sent in every frame if `has_health` is set. It is not an `Option`, because [`Self::DUMB`]
+    /// must be all zeros to take no space in a microcontroller's flash.
     health: Health,
-    healthy: bool,
+    has_health: bool,
     relays: Relays,
 }
 
@@ -116,44 +113,44 @@ pub enum KeyError {
     Twice,
 }
 
-/// Something that happened.
+/// An input for [`Witness::handle`].
 #[derive(Clone, Copy, Debug)]
 pub enum WitnessInput<'a> {
-    /// Time has passed. Due at the latest at [`Witness::deadline`].
+    /// Time has passed. Send it no later than [`Witness::deadline`].
     Tick,
-    /// Bytes arrived on a link; anything at all, from anybody.
+    /// Untrusted bytes arrived on a link.
     Frame {
-        /// Where.
+        /// The receiving link.
         link: LinkId,
-        /// What.
+        /// The received bytes.
         bytes: &'a [u8],
     },
     /// A link was opened or lost.
     Link {
-        /// Which.
+        /// The link that changed.
         link: LinkId,
         /// Whether it can carry frames now.
         up: bool,
     },
 }
 
-/// Something to do. Poll until `None` after every input.
+/// An action for the caller. Poll until `None` after every input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WitnessOutput {
     /// Send the first `len` bytes of the frame buffer on every one of these links.
     Transmit {
         /// Links to send on.
         links: LinkSet,
-        /// Bytes of the frame.
+        /// The frame's length in bytes.
         len: u16,
     },
-    /// Something worth telling; never needed for correctness.
+    /// An event to log. Dropping it is safe.
     Event(Note),
-    /// Our incarnation is not ours alone: begin anew with another one.
+    /// Nodes confuse this witness with another one. Restart it with a new incarnation.
     Restart,
 }
 
-/// An event and the cluster that it is of.
+/// An event and its cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Note {
     /// The cluster's tag.
@@ -162,61 +159,61 @@ pub struct Note {
     pub event: WitnessEvent,
 }
 
-/// Something worth telling.
+/// An event for the witness's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum WitnessEvent {
-    /// A node is there: both directions are proven.
+    /// A node is reachable in both directions.
     Alive(NodeId),
     /// A node has fallen silent.
     Silent(NodeId),
-    /// A node said goodbye: it runs nothing.
+    /// A node shut down after stopping its groups.
     Left(NodeId),
     /// A node has a new incarnation.
     Restarted(NodeId),
-    /// The vote for a group was given to a node, until then if it is not renewed.
+    /// The vote for a group was granted to a node, with this expiry.
     Granted(NodeId, NameHash, Instant),
-    /// A frame of a cluster came that we have no keys of.
+    /// A frame arrived from a cluster for which the witness has no keys.
     UnknownCluster(LinkId),
-    /// Frames in a node's name come, but none of our keys opens them.
+    /// A frame that names this node as its sender failed authentication.
     Unsealed(NodeId, LinkId),
-    /// Another witness of our name answers the nodes that call us by this number.
+    /// Another witness with the same name is answering under this voter number.
     Namesake(NodeId),
     /// A node does not list this witness.
     NotListed(NodeId),
-    /// A node named a group, or came itself, for which there is no room.
+    /// The tables have no room for this node, or for one of its groups.
     Full(NodeId),
-    /// So many events were lost because too many happened at once.
+    /// The event queue overflowed, and this many events were dropped.
     Lost(u32),
 }
 
-/// What was counted since the start.
+/// Frame counters since the start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct WitnessCounters {
     /// Frames sent.
     pub sent: u64,
-    /// Frames that counted.
+    /// Frames accepted.
     pub fresh: u64,
-    /// Second copies, and frames overtaken by newer ones.
+    /// Duplicate or out-of-order frames.
     pub doubled: u64,
-    /// Authentic frames that prove nothing (yet).
+    /// Authentic frames without a recent echo.
     pub unproven: u64,
     /// Frames of an incarnation that has been replaced.
     pub replaced: u64,
-    /// Frames of newcomers for which there was no room.
+    /// Frames from new nodes for which there was no room.
     pub refused: u64,
-    /// Too short, too long, or of another version.
+    /// Frames with an invalid length, version or body.
     pub malformed: u64,
-    /// Of a cluster that we have no keys of.
+    /// Frames from unknown clusters.
     pub foreign: u64,
-    /// Unknown key, or a seal that does not fit.
+    /// Frames that used an unknown key or failed authentication.
     pub unsealed: u64,
-    /// Of nodes that do not list this witness, and of other witnesses.
+    /// Frames from other witnesses, or from nodes that do not list this one.
     pub unlisted: u64,
-    /// Our own, come back.
+    /// This witness's own frames, looped back.
     pub own: u64,
-    /// Of another witness of our name.
+    /// Frames from another witness with the same name.
     pub namesakes: u64,
 }
 
@@ -237,10 +234,10 @@ impl WitnessCounters {
     };
 }
 
-/// A bounded ring of events: a full one only counts what it lost.
+/// A bounded event queue. When full, it drops new events and counts them.
 #[derive(Clone, Debug)]
-struct Notes {
-    ring: Deque<Note, NOTES_MAX>,
+struct WitnessEvents {
+    ring: Deque<Note, EVENTS_MAX>,
     lost: u32,
 }
 
@@ -250,7 +247,7 @@ impl Note {
     }
 }
 
-impl Notes {
+impl WitnessEvents {
     fn push(&mut self, note: Note) {
         if self.ring.push_back(note).is_err() {
             self.lost = self.lost.saturating_add(1);
@@ -266,10 +263,10 @@ impl Notes {
 }
 
 impl<const CLUSTERS: usize> Witness<CLUSTERS> {
-    /// A witness that starts at `now`; `incarnation`: 64 random bits, drawn at this start.
+    /// Creates a witness. `incarnation` must be 64 new random bits for each start.
     ///
     /// # Errors
-    /// [`KeyError`]: there are more keys than places for them, or two of one number.
+    /// [`KeyError`] if there are too many keys or clusters, or a key number is used twice.
     pub fn new(
         name: NameHash,
         keys: &[Key],
@@ -282,8 +279,8 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         Ok(witness)
     }
 
-    /// A witness without name and keys, which nobody hears. A microcontroller has no room to make
-    /// one and then move it: it begins with this, calls [`begin`](Self::begin) and
+    /// An uninitialised witness, for a microcontroller whose stack is too small for
+    /// [`new`](Self::new). Put it in a static, then call [`begin`](Self::begin) and
     /// [`accept`](Self::accept).
     pub const DUMB: Self = Witness {
         name: NameHash(0),
@@ -293,15 +290,15 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         sent: 0,
         links_up: LinkSet::EMPTY,
         tables: Vec::new(),
-        notes: Notes { ring: Deque::new(), lost: 0 },
+        events: WitnessEvents { ring: Deque::new(), lost: 0 },
         counters: WitnessCounters::NONE,
-        cloned: false,
+        must_restart: false,
         health: Health::NONE,
-        healthy: false,
+        has_health: false,
         relays: Relays::NONE,
     };
 
-    /// Gives a [`DUMB`](Self::DUMB) witness what [`new`](Self::new) takes.
+    /// Initialises a [`DUMB`](Self::DUMB) witness. The arguments are as for [`new`](Self::new).
     pub fn begin(&mut self, name: NameHash, incarnation: Incarnation, now: Instant) {
         self.name = name;
         self.incarnation = incarnation;
@@ -310,7 +307,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         self.sent = now.micros();
     }
 
-    /// Takes one more key.
+    /// Adds a key.
     ///
     /// # Errors
     /// As for [`new`](Self::new).
@@ -328,51 +325,50 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         table.ciphers.push((key.number, cipher)).map_err(|_| KeyError::Keys)
     }
 
-    /// Takes one input. Never fails, does bounded work; drain [`poll`](Self::poll) afterwards.
+    /// Handles one input in bounded time. Drain [`poll`](Self::poll) afterwards.
     pub fn handle(&mut self, now: Instant, input: WitnessInput<'_>) {
         self.now = self.now.max(now);
-        // What has ended, has ended before the frame came.
-        self.turn();
+        // Process expiries first, because they happened before this input.
+        self.advance();
         match input {
             WitnessInput::Tick => {}
             WitnessInput::Link { link, up } => self.links_up.set(link, up),
             WitnessInput::Frame { link, bytes } => {
-                self.copied(link, bytes);
-                self.turn();
+                self.receive_copy(link, bytes);
+                self.advance();
             }
         }
     }
 
-    /// As [`handle`](Self::handle) of a frame, which is opened where it stands: a microcontroller
-    /// has no memory for a copy of it.
+    /// Like [`handle`](Self::handle) for a frame, but decrypts in place to save memory.
     pub fn handle_in_place(&mut self, now: Instant, link: LinkId, bytes: &mut [u8]) {
         self.now = self.now.max(now);
-        self.turn();
-        self.frame(link, bytes);
-        self.turn();
+        self.advance();
+        self.receive(link, bytes);
+        self.advance();
     }
 
-    /// Not inlined: only who calls it pays for the copy.
+    /// Not inlined, so that other inputs do not need stack space for the copy.
     #[inline(never)]
-    fn copied(&mut self, link: LinkId, bytes: &[u8]) {
+    fn receive_copy(&mut self, link: LinkId, bytes: &[u8]) {
         let mut copy = [0; FRAME_MAX];
         match copy.get_mut(..bytes.len()) {
             Some(copy) => {
                 copy.copy_from_slice(bytes);
-                self.frame(link, copy);
+                self.receive(link, copy);
             }
             None => self.counters.malformed += 1,
         }
     }
 
-    fn turn(&mut self) {
+    fn advance(&mut self) {
         for table in &mut self.tables {
-            table.turn(self.now, self.started, &mut self.notes);
+            table.advance(self.now, self.started, &mut self.events);
         }
-        self.relays.turn(self.now);
+        self.relays.advance(self.now);
     }
 
-    /// The next thing to do, or `None`: wait for the next input.
+    /// Returns the next output, or `None` if there is nothing to do until the next input.
     #[must_use]
     pub fn poll(&mut self, frame: &mut FrameBuf) -> Option<WitnessOutput> {
         self.poll_addressed(frame, |_| None)
@@ -387,34 +383,34 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         frame: &mut FrameBuf,
         mut alone: impl FnMut(Incarnation) -> Option<u16>,
     ) -> Option<WitnessOutput> {
-        if core::mem::take(&mut self.cloned) {
+        if core::mem::take(&mut self.must_restart) {
             return Some(WitnessOutput::Restart);
         }
-        for place in 0..self.tables.len() {
-            // Each answer, sent or not, ends what it is due to: the loop does too.
-            while let Some(answer) = self.answer(place, frame, &mut alone) {
+        for index in 0..self.tables.len() {
+            // This terminates, because `answer` clears a due answer even if it cannot be sent.
+            while let Some(answer) = self.answer(index, frame, &mut alone) {
                 if let Some(transmit) = answer {
                     return Some(transmit);
                 }
             }
         }
-        self.notes.pop().map(WitnessOutput::Event)
+        self.events.pop().map(WitnessOutput::Event)
     }
 
-    /// What the frames from now on say of the board: nothing on Linux, whose machine has better
-    /// ways to tell.
+    /// Sets the health report for all following frames. Only microcontrollers send one.
     pub fn set_health(&mut self, health: Option<Health>) {
-        self.healthy = health.is_some();
+        self.has_health = health.is_some();
         self.health = health.unwrap_or(Health::NONE);
     }
 
-    /// This witness has relays in the nodes' power lines; `lit`: whose power is seen now. Which
-    /// nodes are to be without power: as it says until it is asked again. Only whoever calls this
-    /// has relays, and only a witness of one cluster; it tells of them behind its
-    /// [health](Self::set_health).
+    /// Enables the power relays, and returns which nodes must have their power cut now. `lit` says
+    /// for which nodes power is sensed.
+    ///
+    /// Relays work only if `CLUSTERS` is 1. Answers to relay requests follow the health report in a
+    /// frame, so also call [`set_health`](Self::set_health).
     pub fn switch(&mut self, lit: [bool; RELAYS]) -> [bool; RELAYS] {
-        self.relays.see(lit);
-        self.relays.dark(self.now)
+        self.relays.set_powered(lit);
+        self.relays.switched_off(self.now)
     }
 
     /// When [`WitnessInput::Tick`] is due.
@@ -423,12 +419,12 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         due.min().unwrap_or(Instant::NEVER).min(self.relays.deadline(self.now))
     }
 
-    /// What was counted since the start.
+    /// The frame counters since the start.
     pub fn counters(&self) -> &WitnessCounters {
         &self.counters
     }
 
-    fn frame(&mut self, link: LinkId, bytes: &mut [u8]) {
+    fn receive(&mut self, link: LinkId, bytes: &mut [u8]) {
         let Ok(header) = Header::decode(bytes) else {
             self.counters.malformed += 1;
             return;
@@ -441,7 +437,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         let Some(table) = self.tables.iter_mut().find(|table| table.tag == header.tag) else {
             self.counters.foreign += 1;
             if self.counters.foreign.is_power_of_two() {
-                self.notes.push(Note::new(header.tag, WitnessEvent::UnknownCluster(link)));
+                self.events.push(Note::new(header.tag, WitnessEvent::UnknownCluster(link)));
             }
             return;
         };
@@ -450,7 +446,7 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         let Some(text) = text else {
             self.counters.unsealed += 1;
             if self.counters.unsealed.is_power_of_two() {
-                self.notes.push(Note::new(header.tag, WitnessEvent::Unsealed(header.node, link)));
+                self.events.push(Note::new(header.tag, WitnessEvent::Unsealed(header.node, link)));
             }
             return;
         };
@@ -461,41 +457,41 @@ impl<const CLUSTERS: usize> Witness<CLUSTERS> {
         if body.flags.witness() && table.is_namesake(&header, &body, self.now, self.started) {
             self.counters.namesakes += 1;
             if self.counters.namesakes.is_power_of_two() {
-                self.notes.push(Note::new(header.tag, WitnessEvent::Namesake(header.node)));
+                self.events.push(Note::new(header.tag, WitnessEvent::Namesake(header.node)));
             }
         }
-        let me = table::number(self.name, &body).filter(|_| !body.flags.witness());
+        let me = table::voter_number(self.name, &body).filter(|_| !body.flags.witness());
         let Some(me) = me.filter(|me| *me != header.node) else {
             self.counters.unlisted += 1;
             if !body.flags.witness() && self.counters.unlisted.is_power_of_two() {
-                self.notes.push(Note::new(header.tag, WitnessEvent::NotListed(header.node)));
+                self.events.push(Note::new(header.tag, WitnessEvent::NotListed(header.node)));
             }
             return;
         };
-        let judge = FrameContext {
+        let context = FrameContext {
             now: self.now,
             started: self.started,
             incarnation: self.incarnation,
             sent: self.sent,
         };
         let held = table.is_bound_to(self.now, &header);
-        let taken = table.take(&judge, &header, &body, me, &mut self.notes);
-        // A board with relays serves one cluster: its nodes alone may ask.
-        if taken == FrameVerdict::Fresh && CLUSTERS == 1 {
-            // Bound before the frame came: what was long under way moves no relay.
+        let verdict = table.receive(&context, &header, &body, me, &mut self.events);
+        // With several clusters, one could cut the power of another's nodes.
+        if verdict == FrameVerdict::Fresh && CLUSTERS == 1 {
+            // The sender must already have held the vote, so a delayed frame cannot cut power.
             let holds = held && table.is_bound_to(self.now, &header);
             let request =
-                SwitchRequest::behind(body.behind).filter(|request| request.witness == me);
-            self.relays.hear(self.now, self.started, &header, request, holds);
+                SwitchRequest::behind(body.trailer).filter(|request| request.witness == me);
+            self.relays.receive(self.now, self.started, &header, request, holds);
         }
-        let count = match taken {
+        let count = match verdict {
             FrameVerdict::Fresh => &mut self.counters.fresh,
-            FrameVerdict::Doubled => &mut self.counters.doubled,
+            FrameVerdict::Duplicate => &mut self.counters.doubled,
             FrameVerdict::Unproven => &mut self.counters.unproven,
             FrameVerdict::Replaced => &mut self.counters.replaced,
             FrameVerdict::Full => &mut self.counters.refused,
-            FrameVerdict::FromTheFuture | FrameVerdict::Missed => {
-                self.cloned = true;
+            FrameVerdict::FromTheFuture | FrameVerdict::Superseded => {
+                self.must_restart = true;
                 &mut self.counters.own
             }
         };

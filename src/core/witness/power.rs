@@ -1,68 +1,67 @@
-//! Fencing through the witness: a relay in each node's power line, and whom it obeys.
+//! Fencing through relays that the witness controls, one in each node's power line.
 //!
-//! A node asks behind the body of its frames, as long as it wants to know what comes of it; the
-//! answer stands behind what the witness says of its board. Nobody's frames grow while nobody asks.
+//! A node appends a request to its frames for as long as it wants the outcome. The witness appends
+//! the answer to its health report. Without a request, frames do not grow.
 //!
-//! **Only the lease holder is obeyed**: a node to which this witness's vote was bound before the
-//! frame came, and still is; never about itself. **Never both**: while one node is dark, and for
-//! [`HOLD`] after that, the other one keeps its power; so it does for as long after a start, for
-//! what was cut before is forgotten then. A start finds both relays released: both have power.
+//! Only a node that holds the witness's vote, both before and after the frame, may cut power, and
+//! never its own. While one node is off, and for [`HOLD`] afterwards, the other cannot be cut. At
+//! start-up both nodes get power, and neither can be cut for [`HOLD`], because earlier cuts are not
+//! stored.
 //!
-//! Relay 1 is in the power line of the first node of the list (by the alphabet), relay 2 in that of
-//! the second.
+//! Relay 1 belongs to the first node in alphabetical order, and relay 2 to the second.
 use crate::id::{Incarnation, NodeId};
 use crate::time::{Duration, Instant};
 use crate::wire::Header;
 use serde::{Deserialize, Serialize};
 
-/// Relays that a witness may have.
+/// The maximum number of relays.
 pub const RELAYS: usize = 2;
-/// What is stored in a node keeps it running for so long at most.
+/// The longest time that a node keeps running on stored charge after a cut.
 pub const SETTLE: Duration = Duration::from_millis(1_000);
 /// How long a node is without power.
 pub const DARK: Duration = Duration::from_millis(5_000);
-/// After one node had its power back, the other one keeps its own for so long: `fence_hold`.
+/// How long a node cannot be cut after power returns to the other one (`fence_hold`).
 pub const HOLD: Duration = Duration::from_millis(30_000);
-/// Where power is still seen so long after the relay was switched, it is not this node's.
-const PROOF: Duration = Duration::from_millis(4_000);
+/// If power is still sensed this long after switching, the relay does not control that node.
+const CONFIRM_TIMEOUT: Duration = Duration::from_millis(4_000);
 
-/// What a node asks of a witness.
+/// A node's request to power-cycle another node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct SwitchRequest {
-    /// Which witness, by its number among the voters.
+    /// The voter number of the witness.
     pub witness: NodeId,
-    /// Whose power is to be cut for a moment.
+    /// The node to power-cycle.
     pub node: NodeId,
-    /// Tells this request from the one before.
+    /// Distinguishes this request from the previous one.
     pub number: u32,
-    /// Nothing is to be done: could it be?
+    /// Only check that the relay exists, without switching it.
     pub test: bool,
 }
 
 impl SwitchRequest {
-    /// What follows a node's body, if it is this.
+    /// Decodes a request from `rest`, the bytes after a body.
     pub fn behind(rest: &[u8]) -> Option<SwitchRequest> {
         postcard::from_bytes(rest).ok()
     }
 }
 
-/// What a witness answers.
+/// A witness's answer to a [`SwitchRequest`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct SwitchAnswer {
-    /// To whom.
+    /// The requesting node.
     pub to: NodeId,
-    /// To which request.
+    /// The request's number.
     pub number: u32,
-    /// What came of it.
+    /// The outcome so far.
     pub outcome: SwitchOutcome,
 }
 
 impl SwitchAnswer {
-    /// The answer to `node` among those that follow what a witness says of its board.
+    /// Finds the answer for `node` in `rest`, the bytes after a health report.
     pub fn to(node: NodeId, mut rest: &[u8]) -> Option<SwitchAnswer> {
-        // Two nodes at most have asked.
+        // There is at most one answer per relay.
         for _ in 0..RELAYS {
             let (answer, after) = postcard::take_from_bytes::<SwitchAnswer>(rest).ok()?;
             if answer.to == node {
@@ -74,35 +73,35 @@ impl SwitchAnswer {
     }
 }
 
-/// What came of a request, so far. A refusal may end by itself: the request is judged anew with
-/// every frame that repeats it.
+/// The current outcome of a request. The refusals `NotHolder`, `Lately` and `Young` are temporary:
+/// each frame that repeats the request is evaluated again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum SwitchOutcome {
-    /// To a test: there is a relay for this node.
+    /// The test succeeded: there is a relay for this node.
     Ready,
     /// The relay is switched; the node may still run.
     Cutting,
-    /// It is off.
+    /// The node is off.
     Off,
-    /// It was off, and has its power back.
+    /// The node was off and has power again.
     On,
-    /// The relay was switched, but power was seen all the same.
+    /// The relay was switched, but the loss of power was not confirmed.
     StillOn,
     /// Refused: there is no relay for this node.
     NoRelay,
-    /// Refused: nobody has itself switched off.
+    /// Refused: a node may not cut its own power.
     Yourself,
-    /// Refused: the vote is not bound to who asks.
+    /// Refused: the requester does not hold the vote.
     NotHolder,
-    /// Refused: a node was cut lately, or is now.
+    /// Refused: another cut is in progress or was too recent.
     Lately,
-    /// Refused: the witness has started lately, and does not know what it cut before.
+    /// Refused: the witness started recently and does not know its earlier cuts.
     Young,
 }
 
 impl SwitchOutcome {
-    /// All of them; the place of each is its number.
+    /// All outcomes, indexed by their numeric value.
     pub const ALL: [SwitchOutcome; 10] = [
         SwitchOutcome::Ready,
         SwitchOutcome::Cutting,
@@ -116,7 +115,7 @@ impl SwitchOutcome {
         SwitchOutcome::Young,
     ];
 
-    /// Whether the same request is never judged again.
+    /// Whether repetitions of the request are ignored.
     const fn is_final(self) -> bool {
         match self {
             SwitchOutcome::Ready
@@ -131,37 +130,37 @@ impl SwitchOutcome {
     }
 }
 
-/// The relays, and who has asked for what. (No `Option` but of numbers: [`NONE`](Self::NONE) must
-/// be all zeros, or a microcontroller keeps a picture of its whole memory in its flash.)
+/// The state of the relays and of the requests. [`NONE`](Self::NONE) must be all zeros to take no
+/// space in a microcontroller's flash, so avoid an `Option` whose `None` is not zero.
 #[derive(Clone, Copy, Debug, Hash)]
 pub(super) struct Relays {
-    /// There are some.
+    /// Whether the board has relays.
     fitted: bool,
-    /// Nodes whose power is seen.
-    lit: [bool; RELAYS],
+    /// Whether power is sensed at each node.
+    powered: [bool; RELAYS],
     /// When the latest cut began.
     since: Option<Instant>,
-    /// The place of the node that was cut.
+    /// The index of the node that was cut last.
     cut: usize,
-    /// Its power was seen before: its end must be seen, too.
-    seen: bool,
-    /// By the number of who asked.
-    asked: [Asked; RELAYS],
+    /// Power was sensed before the cut, so the sensor must confirm the cut.
+    was_powered: bool,
+    /// Indexed by the requesting node.
+    requests: [RequestSlot; RELAYS],
 }
 
-/// The newest request of a node, and what came of it.
+/// A node's latest request and its outcome.
 #[derive(Clone, Copy, Debug, Hash)]
-struct Asked {
-    /// There is one.
-    stands: bool,
+struct RequestSlot {
+    /// Whether the slot holds a request.
+    active: bool,
     incarnation: Incarnation,
     number: u32,
     outcome: SwitchOutcome,
 }
 
-impl Asked {
-    const NOTHING: Asked = Asked {
-        stands: false,
+impl RequestSlot {
+    const EMPTY: RequestSlot = RequestSlot {
+        active: false,
         incarnation: Incarnation(0),
         number: 0,
         outcome: SwitchOutcome::Ready,
@@ -171,33 +170,32 @@ impl Asked {
 impl Relays {
     pub(super) const NONE: Relays = Relays {
         fitted: false,
-        lit: [false; RELAYS],
+        powered: [false; RELAYS],
         since: None,
         cut: 0,
-        seen: false,
-        asked: [Asked::NOTHING; RELAYS],
+        was_powered: false,
+        requests: [RequestSlot::EMPTY; RELAYS],
     };
 
-    /// There are relays, and this is seen of the nodes' power.
-    pub(super) fn see(&mut self, lit: [bool; RELAYS]) {
+    /// Records the readings of the power sensors, and enables the relays.
+    pub(super) fn set_powered(&mut self, powered: [bool; RELAYS]) {
         self.fitted = true;
-        self.lit = lit;
+        self.powered = powered;
     }
 
-    /// Which nodes are to be without power now.
-    pub(super) fn dark(&self, now: Instant) -> [bool; RELAYS] {
-        let mut dark = [false; RELAYS];
+    /// Which nodes must be without power now.
+    pub(super) fn switched_off(&self, now: Instant) -> [bool; RELAYS] {
+        let mut switched_off = [false; RELAYS];
         if self.since.is_some_and(|since| now < since + DARK)
-            && let Some(place) = dark.get_mut(self.cut)
+            && let Some(slot) = switched_off.get_mut(self.cut)
         {
-            *place = true;
+            *slot = true;
         }
-        dark
+        switched_off
     }
 
-    /// A fresh frame of a node, newer than every one before, with or without a request. `holds`:
-    /// our vote is bound to it.
-    pub(super) fn hear(
+    /// Handles the request, if any, in a fresh frame. `holds` is whether the sender holds the vote.
+    pub(super) fn receive(
         &mut self,
         now: Instant,
         started: Instant,
@@ -205,45 +203,45 @@ impl Relays {
         request: Option<SwitchRequest>,
         holds: bool,
     ) {
-        let asker = header.node.index();
+        let requester = header.node.index();
         let Some(request) = request else {
-            if let Some(place) = self.asked.get_mut(asker) {
-                *place = Asked::NOTHING;
+            if let Some(slot) = self.requests.get_mut(requester) {
+                *slot = RequestSlot::EMPTY;
             }
             return;
         };
-        let Some(known) = self.asked.get(asker) else { return };
+        let Some(known) = self.requests.get(requester) else { return };
         let (incarnation, number) = (header.incarnation, request.number);
-        let same = known.stands && (known.incarnation, known.number) == (incarnation, number);
+        let same = known.active && (known.incarnation, known.number) == (incarnation, number);
         if same && known.outcome.is_final() {
             return;
         }
-        let outcome = self.judge(now, started, header.node, request, holds);
+        let outcome = self.evaluate(now, started, header.node, request, holds);
         if outcome == SwitchOutcome::Cutting {
             (self.since, self.cut) = (Some(now), request.node.index());
-            self.seen = self.sees(self.cut);
+            self.was_powered = self.is_powered(self.cut);
         }
-        if let Some(place) = self.asked.get_mut(asker) {
-            *place = Asked { stands: true, incarnation, number, outcome };
+        if let Some(slot) = self.requests.get_mut(requester) {
+            *slot = RequestSlot { active: true, incarnation, number, outcome };
         }
     }
 
-    fn sees(&self, place: usize) -> bool {
-        self.lit.get(place).copied().unwrap_or(false)
+    fn is_powered(&self, index: usize) -> bool {
+        self.powered.get(index).copied().unwrap_or(false)
     }
 
-    fn judge(
+    fn evaluate(
         &self,
         now: Instant,
         started: Instant,
-        asker: NodeId,
+        requester: NodeId,
         request: SwitchRequest,
         holds: bool,
     ) -> SwitchOutcome {
         if !self.fitted || request.node.index() >= RELAYS {
             return SwitchOutcome::NoRelay;
         }
-        if request.node == asker {
+        if request.node == requester {
             return SwitchOutcome::Yourself;
         }
         if request.test {
@@ -260,37 +258,39 @@ impl Relays {
         if held { SwitchOutcome::Lately } else { SwitchOutcome::Cutting }
     }
 
-    /// What has become of the latest cut by `now`.
-    pub(super) fn turn(&mut self, now: Instant) {
+    /// Updates the outcome of the latest cut.
+    pub(super) fn advance(&mut self, now: Instant) {
         let Some(since) = self.since else { return };
-        let lit = self.seen && self.sees(self.cut);
-        let gone = now.since(since);
-        for asked in &mut self.asked {
-            asked.outcome = match asked.outcome {
-                SwitchOutcome::Cutting if gone >= PROOF && lit => SwitchOutcome::StillOn,
-                SwitchOutcome::Cutting if gone >= SETTLE && gone < DARK && !lit => {
+        let powered = self.was_powered && self.is_powered(self.cut);
+        let elapsed = now.since(since);
+        for slot in &mut self.requests {
+            slot.outcome = match slot.outcome {
+                SwitchOutcome::Cutting if elapsed >= CONFIRM_TIMEOUT && powered => {
+                    SwitchOutcome::StillOn
+                }
+                SwitchOutcome::Cutting if elapsed >= SETTLE && elapsed < DARK && !powered => {
                     SwitchOutcome::Off
                 }
-                // Nobody has looked in time: nothing is proven.
-                SwitchOutcome::Cutting if gone >= DARK => SwitchOutcome::StillOn,
-                SwitchOutcome::Off if gone >= DARK => SwitchOutcome::On,
+                // Power has returned before the cut could be confirmed.
+                SwitchOutcome::Cutting if elapsed >= DARK => SwitchOutcome::StillOn,
+                SwitchOutcome::Off if elapsed >= DARK => SwitchOutcome::On,
                 outcome => outcome,
             };
         }
     }
 
-    /// When [`turn`](Self::turn) is due.
+    /// When [`advance`](Self::advance) is due.
     pub(super) fn deadline(&self, now: Instant) -> Instant {
         let Some(since) = self.since else { return Instant::NEVER };
-        let due = [SETTLE, PROOF, DARK].map(|after| since + after);
+        let due = [SETTLE, CONFIRM_TIMEOUT, DARK].map(|after| since + after);
         due.into_iter().find(|at| now < *at).unwrap_or(Instant::NEVER)
     }
 
-    /// What is to be said to whom, by its incarnation.
+    /// The current answers, each with the incarnation of its recipient.
     pub(super) fn answers(&self) -> impl Iterator<Item = (Incarnation, SwitchAnswer)> {
-        let nodes = NodeId::all().zip(&self.asked);
-        nodes.filter(|(_, asked)| asked.stands).map(|(to, asked)| {
-            let Asked { incarnation, number, outcome, .. } = *asked;
+        let nodes = NodeId::all().zip(&self.requests);
+        nodes.filter(|(_, slot)| slot.active).map(|(to, slot)| {
+            let RequestSlot { incarnation, number, outcome, .. } = *slot;
             (incarnation, SwitchAnswer { to, number, outcome })
         })
     }

@@ -17,8 +17,8 @@ const VALID: Duration = SEAT_TIME.ratio(98, 100);
 const SILENT: Duration = SEAT_TIME.ratio(102, 100);
 const RENEW: Duration = SEAT_TIME.ratio(1, 3);
 const POLL: Duration = Duration::from_millis(500);
-/// A released seat is taken without any wait if its holder had it so recently. No restore of the
-/// store fits into this time, so the holder is the last one that has voted.
+/// A released seat may be taken immediately if its holder was seen within this time. The store
+/// cannot be restored from a backup that quickly, so that holder was the last to vote.
 pub const HAND_OVER: Duration = Duration::from_millis(5_000);
 const RETRY: Duration = Duration::from_millis(250);
 
@@ -87,7 +87,7 @@ struct Tenure {
     last: SeatValue,
     /// When the last successful write was sent.
     renewed: Instant,
-    /// Every predecessor is silent by then.
+    /// The time by which all predecessors have stopped voting.
     silent_until: Instant,
     released: Option<SeatValue>,
 }
@@ -108,23 +108,23 @@ pub struct Seat {
     due: Instant,
     phase: SeatPhase,
     /// The last holder that was seen, and a time at which it had not released the seat.
-    witnessed: Option<(Incarnation, Instant)>,
+    last_holder: Option<(Incarnation, Instant)>,
 }
 
 impl Seat {
     /// A candidate. `incarnation` must be drawn at random for each.
     pub fn new(incarnation: Incarnation, now: Instant) -> Seat {
         let written = SeatValue { holder: incarnation, counter: 0, released: false };
-        Seat { written, sent: now, due: now, phase: SeatPhase::Unread, witnessed: None }
+        Seat { written, sent: now, due: now, phase: SeatPhase::Unread, last_holder: None }
     }
 
-    /// For a candidate that has been restarted: `holder` had the seat at `at`.
+    /// Restores, after a restart, the knowledge that `holder` had the seat at `at`.
     pub fn recall(&mut self, holder: Incarnation, at: Instant) {
-        self.witnessed = Some((holder, at));
+        self.last_holder = Some((holder, at));
     }
 
-    /// The request that gives up the seat, once the witness is silent for good. `tenure`: that of
-    /// the permit under which it has voted last.
+    /// The request that releases the seat. The witness must have stopped voting permanently.
+    /// `tenure` is from the last permit that it used.
     pub fn release(&mut self, now: Instant, tenure: SeatValue) -> Option<SeatRequest> {
         self.expire(now);
         let is_valid = self.permit().is_some_and(|permit| permit.tenure == tenure);
@@ -137,7 +137,7 @@ impl Seat {
     /// The released value that this candidate would replace without any wait.
     pub fn inheritance(&self, now: Instant) -> Option<SeatValue> {
         let SeatPhase::Watching { value, .. } = self.phase else { return None };
-        let (holder, at) = self.witnessed?;
+        let (holder, at) = self.last_holder?;
         value.filter(|value| value.released && value.holder == holder && now <= at + HAND_OVER)
     }
 
@@ -163,14 +163,14 @@ impl Seat {
     pub fn reply(&mut self, now: Instant, reply: SeatReply) {
         self.expire(now);
         if let SeatReply::Found(Some(SeatValue { holder, released: false, .. })) = reply {
-            self.witnessed = Some((holder, self.sent));
+            self.last_holder = Some((holder, self.sent));
         }
         let ours = |value: SeatValue| value.holder == self.written.holder;
         match (reply, &mut self.phase) {
             (SeatReply::Swapped, _) => self.hold(now),
             (SeatReply::Unknown, SeatPhase::Holding(_)) => self.due = now + RETRY,
             (SeatReply::Unknown, _) => self.due = now + POLL,
-            // A renewal whose reply was lost. It extends nothing; the next one does.
+            // The reply to a renewal was lost. Only a confirmed renewal extends the permit.
             (SeatReply::Found(Some(found)), SeatPhase::Holding(tenure))
                 if ours(found) && found.counter > tenure.last.counter =>
             {
@@ -246,7 +246,7 @@ pub struct SeatGate {
 }
 
 impl SeatGate {
-    /// Takes the latest result of [`Seat::permit`], however late.
+    /// Stores the latest result of [`Seat::permit`]. It is safe for that to arrive late.
     pub fn update(&mut self, now: Instant, permit: Option<SeatPermit>) {
         let same = self.open.map(|(old, _)| old.tenure) == permit.map(|new| new.tenure);
         let since = self.open_since(now).filter(|_| same).unwrap_or(now);

@@ -1,6 +1,6 @@
 //! A witness's state for one cluster, and the rules by which it gives its vote.
 use super::body::Reader;
-use super::{Ciphers, Note, Notes, WitnessEvent};
+use super::{Ciphers, Note, WitnessEvent, WitnessEvents};
 use crate::config::Config;
 use crate::id::{Incarnation, NodeId, Term};
 use crate::io::Phase;
@@ -10,16 +10,16 @@ use crate::time::{Duration, Instant};
 use crate::wire::{ClaimPart, GroupPart, Header, NameHash};
 use heapless::Vec;
 
-/// How old an echo may be in a frame that claims nothing, and the shortest blackout.
-pub(super) const PATIENCE: Duration = Duration::from_millis(10_000);
-/// Frames that prove nothing are answered at most so often.
-const SPACING: Duration = Duration::from_millis(50);
-/// Incarnations of one node that were replaced and are never heard again.
+/// The lower limit for the blackout, for silence, and for the allowed echo age without a claim.
+pub(super) const MIN_TIMEOUT: Duration = Duration::from_millis(10_000);
+/// The minimum interval between answers to unproven frames.
+const UNPROVEN_INTERVAL: Duration = Duration::from_millis(50);
+/// How many replaced incarnations are remembered for each node, to reject their frames.
 const REPLACED_MAX: usize = 4;
-/// Unproven incarnations of all nodes together.
+/// The maximum number of unproven incarnations in a cluster.
 const CANDIDATES_MAX: usize = VOTERS_MAX;
 
-/// One cluster.
+/// The state for one cluster.
 #[derive(Clone)]
 pub(super) struct Table {
     pub(super) tag: u32,
@@ -27,39 +27,38 @@ pub(super) struct Table {
     pub(super) voters: Vec<Voter, VOTERS_MAX>,
     pub(super) candidates: Vec<VoterCandidate, CANDIDATES_MAX>,
     pub(super) groups: Vec<WitnessGroup, GROUPS_MAX>,
-    /// The longest lease that was claimed, or told of.
+    /// The longest lease that any node has claimed or reported.
     pub(super) longest: Duration,
-    /// When a frame that proved nothing was answered last.
-    pub(super) spaced: Option<Instant>,
+    /// When an unproven frame was last answered.
+    pub(super) unproven_answered_at: Option<Instant>,
     /// Frames sent.
     pub(super) sent: u16,
-    /// It knows its predecessor's votes.
+    /// Whether the predecessor handed over its votes.
     pub(super) has_inherited: bool,
 }
 
-/// Whom an answer goes to. Nodes with different lists of voters call this witness and each other by
-/// different numbers, and nodes in the middle of a key's rotation may know different keys.
+/// The parameters that the recipients of one answer must share. Voter numbers depend on the voter
+/// list, and keys can differ during a key rotation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Address {
-    /// Digest of their list of voters.
+    /// The digest of their voter list.
     pub(super) voters: u32,
-    /// This witness's number in it.
+    /// This witness's number in that list.
     pub(super) me: NodeId,
-    /// The key that they seal with.
+    /// The number of the key that they use.
     pub(super) key: u8,
 }
 
-/// What is to be sent to a node.
+/// Whether a node is owed an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Due {
     Nothing,
-    /// An answer, at once.
     Now,
-    /// An answer to what proved nothing: when it is its turn.
+    /// Its frame was unproven, so the answer is rate-limited.
     Later,
 }
 
-/// One node of one list of voters, whose present incarnation has proven that it hears us.
+/// A node whose current incarnation has proven that it receives our frames.
 #[derive(Clone, Debug)]
 pub(super) struct Voter {
     pub(super) node: NodeId,
@@ -67,17 +66,17 @@ pub(super) struct Voter {
     pub(super) incarnation: Incarnation,
     /// Its newest sequence number.
     pub(super) sequence: u64,
-    /// When that came.
+    /// When that frame arrived.
     pub(super) heard_at: Instant,
     /// The newest of our sequence numbers that any of its incarnations echoed.
     pub(super) echoed: u64,
     pub(super) left: bool,
-    pub(super) told: bool,
+    pub(super) reported_alive: bool,
     pub(super) due: Due,
     pub(super) replaced: [Option<Incarnation>; REPLACED_MAX],
 }
 
-/// An incarnation that has not proven that it hears us.
+/// An incarnation that has not yet echoed one of our recent frames.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct VoterCandidate {
     pub(super) node: NodeId,
@@ -88,22 +87,20 @@ pub(super) struct VoterCandidate {
     pub(super) due: bool,
 }
 
-/// One group.
+/// The vote for one group.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct WitnessGroup {
     pub(super) name: NameHash,
-    /// The highest ownership known.
+    /// The highest known term.
     pub(super) term: Term,
-    /// Our vote.
     pub(super) grant: Option<WitnessGrant>,
-    /// Who else claims it.
+    /// The claim that gets the vote when it becomes free.
     pub(super) rival: Option<WitnessGrant>,
-    /// When a node listed it last.
+    /// When a node last listed this group.
     pub(super) listed: Instant,
 }
 
-/// To whom the vote is bound, or would be: a claim that stands while the vote is bound elsewhere or
-/// nothing may be granted.
+/// A grant, or a waiting claim that may become one.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct WitnessGrant {
     pub(super) node: NodeId,
@@ -111,28 +108,29 @@ pub(super) struct WitnessGrant {
     /// The claim frame that set the expiry.
     pub(super) sequence: u64,
     pub(super) until: Instant,
-    /// It owned the group already when it claimed.
+    /// Whether the node already owned the group when it sent the claim.
     pub(super) owns: bool,
 }
 
-/// What came of an authentic frame.
+/// The classification of an authentic frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FrameVerdict {
     Fresh,
-    /// A second copy, or overtaken by a newer one.
-    Doubled,
-    /// It proves nothing (yet), but is answered.
+    /// A duplicate or out-of-order frame.
+    Duplicate,
+    /// It has no recent echo. It is answered, but otherwise ignored.
     Unproven,
     Replaced,
     /// There is no room for one more node.
     Full,
-    /// It echoes what we have not sent.
+    /// It echoes a sequence number that we have not sent, so a clone exists.
     FromTheFuture,
-    /// It took another witness for us, which is gone: it will never listen to us again.
-    Missed,
+    /// The sender has replaced us with another witness of the same name, which is now silent. It
+    /// will only accept a new incarnation.
+    Superseded,
 }
 
-/// What is needed of the witness to judge a frame.
+/// The witness's state that is needed to classify a frame.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct FrameContext {
     pub(super) now: Instant,
@@ -141,7 +139,7 @@ pub(super) struct FrameContext {
     pub(super) sent: u64,
 }
 
-/// An echo of ours in a frame.
+/// A node's echo of one of our frames.
 #[derive(Clone, Copy, Debug)]
 struct WitnessEcho {
     sequence: u64,
@@ -149,18 +147,18 @@ struct WitnessEcho {
 }
 
 impl WitnessGroup {
-    /// The grant, if it still binds at `now`.
-    pub(super) fn binding(&self, now: Instant) -> Option<WitnessGrant> {
+    /// The grant, unless it has expired.
+    pub(super) fn active_grant(&self, now: Instant) -> Option<WitnessGrant> {
         self.grant.filter(|grant| now < grant.until)
     }
 
-    fn standing(&self, now: Instant) -> Option<WitnessGrant> {
+    fn waiting_claim(&self, now: Instant) -> Option<WitnessGrant> {
         self.rival.filter(|rival| now < rival.until)
     }
 
-    /// The claim that stands gets the vote.
-    fn pass(&mut self, now: Instant) -> Option<WitnessGrant> {
-        self.grant = self.standing(now);
+    /// Grants the vote to the waiting claim, if any.
+    fn grant_to_rival(&mut self, now: Instant) -> Option<WitnessGrant> {
+        self.grant = self.waiting_claim(now);
         self.rival = None;
         self.grant
     }
@@ -173,7 +171,7 @@ impl WitnessGrant {
 }
 
 impl Table {
-    /// A constant, so that it is made in its place.
+    /// A constant, so that a table is initialised in place rather than on the stack.
     pub(super) const EMPTY: Table = Table {
         tag: 0,
         ciphers: Ciphers::new(),
@@ -181,127 +179,129 @@ impl Table {
         candidates: Vec::new(),
         groups: Vec::new(),
         longest: Duration::ZERO,
-        spaced: None,
+        unproven_answered_at: None,
         sent: 0,
         has_inherited: false,
     };
 
-    /// Judges an authentic frame and takes from it what may be taken.
-    pub(super) fn take(
+    /// Classifies an authentic frame, and applies it if it is fresh.
+    pub(super) fn receive(
         &mut self,
-        judge: &FrameContext,
+        context: &FrameContext,
         header: &Header,
         body: &Reader<'_>,
         me: NodeId,
-        notes: &mut Notes,
+        events: &mut WitnessEvents,
     ) -> FrameVerdict {
         let address = Address { voters: body.voters, me, key: header.key };
         let same =
             |voter: &Voter| voter.node == header.node && voter.address.voters == address.voters;
-        let place = self.voters.iter().position(same);
-        let voter = place.and_then(|place| self.voters.get_mut(place));
+        let index = self.voters.iter().position(same);
+        let voter = index.and_then(|index| self.voters.get_mut(index));
         let replaced = |voter: &Voter| voter.replaced.contains(&Some(header.incarnation));
         if voter.as_deref().is_some_and(replaced) {
             return FrameVerdict::Replaced;
         }
-        let ours =
-            |heard: &crate::wire::Heard| heard.node == me && heard.incarnation == judge.incarnation;
+        let ours = |heard: &crate::wire::Heard| {
+            heard.node == me && heard.incarnation == context.incarnation
+        };
         let echo = body.heard.iter().find(ours);
         let echo = echo.map(|echo| WitnessEcho {
             sequence: echo.sequence,
             age: Duration::from_micros(echo.age),
         });
-        if echo.is_some_and(|echo| echo.sequence > judge.sent) {
+        if echo.is_some_and(|echo| echo.sequence > context.sent) {
             return FrameVerdict::FromTheFuture;
         }
-        let limit = bound(body, self.longest);
-        let old = |sequence: u64| judge.now.since(Instant::from_micros(sequence));
+        let limit = max_echo_age(body, self.longest);
+        let old = |sequence: u64| context.now.since(Instant::from_micros(sequence));
         let fresh = echo.filter(|echo| old(echo.sequence) <= limit || on(Mutation::StaleEcho));
         let Some(voter) = voter else {
             return match fresh {
-                Some(echo) => self.admit(judge, header, body, address, echo, notes),
-                None => self.consider(judge, header, address),
+                Some(echo) => self.admit(context, header, body, address, echo, events),
+                None => self.add_candidate(context, header, address),
             };
         };
         if voter.incarnation != header.incarnation {
             let Some(echo) = fresh.filter(|echo| echo.sequence > voter.echoed) else {
-                return self.consider(judge, header, address);
+                return self.add_candidate(context, header, address);
             };
             let before = voter.replace(header.incarnation);
-            voter.accept(judge, header, body, address, echo.sequence);
-            self.replaced(judge.now, header, body, before, notes);
-            self.vote(judge, header, body, notes);
+            voter.accept(context, header, body, address, echo.sequence);
+            self.handle_restart(context.now, header, body, before, events);
+            self.vote(context, header, body, events);
             return FrameVerdict::Fresh;
         }
         // The age was measured by the node's clock, which may differ from ours by 2 %.
         let timely = echo.filter(|echo| {
             let sent = Instant::from_micros(echo.sequence) + echo.age;
-            judge.now.since(sent) <= limit + echo.age.ratio(2, 98)
+            context.now.since(sent) <= limit + echo.age.ratio(2, 98)
         });
         if header.sequence <= voter.sequence && !on(Mutation::NewestOnly) {
-            return FrameVerdict::Doubled;
+            return FrameVerdict::Duplicate;
         }
         let Some(echo) = fresh.or(timely) else {
             let other = body.heard.iter().find(|heard| heard.node == me);
             let gone = other.is_some_and(|other| {
                 let age = Duration::from_micros(other.age);
-                other.incarnation != judge.incarnation && age > PATIENCE
+                other.incarnation != context.incarnation && age > MIN_TIMEOUT
             });
-            // Not again and again.
-            if gone && judge.now.since(judge.started) > PATIENCE.times(2) {
-                return FrameVerdict::Missed;
+            // The minimum uptime prevents a restart loop.
+            if gone && context.now.since(context.started) > MIN_TIMEOUT.times(2) {
+                return FrameVerdict::Superseded;
             }
             if voter.due == Due::Nothing {
                 voter.due = Due::Later;
             }
             return FrameVerdict::Unproven;
         };
-        voter.accept(judge, header, body, address, echo.sequence);
-        self.vote(judge, header, body, notes);
+        voter.accept(context, header, body, address, echo.sequence);
+        self.vote(context, header, body, events);
         FrameVerdict::Fresh
     }
 
-    /// A node's first incarnation, if there is room: of the silent ones the longest silent goes.
+    /// Adds a new node. A full table evicts the least recently heard node, if that has timed out.
     fn admit(
         &mut self,
-        judge: &FrameContext,
+        context: &FrameContext,
         header: &Header,
         body: &Reader<'_>,
         address: Address,
         echo: WitnessEcho,
-        notes: &mut Notes,
+        events: &mut WitnessEvents,
     ) -> FrameVerdict {
-        let kept = PATIENCE.max(self.longest);
+        let timeout = MIN_TIMEOUT.max(self.longest);
         let mut voter = Voter {
             node: header.node,
             address,
             incarnation: header.incarnation,
             sequence: header.sequence,
-            heard_at: judge.now,
+            heard_at: context.now,
             echoed: 0,
             left: false,
-            told: false,
+            reported_alive: false,
             due: Due::Now,
             replaced: [None; REPLACED_MAX],
         };
-        voter.accept(judge, header, body, address, echo.sequence);
+        voter.accept(context, header, body, address, echo.sequence);
         if let Err(voter) = self.voters.push(voter) {
             let silent = self.voters.iter_mut().min_by_key(|voter| voter.heard_at);
-            let Some(silent) = silent.filter(|old| judge.now.since(old.heard_at) > kept) else {
-                notes.push(Note::new(self.tag, WitnessEvent::Full(header.node)));
+            let Some(silent) = silent.filter(|old| context.now.since(old.heard_at) > timeout)
+            else {
+                events.push(Note::new(self.tag, WitnessEvent::Full(header.node)));
                 return FrameVerdict::Full;
             };
             *silent = voter;
         }
         self.forget_candidates(header.node, address.voters);
-        self.vote(judge, header, body, notes);
+        self.vote(context, header, body, events);
         FrameVerdict::Fresh
     }
 
     /// Remembers an unproven incarnation, so that our frames answer it and it can prove itself.
-    fn consider(
+    fn add_candidate(
         &mut self,
-        judge: &FrameContext,
+        context: &FrameContext,
         header: &Header,
         address: Address,
     ) -> FrameVerdict {
@@ -310,7 +310,7 @@ impl Table {
             address,
             incarnation: header.incarnation,
             sequence: header.sequence,
-            at: judge.now,
+            at: context.now,
             due: true,
         };
         let same = |known: &&mut VoterCandidate| {
@@ -334,19 +334,19 @@ impl Table {
         self.candidates.retain(|known| known.node != node || known.address.voters != voters);
     }
 
-    /// A new incarnation of a node: grants to the old one pass on if it is its successor.
-    fn replaced(
+    /// Handles a node's new incarnation, which inherits the grants if it succeeds the old one.
+    fn handle_restart(
         &mut self,
         now: Instant,
         header: &Header,
         body: &Reader<'_>,
         before: Incarnation,
-        notes: &mut Notes,
+        events: &mut WitnessEvents,
     ) {
         self.forget_candidates(header.node, body.voters);
         let successor = body.predecessor == Some(before) || on(Mutation::AnySuccessor);
         for group in &mut self.groups {
-            // Its claims were another's; its own follow.
+            // Waiting claims are not inherited.
             group.rival = group.rival.filter(|rival| !rival.holds(header.node, before));
             if let Some(grant) = &mut group.grant
                 && grant.holds(header.node, before)
@@ -356,16 +356,16 @@ impl Table {
                 grant.incarnation = header.incarnation;
             }
         }
-        notes.push(Note::new(self.tag, WitnessEvent::Restarted(header.node)));
+        events.push(Note::new(self.tag, WitnessEvent::Restarted(header.node)));
     }
 
-    /// Grants, renews or frees the vote by the newest frame of a node.
+    /// Grants, renews or releases votes according to a node's newest frame.
     fn vote(
         &mut self,
-        judge: &FrameContext,
+        context: &FrameContext,
         header: &Header,
         body: &Reader<'_>,
-        notes: &mut Notes,
+        events: &mut WitnessEvents,
     ) {
         self.longest = self.longest.max(Duration::from_millis(u64::from(body.longest)));
         for part in body.groups.iter() {
@@ -374,139 +374,149 @@ impl Table {
             }
         }
         for part in body.groups.iter() {
-            let Some(place) = self.place(judge.now, part.name) else {
-                notes.push(Note::new(self.tag, WitnessEvent::Full(header.node)));
+            let Some(index) = self.group_index(context.now, part.name) else {
+                events.push(Note::new(self.tag, WitnessEvent::Full(header.node)));
                 continue;
             };
-            let blind = judge.now < self.blind_until(judge.started);
-            let Some(group) = self.groups.get_mut(place) else { continue };
-            group.listed = judge.now;
+            let blind = context.now < self.blind_until(context.started);
+            let Some(group) = self.groups.get_mut(index) else { continue };
+            group.listed = context.now;
             group.term = group.term.max(part.term);
             let claimed = match part.claim {
-                Some(claim) => group.claim(judge.now, header, &part, claim, blind),
-                None => group.released(judge.now, header, &part, blind),
+                Some(claim) => group.claim(context.now, header, &part, claim, blind),
+                None => group.release(context.now, header, &part, blind),
             };
-            self.told(claimed, part.name, notes);
+            self.announce_grant(claimed, part.name, events);
         }
         if body.flags.goodbye() {
-            self.farewell(judge, header, notes);
+            self.handle_goodbye(context, header, events);
         }
     }
 
-    /// A node has stopped everything, whatever of it its list of groups still names.
-    fn farewell(&mut self, judge: &FrameContext, header: &Header, notes: &mut Notes) {
-        let blind = judge.now < self.blind_until(judge.started);
-        for place in 0..self.groups.len() {
-            let Some(group) = self.groups.get_mut(place) else { continue };
+    /// Releases all votes of a node that has shut down, even for groups that it no longer lists.
+    fn handle_goodbye(
+        &mut self,
+        context: &FrameContext,
+        header: &Header,
+        events: &mut WitnessEvents,
+    ) {
+        let blind = context.now < self.blind_until(context.started);
+        for index in 0..self.groups.len() {
+            let Some(group) = self.groups.get_mut(index) else { continue };
             let bound = group.grant.is_some_and(|grant| {
                 let any = on(Mutation::AnyGoodbye) && grant.node == header.node;
                 any || grant.holds(header.node, header.incarnation)
             });
             group.rival = group.rival.filter(|rival| !rival.holds(header.node, header.incarnation));
             if bound {
-                let (name, passed) = (group.name, group.free(judge.now, blind));
-                self.told(passed, name, notes);
+                let (name, passed) = (group.name, group.free(context.now, blind));
+                self.announce_grant(passed, name, events);
             }
         }
     }
 
-    /// Tells of a new grant, and has its holder told at once.
-    fn told(&mut self, granted: Option<WitnessGrant>, group: NameHash, notes: &mut Notes) {
+    /// Logs a new grant, and schedules an immediate answer to its holder.
+    fn announce_grant(
+        &mut self,
+        granted: Option<WitnessGrant>,
+        group: NameHash,
+        events: &mut WitnessEvents,
+    ) {
         let Some(grant) = granted else { return };
         let holder = |voter: &&mut Voter| grant.holds(voter.node, voter.incarnation);
         if let Some(voter) = self.voters.iter_mut().find(holder) {
             voter.due = Due::Now;
         }
-        notes.push(Note::new(self.tag, WitnessEvent::Granted(grant.node, group, grant.until)));
+        events.push(Note::new(self.tag, WitnessEvent::Granted(grant.node, group, grant.until)));
     }
 
     /// Whether our vote for any group is bound to the sender of a frame.
     pub(super) fn is_bound_to(&self, now: Instant, header: &Header) -> bool {
         let to = |grant: WitnessGrant| grant.holds(header.node, header.incarnation);
-        self.groups.iter().any(|group| group.binding(now).is_some_and(to))
+        self.groups.iter().any(|group| group.active_grant(now).is_some_and(to))
     }
 
-    /// Where a group stands. A full table refuses newcomers, unless a group is in it that is bound
-    /// to nobody and that no node has listed for long.
-    fn place(&mut self, now: Instant, name: NameHash) -> Option<usize> {
-        if let Some(place) = self.groups.iter().position(|group| group.name == name) {
-            return Some(place);
+    /// Finds or adds a group. A full table reuses the slot of a group that has no grant and has not
+    /// been listed recently. Returns `None` if there is no such slot.
+    fn group_index(&mut self, now: Instant, name: NameHash) -> Option<usize> {
+        if let Some(index) = self.groups.iter().position(|group| group.name == name) {
+            return Some(index);
         }
         let new =
             WitnessGroup { name, term: Term::default(), grant: None, rival: None, listed: now };
         if self.groups.push(new).is_ok() {
             return self.groups.len().checked_sub(1);
         }
-        let kept = PATIENCE.max(self.longest);
-        let unused =
-            |group: &WitnessGroup| group.binding(now).is_none() && now.since(group.listed) > kept;
-        let place = self.groups.iter().position(unused)?;
-        *self.groups.get_mut(place)? = new;
-        Some(place)
+        let timeout = MIN_TIMEOUT.max(self.longest);
+        let unused = |group: &WitnessGroup| {
+            group.active_grant(now).is_none() && now.since(group.listed) > timeout
+        };
+        let index = self.groups.iter().position(unused)?;
+        *self.groups.get_mut(index)? = new;
+        Some(index)
     }
 
-    /// Rule 4: a witness has no memory. Until then it does not know to whom it granted.
+    /// The end of the blackout, when all grants from before the start have expired (rule 4).
     pub(super) fn blind_until(&self, started: Instant) -> Instant {
         let knows = self.has_inherited || on(Mutation::GrantsBlindly);
-        if knows { started } else { started + PATIENCE.max(self.longest) }
+        if knows { started } else { started + MIN_TIMEOUT.max(self.longest) }
     }
 
-    /// What falls due by `now`: votes that have become free go to the claims that wait for them.
-    pub(super) fn turn(&mut self, now: Instant, started: Instant, notes: &mut Notes) {
+    /// Passes free votes to waiting claims, and logs the nodes that have appeared or gone.
+    pub(super) fn advance(&mut self, now: Instant, started: Instant, events: &mut WitnessEvents) {
         let blind = now < self.blind_until(started);
-        for place in 0..self.groups.len() {
-            let Some(group) = self.groups.get_mut(place) else { continue };
-            if !blind && group.rival.is_some() && group.binding(now).is_none() {
-                let (name, passed) = (group.name, group.pass(now));
-                self.told(passed, name, notes);
+        for index in 0..self.groups.len() {
+            let Some(group) = self.groups.get_mut(index) else { continue };
+            if !blind && group.rival.is_some() && group.active_grant(now).is_none() {
+                let (name, passed) = (group.name, group.grant_to_rival(now));
+                self.announce_grant(passed, name, events);
             }
         }
-        let kept = PATIENCE.max(self.longest);
+        let timeout = MIN_TIMEOUT.max(self.longest);
         for voter in &mut self.voters {
-            let there = !voter.left && now.since(voter.heard_at) <= kept;
-            if core::mem::replace(&mut voter.told, there) != there {
-                let event = match (there, voter.left) {
+            let alive = !voter.left && now.since(voter.heard_at) <= timeout;
+            if core::mem::replace(&mut voter.reported_alive, alive) != alive {
+                let event = match (alive, voter.left) {
                     (true, _) => WitnessEvent::Alive(voter.node),
                     (false, true) => WitnessEvent::Left(voter.node),
                     (false, false) => WitnessEvent::Silent(voter.node),
                 };
-                notes.push(Note::new(self.tag, event));
+                events.push(Note::new(self.tag, event));
             }
         }
     }
 
-    /// When something falls due, if nothing more is heard.
+    /// When the next timer expires.
     pub(super) fn deadline(&self, started: Instant) -> Instant {
         let blind = self.blind_until(started);
-        let kept = PATIENCE.max(self.longest) + Duration::from_micros(1);
+        let timeout = MIN_TIMEOUT.max(self.longest) + Duration::from_micros(1);
         let passes = self
             .groups
             .iter()
             .filter(|group| group.rival.is_some())
             .map(|group| group.grant.map_or(blind, |grant| grant.until.max(blind)));
-        let falls = self.voters.iter().filter(|voter| voter.told && !voter.left);
-        let falls = falls.map(|voter| voter.heard_at + kept);
-        let turn = self.waits().then(|| self.answers_at());
-        passes.chain(falls).chain(turn).min().unwrap_or(Instant::NEVER)
+        let timeouts = self.voters.iter().filter(|voter| voter.reported_alive && !voter.left);
+        let timeouts = timeouts.map(|voter| voter.heard_at + timeout);
+        let answer = self.has_delayed_answers().then(|| self.next_delayed_answer());
+        passes.chain(timeouts).chain(answer).min().unwrap_or(Instant::NEVER)
     }
 
-    /// Whether frames that proved nothing wait for their answer.
-    fn waits(&self) -> bool {
+    fn has_delayed_answers(&self) -> bool {
         self.voters.iter().any(|voter| voter.due == Due::Later)
             || self.candidates.iter().any(|known| known.due)
     }
 
-    fn answers_at(&self) -> Instant {
-        self.spaced.map_or(Instant::default(), |last| last + SPACING)
+    fn next_delayed_answer(&self) -> Instant {
+        self.unproven_answered_at.map_or(Instant::default(), |last| last + UNPROVEN_INTERVAL)
     }
 
-    /// Whom to answer now, and whether its frame proved nothing.
-    pub(super) fn next(&self, now: Instant) -> Option<(Address, Incarnation, bool)> {
+    /// The node to answer now, and whether its frame was unproven.
+    pub(super) fn next_recipient(&self, now: Instant) -> Option<(Address, Incarnation, bool)> {
         let urgent = self.voters.iter().find(|voter| voter.due == Due::Now);
         if let Some(voter) = urgent {
             return Some((voter.address, voter.incarnation, false));
         }
-        if now < self.answers_at() {
+        if now < self.next_delayed_answer() {
             return None;
         }
         let late = self.voters.iter().find(|voter| voter.due == Due::Later);
@@ -518,8 +528,8 @@ impl Table {
         late.or_else(unproven)
     }
 
-    /// Whether a frame of a witness is of another one of our name: nodes call it as they call us.
-    /// What our predecessor sent has come long ago.
+    /// Whether another witness's frame uses our voter number, and thus our name. Always false
+    /// shortly after a start, when frames from our predecessor may still arrive.
     pub(super) fn is_namesake(
         &self,
         header: &Header,
@@ -529,18 +539,17 @@ impl Table {
     ) -> bool {
         let same =
             |voter: &Voter| voter.address.voters == body.voters && voter.address.me == header.node;
-        now.since(started) > PATIENCE && self.voters.iter().any(same)
+        now.since(started) > MIN_TIMEOUT && self.voters.iter().any(same)
     }
 
-    /// How long after its coming an unproven incarnation is still answered.
-    pub(super) fn kept(&self) -> Duration {
-        PATIENCE.max(self.longest)
+    /// How long a node, a candidate or a group stays current after the last frame about it.
+    pub(super) fn timeout(&self) -> Duration {
+        MIN_TIMEOUT.max(self.longest)
     }
 }
 
 impl WitnessGroup {
-    /// Grants or renews what the newest frame of a node claims, from its receipt on, or notes that
-    /// the claim stands. What was granted anew.
+    /// Grants, renews or queues a claim, with a lease that starts at `now`. Returns a new grant.
     fn claim(
         &mut self,
         now: Instant,
@@ -553,7 +562,7 @@ impl WitnessGroup {
         let until = now + Duration::from_micros(claim.lease);
         let owns = part.phase != Phase::Stopped;
         let new = WitnessGrant { node, incarnation, sequence: header.sequence, until, owns };
-        match self.binding(now) {
+        match self.active_grant(now) {
             Some(old) if old.holds(node, incarnation) => {
                 self.grant = Some(WitnessGrant { until: until.max(old.until), ..new });
                 None
@@ -565,7 +574,7 @@ impl WitnessGroup {
             }
             _ => {
                 let takes = self
-                    .standing(now)
+                    .waiting_claim(now)
                     .is_none_or(|rival| rival.holds(node, incarnation) || new.owns && !rival.owns);
                 if takes {
                     self.rival = Some(new);
@@ -575,8 +584,8 @@ impl WitnessGroup {
         }
     }
 
-    /// The newest frame of a node claims nothing. To whom the vote passes by that.
-    fn released(
+    /// Handles a frame without a claim. Returns the new grant if the vote passes to another node.
+    fn release(
         &mut self,
         now: Instant,
         header: &Header,
@@ -591,14 +600,14 @@ impl WitnessGroup {
 
     fn free(&mut self, now: Instant, blind: bool) -> Option<WitnessGrant> {
         self.grant = None;
-        if blind { None } else { self.pass(now) }
+        if blind { None } else { self.grant_to_rival(now) }
     }
 }
 
 impl Voter {
     fn accept(
         &mut self,
-        judge: &FrameContext,
+        context: &FrameContext,
         header: &Header,
         body: &Reader<'_>,
         address: Address,
@@ -606,7 +615,7 @@ impl Voter {
     ) {
         self.address = address;
         self.sequence = header.sequence;
-        self.heard_at = judge.now;
+        self.heard_at = context.now;
         self.echoed = self.echoed.max(echoed);
         self.left = body.flags.goodbye();
         self.due = Due::Now;
@@ -614,23 +623,23 @@ impl Voter {
 
     fn replace(&mut self, incarnation: Incarnation) -> Incarnation {
         let before = core::mem::replace(&mut self.incarnation, incarnation);
-        // The oldest goes.
+        // Forget the oldest.
         self.replaced.rotate_right(1);
-        if let Some(place) = self.replaced.first_mut() {
-            *place = Some(before);
+        if let Some(slot) = self.replaced.first_mut() {
+            *slot = Some(before);
         }
         before
     }
 }
 
-/// How old the echo in a frame may be: the longest lease that it claims, or, where it claims
-/// nothing, the longest that anybody did, but at least [`PATIENCE`].
-fn bound(body: &Reader<'_>, longest: Duration) -> Duration {
+/// The maximum age of a frame's echo. It is the longest lease that the frame claims. Without a
+/// claim it is the longest known lease, but at least [`MIN_TIMEOUT`].
+fn max_echo_age(body: &Reader<'_>, longest: Duration) -> Duration {
     let lease = |part: GroupPart| part.claim.map(|claim| Duration::from_micros(claim.lease));
-    body.groups.iter().filter_map(lease).max().unwrap_or(PATIENCE.max(longest))
+    body.groups.iter().filter_map(lease).max().unwrap_or(MIN_TIMEOUT.max(longest))
 }
 
-/// This witness's number for whoever has `witnesses` in its list of voters.
-pub(super) fn number(name: NameHash, body: &Reader<'_>) -> Option<NodeId> {
+/// The voter number of the witness `name` in the sender's list.
+pub(super) fn voter_number(name: NameHash, body: &Reader<'_>) -> Option<NodeId> {
     Config::witness(body.witnesses.iter().position(|listed| listed == name)?)
 }

@@ -1,4 +1,4 @@
-//! Two real nodes and a witness, wired directly; and a witness alone against anything.
+//! Tests of a witness with two real nodes, and with hand-made frames.
 use super::power::{SwitchAnswer, SwitchRequest};
 use super::{Key, KeyError, Note, Witness, WitnessEvent, WitnessInput, WitnessOutput};
 use crate::config::{Config, Identity, Rule, Settings};
@@ -80,13 +80,13 @@ struct Scene {
     runs: [bool; 2],
     /// `cut[from][to]`: frames are lost.
     cut: [[bool; 3]; 3],
-    under_way: Vec<(u64, usize, Vec<u8>)>,
+    in_transit: Vec<(u64, usize, Vec<u8>)>,
     starts: Vec<(u64, usize)>,
     events: Vec<(u64, usize, io::Event)>,
     notes: Vec<(u64, Note)>,
     from_witness: Vec<(u64, Vec<u8>)>,
     from_nodes: Vec<(u64, usize, Vec<u8>)>,
-    born: u64,
+    last_incarnation: u64,
     /// The witness has a vote-only key.
     vote_only: bool,
     /// What the witness has answered about the nodes' power.
@@ -94,7 +94,7 @@ struct Scene {
 }
 
 impl Scene {
-    /// Everything on, and long enough after that.
+    /// A cluster after start-up, with node 0 as the owner.
     fn settled() -> Scene {
         let mut scene = Scene {
             now: SECOND,
@@ -103,13 +103,13 @@ impl Scene {
             witness: Some(witness(500, SECOND)),
             runs: [false; 2],
             cut: [[false; 3]; 3],
-            under_way: Vec::new(),
+            in_transit: Vec::new(),
             starts: Vec::new(),
             events: Vec::new(),
             notes: Vec::new(),
             from_witness: Vec::new(),
             from_nodes: Vec::new(),
-            born: 1000,
+            last_incarnation: 1000,
             vote_only: false,
             outcomes: Vec::new(),
         };
@@ -120,11 +120,11 @@ impl Scene {
         scene
     }
 
-    /// The machine starts: nothing runs on it, and nothing is remembered.
+    /// Boots a machine, without running resources or saved state.
     fn power_on(&mut self, index: usize) {
         self.memories[index] = None;
         self.runs[index] = false;
-        self.begin(index);
+        self.start_daemon(index);
     }
 
     fn power_off(&mut self, index: usize) {
@@ -132,15 +132,15 @@ impl Scene {
         self.runs[index] = false;
     }
 
-    /// The daemon starts, with what an earlier one of this boot remembers.
-    fn begin(&mut self, index: usize) {
-        self.born += 1;
+    /// Starts the daemon with the state saved since the boot, if any.
+    fn start_daemon(&mut self, index: usize) {
+        self.last_incarnation += 1;
         let memory = self.memories[index].clone();
         let identity = Identity {
-            incarnation: Incarnation(self.born),
+            incarnation: Incarnation(self.last_incarnation),
             memory: memory.as_deref(),
             held_until: [at(self.now + SECOND); crate::limits::GROUPS_MAX],
-            seed: self.born,
+            seed: self.last_incarnation,
         };
         let mut cluster = Cluster::new(config(index), &identity, at(self.now));
         cluster.handle(at(self.now), io::Input::Link { link: link(), up: true });
@@ -149,8 +149,8 @@ impl Scene {
     }
 
     fn restart_witness(&mut self) {
-        self.born += 1;
-        self.witness = Some(witness(self.born, self.now));
+        self.last_incarnation += 1;
+        self.witness = Some(witness(self.last_incarnation, self.now));
     }
 
     fn run(&mut self, span: u64) {
@@ -165,8 +165,8 @@ impl Scene {
     fn step(&mut self) {
         let now = self.now;
         let (due, later): (Vec<_>, _) =
-            self.under_way.drain(..).partition(|(arrives, ..)| *arrives <= now);
-        self.under_way = later;
+            self.in_transit.drain(..).partition(|(arrives, ..)| *arrives <= now);
+        self.in_transit = later;
         for (_, to, bytes) in due {
             self.receive(to, &bytes);
         }
@@ -201,7 +201,7 @@ impl Scene {
     fn send(&mut self, from: usize, bytes: &[u8]) {
         for to in (0..3).filter(|to| *to != from && !self.cut[from][*to]) {
             let bytes = self.translate(from, to, bytes);
-            self.under_way.extend(bytes.map(|bytes| (self.now + MS, to, bytes)));
+            self.in_transit.extend(bytes.map(|bytes| (self.now + MS, to, bytes)));
         }
     }
 
@@ -294,7 +294,7 @@ fn power_cut_is_taken_over_when_the_lease_ends() {
         scene.run(2 * lease());
         let (took, who) = *scene.starts.last().unwrap();
         assert_eq!((scene.runs, who), ([false, true], 1));
-        // The last frame is under way for 1 ms, and so is the grant; one more for each step.
+        // The last frame and the grant each take 1 ms in transit, plus one step of 1 ms.
         assert!(took - cut <= lease() + 4 * MS, "{} µs", took - cut);
     }
 }
@@ -310,11 +310,11 @@ fn a_restarted_witness_moves_nothing_and_serves_after_its_blackout() {
     scene.restart_witness();
     scene.run(SECOND);
     let restarted = scene.now - SECOND;
-    // During the blackout it does not help anybody …
+    // The witness grants nothing during the blackout.
     scene.power_off(0);
     scene.run(8 * SECOND);
     assert_eq!(scene.runs, [false, false]);
-    // … and what has stood since is granted then.
+    // Afterwards it grants the waiting claim.
     scene.run(12 * SECOND);
     assert_eq!(scene.runs, [false, true]);
     assert!(scene.starts.last().unwrap().0 >= restarted + 10 * SECOND);
@@ -325,15 +325,15 @@ fn a_restarted_witness_waits_for_the_longest_lease_that_anybody_knows() {
     let mut witness = witness(1, SECOND);
     let mut one = Fake::new(0, 10, 9);
     one.longest = 60_000;
-    one.meet(&mut witness, 2 * SECOND);
-    // It may have promised its vote for a minute, whatever is claimed now.
+    one.handshake(&mut witness, 2 * SECOND);
+    // An earlier grant may last a minute, even though the current claim is shorter.
     assert!(!one.claim(&mut witness, 12 * SECOND, Phase::Stopped, SECOND));
     assert!(!one.claim(&mut witness, 60 * SECOND, Phase::Stopped, SECOND));
     assert!(one.claim(&mut witness, 61 * SECOND, Phase::Stopped, SECOND));
 }
 
 #[test]
-fn a_dead_witness_moves_nothing_but_then_nobody_takes() {
+fn a_dead_witness_keeps_the_owner_but_prevents_a_takeover() {
     let mut scene = Scene::settled();
     scene.witness = None;
     scene.run(10 * SECOND);
@@ -342,7 +342,7 @@ fn a_dead_witness_moves_nothing_but_then_nobody_takes() {
     scene.power_off(0);
     scene.run(30 * SECOND);
     assert_eq!(scene.runs, [false, false]);
-    // The witness is back: after its blackout it helps.
+    // The witness returns, and votes after its blackout.
     scene.restart_witness();
     scene.run(20 * SECOND);
     assert_eq!(scene.runs, [false, true]);
@@ -394,11 +394,11 @@ fn a_restarted_daemon_keeps_its_vote() {
     let mut scene = Scene::settled();
     scene.isolate(0, 1, true);
     scene.run(5 * SECOND);
-    // Only the witness's vote keeps it, and that passes on to the successor.
-    scene.begin(0);
+    // The lease depends on the witness's vote, which the new incarnation inherits.
+    scene.start_daemon(0);
     scene.run(20 * SECOND);
     assert_eq!((scene.runs, scene.starts.len()), ([true, false], 1));
-    // A machine that was off has no predecessor: its vote has to run out first.
+    // After a reboot nothing is inherited, so the old grant must expire first.
     scene.power_off(0);
     scene.power_on(0);
     let cut = scene.now;
@@ -407,9 +407,9 @@ fn a_restarted_daemon_keeps_its_vote() {
 }
 
 #[test]
-fn a_replay_changes_nothing_and_is_not_answered_for_ever() {
+fn replays_change_nothing_and_their_answers_are_rate_limited() {
     let mut scene = Scene::settled();
-    // Those sent last are still under way.
+    // Skip the frames that are still in transit.
     let arrived = scene.now - 5 * MS;
     let recorded = scene.from_nodes.iter().filter(|(sent, ..)| *sent < arrived);
     let recorded: Vec<_> = recorded.map(|(_, _, bytes)| bytes.clone()).collect();
@@ -422,7 +422,7 @@ fn a_replay_changes_nothing_and_is_not_answered_for_ever() {
     let mut frame = [0; FRAME_MAX];
     assert_eq!(witness.poll(&mut frame), None);
     assert_eq!(witness.counters().fresh, before.fresh);
-    // The machines are replaced by recordings of themselves: nobody is kept alive.
+    // Replayed frames must not make dead nodes appear alive.
     scene.restart_witness();
     scene.power_off(0);
     scene.power_off(1);
@@ -441,7 +441,7 @@ fn a_replay_changes_nothing_and_is_not_answered_for_ever() {
 }
 
 #[test]
-fn its_frames_are_small_and_it_speaks_only_when_spoken_to() {
+fn frames_are_small_and_only_sent_as_answers() {
     let mut scene = Scene::settled();
     let (asked, answered) = (scene.from_nodes.len(), scene.from_witness.len());
     scene.run(10 * SECOND);
@@ -519,17 +519,22 @@ impl Fake {
         out[..len].to_vec()
     }
 
-    /// Sends to the witness and reads its answers; the grants shown with our list of voters.
-    fn tell(&mut self, witness: &mut Witness<1>, now: u64, bytes: &[u8]) -> Vec<(Header, Body)> {
+    /// Sends a frame to the witness and returns the answers. Records the echo for the next frame.
+    fn exchange(
+        &mut self,
+        witness: &mut Witness<1>,
+        now: u64,
+        bytes: &[u8],
+    ) -> Vec<(Header, Body)> {
         witness.handle(at(now), WitnessInput::Frame { link: link(), bytes });
-        let texts = texts(witness);
-        self.answer = texts.iter().find_map(|(_, text)| {
+        let plaintexts = plaintexts(witness);
+        self.answer = plaintexts.iter().find_map(|(_, text)| {
             let (body, board) = Body::with_board(text).unwrap();
             board
                 .filter(|_| body.voters == self.voters)
                 .and_then(|(_, b)| SwitchAnswer::to(self.node, b))
         });
-        let answers = decoded(&texts);
+        let answers = decoded(&plaintexts);
         for (header, body) in answers.iter().filter(|(_, body)| body.voters == self.voters) {
             if body.heard.iter().any(|heard| heard.incarnation == self.incarnation) {
                 self.heard = Some(Heard {
@@ -544,19 +549,19 @@ impl Fake {
         answers
     }
 
-    /// Proves itself.
-    fn meet(&mut self, witness: &mut Witness<1>, now: u64) {
+    /// Exchanges frames until the witness accepts this incarnation.
+    fn handshake(&mut self, witness: &mut Witness<1>, now: u64) {
         for step in 0..3 {
             let bytes = self.frame(now + step * 60 * MS, Phase::Stopped, None);
-            self.tell(witness, now + step * 60 * MS, &bytes);
+            self.exchange(witness, now + step * 60 * MS, &bytes);
         }
         assert!(self.heard.is_some());
     }
 
-    /// Claims; whether the answer shows the grant.
+    /// Sends a claim, and returns whether it was granted.
     fn claim(&mut self, witness: &mut Witness<1>, now: u64, phase: Phase, lease: u64) -> bool {
         let bytes = self.frame(now, phase, Some(lease));
-        let answers = self.tell(witness, now, &bytes);
+        let answers = self.exchange(witness, now, &bytes);
         let to_us = |body: &Body| body.grant(GroupId::new(0).unwrap());
         answers.iter().any(|(_, body)| {
             let ours = body.voters == self.voters;
@@ -566,15 +571,15 @@ impl Fake {
 }
 
 fn answers(witness: &mut Witness<1>) -> Vec<(Header, Body)> {
-    decoded(&texts(witness))
+    decoded(&plaintexts(witness))
 }
 
-fn decoded(texts: &[(Header, Vec<u8>)]) -> Vec<(Header, Body)> {
-    texts.iter().map(|(header, text)| (*header, Body::decode(text).unwrap())).collect()
+fn decoded(plaintexts: &[(Header, Vec<u8>)]) -> Vec<(Header, Body)> {
+    plaintexts.iter().map(|(header, text)| (*header, Body::decode(text).unwrap())).collect()
 }
 
-/// The answers as they are opened.
-fn texts(witness: &mut Witness<1>) -> Vec<(Header, Vec<u8>)> {
+/// Drains and decrypts the witness's answers.
+fn plaintexts(witness: &mut Witness<1>) -> Vec<(Header, Vec<u8>)> {
     let (mut frame, mut clear): (FrameBuf, FrameBuf) = ([0; FRAME_MAX], [0; FRAME_MAX]);
     let mut answers = Vec::new();
     while let Some(output) = witness.poll(&mut frame) {
@@ -589,24 +594,24 @@ fn texts(witness: &mut Witness<1>) -> Vec<(Header, Vec<u8>)> {
 }
 
 /// A witness whose blackout is over, and two nodes that it knows.
-fn met(voters: [u32; 2]) -> (Witness<1>, Fake, Fake) {
+fn connected(voters: [u32; 2]) -> (Witness<1>, Fake, Fake) {
     let mut witness = witness(1, SECOND);
     let mut one = Fake::new(0, 10, voters[0]);
     let mut other = Fake::new(1, 11, voters[1]);
-    one.meet(&mut witness, 20 * SECOND);
-    other.meet(&mut witness, 20 * SECOND + 500 * MS);
+    one.handshake(&mut witness, 20 * SECOND);
+    other.handshake(&mut witness, 20 * SECOND + 500 * MS);
     (witness, one, other)
 }
 
 #[test]
-fn one_vote_whatever_the_list_of_voters() {
-    let (mut witness, mut one, mut other) = met([9, 10]);
+fn all_voter_lists_share_one_vote() {
+    let (mut witness, mut one, mut other) = connected([9, 10]);
     let start = 21 * SECOND;
     assert!(one.claim(&mut witness, start, Phase::Stopped, SECOND));
     assert!(!other.claim(&mut witness, start + 10, Phase::Stopped, SECOND));
-    // Each hears only of those that have its own list.
+    // An answer mentions only nodes with the recipient's voter list.
     let bytes = other.frame(start + 20, Phase::Stopped, Some(SECOND));
-    for (_, body) in other.tell(&mut witness, start + 20, &bytes) {
+    for (_, body) in other.exchange(&mut witness, start + 20, &bytes) {
         assert_eq!(body.voters, 10);
         assert!(body.heard.iter().all(|heard| heard.incarnation == Incarnation(11)));
         assert_eq!(body.grant(GroupId::new(0).unwrap()), None);
@@ -624,29 +629,29 @@ fn one_vote_whatever_the_list_of_voters() {
 }
 
 #[test]
-fn another_list_calls_it_by_another_number() {
-    let (mut witness, mut one, mut other) = met([9, 9]);
+fn the_voter_number_depends_on_the_voter_list() {
+    let (mut witness, mut one, mut other) = connected([9, 9]);
     other.voters = 10;
     other.heard = None;
     other.incarnation = Incarnation(12);
     other.node = node(0);
     other.witnesses = [NameHash(5), PICO].to_vec();
-    other.meet(&mut witness, 22 * SECOND);
+    other.handshake(&mut witness, 22 * SECOND);
     let bytes = other.frame(23 * SECOND, Phase::Stopped, None);
-    let told = other.tell(&mut witness, 23 * SECOND, &bytes);
-    assert!(told.iter().all(|(header, body)| header.node == node(6) && body.voters == 10));
-    // The two nodes with one number do not drive each other out.
+    let replies = other.exchange(&mut witness, 23 * SECOND, &bytes);
+    assert!(replies.iter().all(|(header, body)| header.node == node(6) && body.voters == 10));
+    // Two nodes with the same number in different lists do not evict each other.
     assert!(one.claim(&mut witness, 24 * SECOND, Phase::Stopped, 5 * SECOND));
     assert!(!other.claim(&mut witness, 24 * SECOND + 1, Phase::Stopped, 5 * SECOND));
     assert!(one.claim(&mut witness, 24 * SECOND + 2, Phase::Running, 5 * SECOND));
 }
 
 #[test]
-fn another_witness_of_its_name_is_told_of() {
-    let (mut ours, mut one, _) = met([9, 9]);
+fn a_duplicate_witness_name_is_reported() {
+    let (mut ours, mut one, _) = connected([9, 9]);
     let mut theirs = witness(2, SECOND);
     let mut met_by_both = Fake::new(0, 10, 9);
-    met_by_both.meet(&mut theirs, 21 * SECOND);
+    met_by_both.handshake(&mut theirs, 21 * SECOND);
     let now = 22 * SECOND;
     let bytes = met_by_both.frame(now, Phase::Stopped, None);
     theirs.handle(at(now), WitnessInput::Frame { link: link(), bytes: &bytes });
@@ -655,66 +660,66 @@ fn another_witness_of_its_name_is_told_of() {
         panic!("no answer")
     };
     let answer = frame[..usize::from(len)].to_vec();
-    let told = |witness: &mut Witness<1>, frame: &mut FrameBuf| {
+    let replies = |witness: &mut Witness<1>, frame: &mut FrameBuf| {
         std::iter::from_fn(|| witness.poll(frame)).collect::<Vec<_>>()
     };
-    told(&mut ours, &mut frame);
+    replies(&mut ours, &mut frame);
     ours.handle(at(now), WitnessInput::Frame { link: link(), bytes: &answer });
     let namesake = WitnessOutput::Event(Note { tag: TAG, event: WitnessEvent::Namesake(node(7)) });
-    assert!(told(&mut ours, &mut frame).contains(&namesake));
+    assert!(replies(&mut ours, &mut frame).contains(&namesake));
 
-    // Taken for the other one as long as that one is heard, and for good: it begins anew then.
+    // The node echoes the other witness. Ours restarts only once the other has gone silent.
     let mine = one.heard.unwrap();
     for (age, restarts) in [(SECOND, false), (11 * SECOND, true)] {
         one.heard = Some(Heard { incarnation: Incarnation(2), age, ..mine });
         let now = 30 * SECOND + age;
         let bytes = one.frame(now, Phase::Stopped, None);
         ours.handle(at(now), WitnessInput::Frame { link: link(), bytes: &bytes });
-        assert_eq!(told(&mut ours, &mut frame).contains(&WitnessOutput::Restart), restarts);
+        assert_eq!(replies(&mut ours, &mut frame).contains(&WitnessOutput::Restart), restarts);
     }
 }
 
 #[test]
-fn an_owner_comes_before_a_wish() {
-    let (mut witness, mut one, mut other) = met([9, 9]);
+fn a_waiting_claim_of_an_owner_has_priority() {
+    let (mut witness, mut one, mut other) = connected([9, 9]);
     let mut third = Fake::new(2, 12, 9);
-    third.meet(&mut witness, 21 * SECOND);
+    third.handshake(&mut witness, 21 * SECOND);
     let start = 22 * SECOND;
     assert!(one.claim(&mut witness, start, Phase::Running, 5 * SECOND));
     assert!(!other.claim(&mut witness, start + 1, Phase::Stopped, 5 * SECOND));
     assert!(!third.claim(&mut witness, start + 2, Phase::Running, 5 * SECOND));
     assert!(!other.claim(&mut witness, start + 3, Phase::Stopped, 5 * SECOND));
     let bytes = one.frame(start + 4, Phase::Stopped, None);
-    let told = one.tell(&mut witness, start + 4, &bytes);
-    let grant = told[0].1.grant(GroupId::new(0).unwrap());
+    let replies = one.exchange(&mut witness, start + 4, &bytes);
+    let grant = replies[0].1.grant(GroupId::new(0).unwrap());
     assert_eq!(grant, Some((node(2), Incarnation(12), start + 2)));
 }
 
 #[test]
 fn only_stopped_without_a_claim_is_a_release() {
-    let (mut witness, mut one, mut other) = met([9, 9]);
+    let (mut witness, mut one, mut other) = connected([9, 9]);
     let start = 21 * SECOND;
     assert!(one.claim(&mut witness, start, Phase::Running, SECOND));
     for phase in [Phase::Unknown, Phase::Stopping, Phase::Blocked, Phase::Running] {
         let bytes = one.frame(start + 10, phase, None);
-        one.tell(&mut witness, start + 10, &bytes);
+        one.exchange(&mut witness, start + 10, &bytes);
         assert!(!other.claim(&mut witness, start + 20, Phase::Stopped, SECOND));
     }
-    // A successor inherits; a stranger by its number does not, and cannot release.
+    // Only a successor inherits a grant and can release it. Another incarnation cannot.
     let mut next = Fake::new(0, 20, 9);
-    next.meet(&mut witness, start + 100 * MS);
+    next.handshake(&mut witness, start + 100 * MS);
     assert!(!other.claim(&mut witness, start + 400 * MS, Phase::Stopped, SECOND));
     assert!(other.claim(&mut witness, start + SECOND, Phase::Stopped, SECOND));
     let mut after = Fake::new(1, 21, 9);
     after.predecessor = Some(Incarnation(11));
-    after.meet(&mut witness, start + SECOND + 100 * MS);
+    after.handshake(&mut witness, start + SECOND + 100 * MS);
     assert!(next.claim(&mut witness, start + SECOND + 500 * MS, Phase::Stopped, 5 * SECOND));
 }
 
 #[test]
 fn an_old_echo_proves_nothing() {
-    let (mut witness, mut one, mut other) = met([9, 9]);
-    // Ten seconds without a claim; a claim must be younger than its lease.
+    let (mut witness, mut one, mut other) = connected([9, 9]);
+    // With a claim, the echo must be younger than the claimed lease.
     let echo = one.heard.unwrap().sequence;
     let late = echo + 2 * SECOND;
     assert!(!one.claim(&mut witness, late, Phase::Stopped, SECOND));
@@ -722,7 +727,7 @@ fn an_old_echo_proves_nothing() {
 }
 
 #[test]
-fn keys_that_do_not_fit() {
+fn duplicate_and_excess_keys_are_refused() {
     let key = |tag, number| Key { tag, number, key: [1; 32] };
     let new = |keys: &[Key]| Witness::<2>::new(PICO, keys, Incarnation(1), at(0)).map(|_| ());
     assert_eq!(new(&[key(1, 1), key(1, 2), key(2, 1)]), Ok(()));
@@ -734,7 +739,7 @@ fn keys_that_do_not_fit() {
 
 #[test]
 fn full_tables_refuse_newcomers_and_drop_no_grant() {
-    let (mut witness, mut one, _) = met([9, 9]);
+    let (mut witness, mut one, _) = connected([9, 9]);
     let start = 21 * SECOND;
     assert!(one.claim(&mut witness, start, Phase::Running, 9 * SECOND));
     let mut all = Vec::new();
@@ -743,7 +748,7 @@ fn full_tables_refuse_newcomers_and_drop_no_grant() {
         for step in 0..3 {
             let now = start + index * 200 * MS + step * 60 * MS;
             let bytes = fake.frame(now, Phase::Stopped, Some(SECOND));
-            fake.tell(&mut witness, now, &bytes);
+            fake.exchange(&mut witness, now, &bytes);
         }
         all.push(fake);
     }
@@ -759,7 +764,7 @@ fn full_tables_refuse_newcomers_and_drop_no_grant() {
             ..Body::default()
         };
         let bytes = one.seal(&body, now + u64::from(name));
-        one.tell(&mut witness, now + u64::from(name), &bytes);
+        one.exchange(&mut witness, now + u64::from(name), &bytes);
     }
     assert!(!all[0].claim(&mut witness, now + SECOND, Phase::Running, 9 * SECOND));
     assert!(one.claim(&mut witness, now + SECOND + 1, Phase::Running, 9 * SECOND));
@@ -811,14 +816,14 @@ fn any_body() -> impl Strategy<Value = Body> {
 
 proptest! {
     #[test]
-    fn any_bytes_are_survived(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
+    fn random_bytes_are_ignored(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
         let mut witness = witness(1, SECOND);
         witness.handle(at(2 * SECOND), WitnessInput::Frame { link: link(), bytes: &bytes });
         prop_assert!(answers(&mut witness).is_empty());
     }
 
     #[test]
-    fn a_damaged_frame_is_nothing(place in 0..60usize, bit in 0..8u8) {
+    fn a_corrupted_frame_is_ignored(place in 0..60usize, bit in 0..8u8) {
         let mut witness = witness(1, SECOND);
         let mut bytes = Fake::new(0, 10, 9).frame(5, Phase::Stopped, None);
         let place = place % bytes.len();
@@ -828,10 +833,10 @@ proptest! {
         prop_assert!(answers(&mut witness).is_empty());
     }
 
-    /// Whatever authentic nodes say, a vote is bound to one of them until it has ended or its
-    /// holder has let go; nothing stops the witness, and it never asks to be called again at once.
+    /// A vote stays with its holder until it expires or is released. The witness never panics, and
+    /// its deadline is always in the future.
     #[test]
-    fn any_authentic_frames(
+    fn a_vote_moves_only_after_expiry_or_release(
         frames in proptest::collection::vec(
             (0..9usize, 0..4u64, 0..2_000_000u64, any_body()), 1..60),
     ) {
@@ -849,7 +854,7 @@ proptest! {
             prop_assert!(witness.deadline() > at(now));
             for table in &witness.tables {
                 for group in table.groups.iter().filter(|group| group.name == NameHash(1)) {
-                    let binding = group.binding(at(now));
+                    let binding = group.active_grant(at(now));
                     let new = binding.map(|grant| (grant.incarnation, grant.until.micros()));
                     if let Some((before, until)) = held.filter(|(_, until)| now < *until) {
                         let kept = new.is_some_and(|(holder, _)| holder == before);

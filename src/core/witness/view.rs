@@ -1,4 +1,4 @@
-//! The state of a witness of one cluster, and changes to it that a board does not need.
+//! Status queries and maintenance operations for a single-cluster witness. Boards do not use them.
 use super::{Key, KeyError, Witness};
 use crate::id::NodeId;
 use crate::time::Instant;
@@ -17,21 +17,21 @@ pub struct WitnessedNode {
     pub heard_at: Instant,
     /// It has neither gone silent nor shut down.
     pub alive: bool,
-    /// Its frames have long stopped acknowledging the witness's.
+    /// Its frames have not echoed a new frame of the witness for a long time.
     pub deaf: bool,
 }
 
 impl Witness<1> {
     /// All nodes heard since the start.
     pub fn nodes(&self) -> impl Iterator<Item = WitnessedNode> {
-        let kept = self.tables.first().map(|table| table.kept());
+        let timeout = self.tables.first().map(|table| table.timeout());
         self.tables.iter().flat_map(|table| &table.voters).map(move |voter| WitnessedNode {
             node: voter.node,
             voters: voter.address.voters,
             key: voter.address.key,
             heard_at: voter.heard_at,
-            alive: voter.told,
-            deaf: Some(voter.heard_at.since(Instant::from_micros(voter.echoed))) > kept,
+            alive: voter.reported_alive,
+            deaf: Some(voter.heard_at.since(Instant::from_micros(voter.echoed))) > timeout,
         })
     }
 
@@ -39,8 +39,8 @@ impl Witness<1> {
     pub fn votes(&self, now: Instant) -> impl Iterator<Item = (NameHash, Option<NodeId>)> {
         self.tables.iter().flat_map(move |table| {
             let groups = table.groups.iter();
-            let listed = groups.filter(move |group| now.since(group.listed) <= table.kept());
-            listed.map(move |group| (group.name, group.binding(now).map(|grant| grant.node)))
+            let listed = groups.filter(move |group| now.since(group.listed) <= table.timeout());
+            listed.map(move |group| (group.name, group.active_grant(now).map(|grant| grant.node)))
         })
     }
 
@@ -49,13 +49,13 @@ impl Witness<1> {
         self.tables.iter().any(|table| now < table.blind_until(self.started))
     }
 
-    /// Lets replaced incarnations prove themselves again, where their replacement has been silent
-    /// for longer than any lease. It may have been a clone that only this witness has seen. A
-    /// replay cannot give that proof (rule 7).
+    /// Accepts replaced incarnations again if their replacement has been silent for longer than any
+    /// lease, since it may have been a clone that only this witness saw. They must still send a
+    /// fresh echo, which a replay cannot do (rule 7).
     pub fn readmit(&mut self, now: Instant) {
         for table in &mut self.tables {
-            let kept = table.kept();
-            for voter in table.voters.iter_mut().filter(|it| now.since(it.heard_at) > kept) {
+            let timeout = table.timeout();
+            for voter in table.voters.iter_mut().filter(|it| now.since(it.heard_at) > timeout) {
                 voter.replaced.fill(None);
             }
         }

@@ -1,4 +1,4 @@
-//! Tests of whose requests the relays obey.
+//! Tests of fencing through the witness's relays.
 use super::*;
 use crate::witness::power::{DARK, HOLD, SETTLE, SwitchAnswer, SwitchOutcome, SwitchRequest};
 
@@ -6,12 +6,12 @@ use crate::witness::power::{DARK, HOLD, SETTLE, SwitchAnswer, SwitchOutcome, Swi
 struct Site {
     witness: Witness<1>,
     nodes: [Fake; 2],
-    /// What each says in its heartbeats: whether it claims, and what it asks.
-    says: [(bool, Option<SwitchRequest>); 2],
+    /// For each node, whether its heartbeats claim the group, and their relay request.
+    payloads: [(bool, Option<SwitchRequest>); 2],
     now: u64,
-    /// Nodes whose power is seen.
-    lit: [bool; 2],
-    dark: [bool; 2],
+    /// Whether power is sensed at each node.
+    powered: [bool; 2],
+    off: [bool; 2],
     /// Who was cut, by whom, and when.
     cuts: Vec<(usize, usize, u64)>,
 }
@@ -28,15 +28,15 @@ fn health() -> crate::witness::health::Health {
 
 impl Site {
     fn new() -> Site {
-        let (mut witness, one, other) = met([9, 9]);
+        let (mut witness, one, other) = connected([9, 9]);
         witness.set_health(Some(health()));
         let mut site = Site {
             witness,
             nodes: [one, other],
-            says: [(false, None); 2],
+            payloads: [(false, None); 2],
             now: 21 * SECOND,
-            lit: UNWIRED,
-            dark: UNWIRED,
+            powered: UNWIRED,
+            off: UNWIRED,
             cuts: Vec::new(),
         };
         site.witness.switch(UNWIRED);
@@ -44,83 +44,83 @@ impl Site {
         site
     }
 
-    /// Heartbeats each second.
+    /// Advances the time, with one heartbeat per node and second.
     fn wait(&mut self, span: u64) {
         let end = self.now + span;
         while self.now < end {
             self.now = end.min(self.now + SECOND);
             for who in 0..2 {
-                self.speak(who);
+                self.heartbeat(who);
             }
         }
     }
 
-    /// A heartbeat, and what the witness answers its sender.
-    fn speak(&mut self, who: usize) -> Option<(u32, SwitchOutcome)> {
+    /// Sends a heartbeat, and returns the answer to its relay request.
+    fn heartbeat(&mut self, who: usize) -> Option<(u32, SwitchOutcome)> {
         self.now += 1;
-        let (claims, asks) = self.says[who];
+        let (claims, asks) = self.payloads[who];
         let node = &mut self.nodes[who];
         node.asks = asks;
         let bytes = node.frame(self.now, Phase::Stopped, claims.then_some(5 * SECOND));
-        node.tell(&mut self.witness, self.now, &bytes);
+        node.exchange(&mut self.witness, self.now, &bytes);
         let answer = node.answer;
-        let before = std::mem::replace(&mut self.dark, self.witness.switch(self.lit));
-        assert_ne!(self.dark, [true, true]);
-        let cut = (0..2).find(|cut| self.dark[*cut] && !before[*cut]);
+        let before = std::mem::replace(&mut self.off, self.witness.switch(self.powered));
+        assert_ne!(self.off, [true, true]);
+        let cut = (0..2).find(|cut| self.off[*cut] && !before[*cut]);
         self.cuts.extend(cut.map(|cut| (cut, who, self.now)));
         answer.map(|answer| (answer.number, answer.outcome))
     }
 
-    /// From now on a node claims, or lets go, and asks this.
-    fn say(
+    /// Changes the claim and the request in a node's heartbeats, and sends one.
+    fn send(
         &mut self,
         who: usize,
         claims: bool,
         asks: Option<SwitchRequest>,
     ) -> Option<(u32, SwitchOutcome)> {
-        self.says[who] = (claims, asks);
-        self.speak(who)
+        self.payloads[who] = (claims, asks);
+        self.heartbeat(who)
     }
 }
 
 #[test]
-fn it_obeys_the_holder_of_its_vote_and_gives_the_power_back() {
+fn the_vote_holder_can_power_cycle_its_peer() {
     let mut site = Site::new();
-    assert_eq!(site.say(0, true, None), None);
-    // Whoever holds nothing is refused, and so is whoever asks about himself.
-    assert_eq!(site.say(1, false, request(0, 1)), Some((1, SwitchOutcome::NotHolder)));
-    assert_eq!(site.say(0, true, request(0, 1)), Some((1, SwitchOutcome::Yourself)));
-    assert_eq!(site.dark, [false, false]);
-    assert_eq!(site.say(0, true, request(1, 2)), Some((2, SwitchOutcome::Cutting)));
-    assert_eq!(site.dark, [false, true]);
+    assert_eq!(site.send(0, true, None), None);
+    // A node needs the vote, and may not cut its own power.
+    assert_eq!(site.send(1, false, request(0, 1)), Some((1, SwitchOutcome::NotHolder)));
+    assert_eq!(site.send(0, true, request(0, 1)), Some((1, SwitchOutcome::Yourself)));
+    assert_eq!(site.off, [false, false]);
+    assert_eq!(site.send(0, true, request(1, 2)), Some((2, SwitchOutcome::Cutting)));
+    assert_eq!(site.off, [false, true]);
     site.wait(SETTLE.micros());
-    assert_eq!(site.speak(0), Some((2, SwitchOutcome::Off)));
+    assert_eq!(site.heartbeat(0), Some((2, SwitchOutcome::Off)));
     site.wait((DARK - SETTLE).micros());
-    assert_eq!(site.speak(0), Some((2, SwitchOutcome::On)));
-    assert_eq!(site.dark, [false, false]);
-    // The same request moves nothing twice; nobody asks, and nothing more is said of it.
+    assert_eq!(site.heartbeat(0), Some((2, SwitchOutcome::On)));
+    assert_eq!(site.off, [false, false]);
+    // A repeated request does not cut again. A withdrawn request gets no answer.
     site.wait(SECOND);
-    assert_eq!(site.speak(0), Some((2, SwitchOutcome::On)));
-    assert_eq!((site.dark, site.say(0, true, None)), ([false, false], None));
-    // Another one does.
-    assert_eq!(site.say(0, true, request(1, 3)), Some((3, SwitchOutcome::Cutting)));
+    assert_eq!(site.heartbeat(0), Some((2, SwitchOutcome::On)));
+    assert_eq!((site.off, site.send(0, true, None)), ([false, false], None));
+    // A new request cuts again.
+    assert_eq!(site.send(0, true, request(1, 3)), Some((3, SwitchOutcome::Cutting)));
 }
 
 #[test]
-fn never_both_within_the_hold() {
+fn the_other_node_is_not_cut_within_the_hold_time() {
     let mut site = Site::new();
-    site.say(0, true, None);
-    assert_eq!(site.say(0, true, request(1, 1)), Some((1, SwitchOutcome::Cutting)));
+    site.send(0, true, None);
+    assert_eq!(site.send(0, true, request(1, 1)), Some((1, SwitchOutcome::Cutting)));
     let first = site.now;
-    // The vote passes on, while the one is still dark …
-    site.say(0, false, None);
-    site.say(1, true, None);
-    assert_eq!(site.say(1, true, request(0, 1)), Some((1, SwitchOutcome::Lately)));
-    assert_eq!(site.dark, [false, true]);
-    // … and until the hold is over.
+    // The vote passes to the node that is off. Its request is refused.
+    site.send(0, false, None);
+    site.send(1, true, None);
+    assert_eq!(site.send(1, true, request(0, 1)), Some((1, SwitchOutcome::Lately)));
+    assert_eq!(site.off, [false, true]);
+    // It is refused until the hold time is over.
     site.wait(HOLD.micros());
-    assert_eq!(site.speak(1), Some((1, SwitchOutcome::Lately)));
-    // It was asked all the time: the same request is obeyed now.
+    assert_eq!(site.heartbeat(1), Some((1, SwitchOutcome::Lately)));
+    // The repeated request then succeeds.
     site.wait(DARK.micros());
     let [_, (cut, by, at)] = site.cuts[..] else { panic!("{:?}", site.cuts) };
     assert_eq!((cut, by), (0, 1));
@@ -129,29 +129,29 @@ fn never_both_within_the_hold() {
 
 #[test]
 fn after_a_start_nobody_is_cut_for_a_while() {
-    let (mut witness, mut one, _) = met([9, 9]);
+    let (mut witness, mut one, _) = connected([9, 9]);
     witness.set_health(Some(health()));
     let mut now = 21 * SECOND;
-    let mut say = |witness: &mut Witness<1>, now: u64, asks| {
+    let mut send = |witness: &mut Witness<1>, now: u64, asks| {
         one.asks = asks;
         let bytes = one.frame(now, Phase::Stopped, Some(20 * SECOND));
-        one.tell(witness, now, &bytes);
+        one.exchange(witness, now, &bytes);
         one.answer.map(|answer| answer.outcome)
     };
-    say(&mut witness, now, None);
+    send(&mut witness, now, None);
     // Without relays there is nothing to wait for.
-    assert_eq!(say(&mut witness, now + 1, request(1, 1)), Some(SwitchOutcome::NoRelay));
+    assert_eq!(send(&mut witness, now + 1, request(1, 1)), Some(SwitchOutcome::NoRelay));
     witness.switch(UNWIRED);
-    assert_eq!(say(&mut witness, now + 2, request(1, 2)), Some(SwitchOutcome::Young));
+    assert_eq!(send(&mut witness, now + 2, request(1, 2)), Some(SwitchOutcome::Young));
     now = SECOND + HOLD.micros();
-    assert_eq!(say(&mut witness, now - 1, request(1, 2)), Some(SwitchOutcome::Young));
-    assert_eq!(say(&mut witness, now, request(1, 2)), Some(SwitchOutcome::Cutting));
+    assert_eq!(send(&mut witness, now - 1, request(1, 2)), Some(SwitchOutcome::Young));
+    assert_eq!(send(&mut witness, now, request(1, 2)), Some(SwitchOutcome::Cutting));
 }
 
 #[test]
-fn what_was_recorded_or_long_under_way_moves_no_relay() {
+fn replayed_or_delayed_frames_switch_no_relay() {
     let mut site = Site::new();
-    site.say(0, true, None);
+    site.send(0, true, None);
     site.now += MS;
     site.nodes[0].asks = request(1, 1);
     let recorded = site.nodes[0].frame(site.now, Phase::Stopped, Some(5 * SECOND));
@@ -163,34 +163,34 @@ fn what_was_recorded_or_long_under_way_moves_no_relay() {
         site.witness.handle(at(site.now), WitnessInput::Frame { link: link(), bytes: &recorded });
         assert_eq!(site.witness.switch(UNWIRED), [false, false]);
     }
-    // A frame that comes when the vote is free binds it, and moves nothing.
-    site.say(0, false, None);
-    assert_eq!(site.say(0, true, request(1, 2)), Some((2, SwitchOutcome::NotHolder)));
-    assert_eq!(site.speak(0), Some((2, SwitchOutcome::Cutting)));
+    // A frame that obtains the vote cannot also switch a relay.
+    site.send(0, false, None);
+    assert_eq!(site.send(0, true, request(1, 2)), Some((2, SwitchOutcome::NotHolder)));
+    assert_eq!(site.heartbeat(0), Some((2, SwitchOutcome::Cutting)));
 }
 
 #[test]
-fn power_that_is_seen_must_be_seen_to_go() {
+fn a_power_sensor_must_confirm_the_cut() {
     let mut site = Site::new();
-    site.lit = [true, true];
-    site.say(0, true, None);
-    assert_eq!(site.say(0, true, request(1, 1)), Some((1, SwitchOutcome::Cutting)));
+    site.powered = [true, true];
+    site.send(0, true, None);
+    assert_eq!(site.send(0, true, request(1, 1)), Some((1, SwitchOutcome::Cutting)));
     site.wait(2 * SECOND);
-    assert_eq!(site.speak(0), Some((1, SwitchOutcome::Cutting)));
-    site.lit = [true, false];
-    site.speak(0);
-    assert_eq!(site.speak(0), Some((1, SwitchOutcome::Off)));
+    assert_eq!(site.heartbeat(0), Some((1, SwitchOutcome::Cutting)));
+    site.powered = [true, false];
+    site.heartbeat(0);
+    assert_eq!(site.heartbeat(0), Some((1, SwitchOutcome::Off)));
     site.wait(DARK.micros());
-    // The relay of another machine.
-    site.lit = [true, true];
-    site.speak(0);
-    assert_eq!(site.say(0, true, request(1, 2)), Some((2, SwitchOutcome::Cutting)));
+    // The relay is wired to the wrong machine.
+    site.powered = [true, true];
+    site.heartbeat(0);
+    assert_eq!(site.send(0, true, request(1, 2)), Some((2, SwitchOutcome::Cutting)));
     site.wait(DARK.micros());
-    assert_eq!(site.speak(0), Some((2, SwitchOutcome::StillOn)));
+    assert_eq!(site.heartbeat(0), Some((2, SwitchOutcome::StillOn)));
 }
 
 #[test]
-fn a_node_asks_by_its_heartbeats_which_are_no_longer_without() {
+fn heartbeats_grow_only_while_they_carry_a_request() {
     let mut scene = Scene::settled();
     let witness = scene.witness.as_mut().unwrap();
     witness.set_health(Some(health()));
@@ -218,17 +218,17 @@ fn a_node_asks_by_its_heartbeats_which_are_no_longer_without() {
     scene.run(3 * SECOND);
     let after = longest(&scene, 0);
     assert!(after + 2 < asking, "{asking} bytes with the question, {after} without");
-    // In step a living node was heard just now; how long ago a dead one was takes three bytes more.
+    // The echo of the dead peer is older, and its age takes three more bytes to encode.
     assert!(after <= before + 4, "{before} bytes before, {after} after");
 }
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
-    /// Whatever two nodes claim and ask: one at a time is cut, with the hold before the other one,
-    /// and only by whom the vote is bound to.
+    /// Only the holder of the vote can cut power, and the hold time separates cuts of different
+    /// nodes.
     #[test]
-    fn never_both_whatever_is_asked(
+    fn random_requests_never_cut_both_nodes(
         steps in proptest::collection::vec(
             (0..2usize, any::<bool>(), 0..3usize, 0..3u32, 0..15u64), 1..40,
         ),
@@ -237,11 +237,11 @@ proptest! {
         for (who, claims, about, number, seconds) in steps {
             let asks = if about < 2 { request(about, number) } else { None };
             let cuts = site.cuts.len();
-            site.say(who, claims, asks);
+            site.send(who, claims, asks);
             site.wait(seconds * SECOND);
             for (cut, by, _) in &site.cuts[cuts..] {
                 prop_assert_eq!(*by, 1 - cut);
-                prop_assert!(site.says[*by].0, "it claims nothing");
+                prop_assert!(site.payloads[*by].0, "it claims nothing");
             }
         }
         for pair in site.cuts.windows(2) {
@@ -253,7 +253,7 @@ proptest! {
 }
 
 #[test]
-fn answers_are_told_apart() {
+fn each_node_finds_its_own_answer() {
     let answer = |to, number| SwitchAnswer { to: node(to), number, outcome: SwitchOutcome::Off };
     let mut out = [0; 32];
     let one = postcard::to_slice(&answer(0, 7), &mut out).unwrap().len();

@@ -19,7 +19,7 @@ impl Scene {
         scene
     }
 
-    /// What an engine does with a frame on its link to the witness.
+    /// Converts a frame between the cluster key and the vote key, as the engine does.
     pub(super) fn translate(&self, from: usize, to: usize, bytes: &[u8]) -> Option<Vec<u8>> {
         if !self.vote_only || from.max(to) != W {
             return Some(bytes.to_vec());
@@ -76,7 +76,7 @@ fn a_vote_key_carries_a_takeover_and_a_restart() {
     scene.power_off(0);
     scene.run(lease() + 50 * MS);
     assert_eq!(scene.runs, [false, true]);
-    scene.begin(1);
+    scene.start_daemon(1);
     for _ in 0..500 {
         scene.run(10 * MS);
         assert_eq!(scene.runs, [false, true]);
