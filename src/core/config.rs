@@ -16,12 +16,12 @@ pub struct Settings {
     pub me: NodeId,
     /// How many nodes there are, this one included: 2 to 8, numbered from 0.
     pub nodes: usize,
-    /// The witnesses' names; they are numbered from the last voter downwards, so that a list with
-    /// one node more or less calls them the same.
+    /// The witnesses' names. They are numbered downwards from the highest voter number, so adding
+    /// or removing a node does not renumber them.
     pub witnesses: Vec<NameHash, VOTERS_MAX>,
-    /// Every node was once heard showing this list of voters (`majority`): claims may be made.
+    /// Whether every node has confirmed this voter list before. `majority` requires it for claims.
     pub in_force: bool,
-    /// Between two heartbeats.
+    /// The heartbeat interval.
     pub interval: Duration,
     /// Silence after which a node is late.
     pub warn: Duration,
@@ -31,36 +31,35 @@ pub struct Settings {
     pub initial_dead: Duration,
     /// How long the preferred node must have been stable before a group returns to it.
     pub failback_delay: Duration,
-    /// Who may own a group.
+    /// The quorum rule.
     pub rule: Rule,
-    /// Under `majority`: a voter without memory of this boot grants nothing for at least so long,
-    /// its own lease and the claim's if they are longer.
+    /// Under `majority`: the minimum time for which a voter without saved state grants nothing. A
+    /// longer lease, its own or the claim's, extends the wait.
     pub blackout: Duration,
-    /// What becomes of a group that could not be stopped.
+    /// The action after a failed stop.
     pub stop_failure: StopFailure,
-    /// Under `fencing`: how long the node that does not shoot first waits.
+    /// Under `fencing`: how long the node with the lower priority waits before it fences.
     pub fence_delay: Duration,
-    /// A fence that failed is tried again after so long.
+    /// The delay before a failed fence is retried.
     pub fence_retry: Duration,
-    /// Under `majority`: nodes that a device can switch off from here. Whoever holds a lease fences
-    /// those that nobody hears any more.
+    /// Under `majority`: the nodes that this node can fence. A lease holder fences those that no
+    /// voter hears.
     pub switched: NodeSet,
-    /// Under `majority`: groups of which something may go on where the engine has ended or hangs.
-    /// They are started only when those nodes are stopped or off.
+    /// Under `majority`: the groups whose resources can outlive a dead or hung engine. They start
+    /// only after the nodes that might still run them have stopped them or been fenced.
     pub off_first: GroupSet,
     /// The longest time from [`Reset`](super::io::Watchdog::Reset) until nothing runs here any
     /// more; `None`: this node cannot reset itself.
     pub reset_takes: Option<Duration>,
-    /// Timeout of the watchdog that is to be petted; `None`: there is none.
+    /// The watchdog's timeout, if there is a watchdog.
     pub watchdog: Option<Duration>,
-    /// References that are configured, a group of them counting one.
+    /// The number of reference hosts. A group of references counts as one.
     pub references: u8,
-    /// How long a better connected node must be so before it gets the groups; `None`: references
-    /// move nothing.
+    /// How long a node must reach more references before groups move to it. `None` disables this.
     pub settle: Option<Duration>,
     /// The groups.
     pub groups: Vec<GroupSettings, GROUPS_MAX>,
-    /// For each link: it carries every n-th heartbeat (1: all of them). As many as there are links.
+    /// One entry per link. A link with the entry n carries every n-th heartbeat.
     pub every: Vec<u8, LINKS_MAX>,
     /// Hash of the cluster's name.
     pub tag: u32,
@@ -76,26 +75,26 @@ pub struct Settings {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub struct GroupSettings {
-    /// Hash of the group's name: what it is called in frames and in memory.
+    /// The hash of the group's name, which identifies it in frames and in the saved state.
     pub name: NameHash,
     /// Nodes that may own it, best first.
     pub prefer: Vec<NodeId, VOTERS_MAX>,
-    /// Whether it returns to the best node on its own.
+    /// Whether failback is automatic.
     pub failback: bool,
     /// The longest time its stop takes.
     pub stop_budget: Duration,
-    /// Whether the LAN is asked for its addresses before it is taken from a silent node.
+    /// Whether its addresses are probed on the LAN before a takeover from a silent node.
     pub ask: bool,
-    /// Whether this node is to reset itself when the lease ends before the group is stopped.
+    /// Whether this node resets itself if the group cannot be stopped before the lease ends.
     pub reset: bool,
 }
 
-/// What becomes of a group that could not be stopped.
+/// The action after a group could not be stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum StopFailure {
-    /// It is released all the same.
+    /// It is released anyway.
     Release,
     /// It stays claimed, and the stop is tried again.
     Block,
@@ -105,29 +104,29 @@ pub enum StopFailure {
     Fence,
 }
 
-/// Who may own a group: docs/protocol.md has the three rules side by side.
+/// The quorum rule. docs/protocol.md compares the three.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Rule {
     /// Exactly two nodes; a silent peer is assumed dead. Not safe in a partition.
     AssumeDead,
-    /// Exactly two nodes; a group is taken from a silent peer only by a proof that it is off.
+    /// Exactly two nodes; a takeover from a silent peer needs proof that it is off.
     Fencing,
-    /// Three to eight voters; a group belongs to whom a majority grants it, for as long as it does.
+    /// Three to eight voters; the owner needs a lease from a majority of them.
     Majority,
 }
 
-/// Who this node is this time.
+/// The values that differ for each start of a node.
 #[derive(Clone, Copy, Debug)]
 pub struct Identity<'a> {
     /// 64 random bits, drawn at this start.
     pub incarnation: Incarnation,
-    /// What an earlier incarnation of this boot remembered last, if anything.
+    /// The state last saved by an earlier incarnation in this boot, if any.
     pub memory: Option<&'a [u8]>,
-    /// Until when that incarnation's engine vouched for each group.
+    /// That incarnation's last [`vouched_until`](crate::Cluster::vouched_until) for each group.
     pub held_until: [Instant; GROUPS_MAX],
-    /// Seed of the back-off's randomness.
+    /// The seed for random retry delays.
     pub seed: u64,
 }
 
@@ -136,17 +135,17 @@ pub struct Identity<'a> {
 pub enum ConfigError {
     /// `assume-dead` and `fencing` are for exactly two nodes, `majority` for three to eight voters.
     Voters,
-    /// This node is not among the nodes, or a group prefers somebody who is not.
+    /// `me`, or an entry in a group's `prefer`, is not a valid node number.
     Node,
     /// `stop_failure` or a group asks for a reset, which this node cannot do.
     Reset,
-    /// interval < warn < dead ≤ an hour does not hold, or the interval is shorter than 1 ms.
+    /// The times violate 1 ms ≤ `interval` < `warn` < `dead` ≤ 1 hour.
     Times,
-    /// A link that carries every zeroth heartbeat.
+    /// An entry of `every` is zero.
     Link,
 }
 
-/// Checked settings, and what the other nodes are told of them.
+/// Validated settings, and their outline for the other nodes.
 #[derive(Clone)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub struct Config(
@@ -198,20 +197,19 @@ impl Config {
         Ok(config)
     }
 
-    /// The same, with what nodes with another file are to know of this one. Without it two nodes
-    /// whose files differ leave everything where it is.
+    /// Adds the outline that is sent to nodes with a different configuration. Without it, no group
+    /// moves while configurations differ.
     #[must_use]
     pub fn with_outline(mut self, outline: Outline) -> Config {
         self.1 = outline;
         self
     }
 
-    /// What nodes with another file are told.
+    /// The outline that is sent to nodes with a different configuration.
     pub fn outline(&self) -> &Outline {
         &self.1
     }
 
-    /// Other keys from now on.
     pub(super) fn rekey(&mut self, keys: Keys) {
         self.0.keys = keys;
     }
@@ -239,7 +237,7 @@ impl Config {
         witnesses.fold(NodeSet::first(self.0.nodes), NodeSet::with)
     }
 
-    /// The number of the witness at `place` of the list of witnesses.
+    /// The voter number of the witness at index `place` of [`Settings::witnesses`].
     pub fn witness(place: usize) -> Option<NodeId> {
         NodeId::new((VOTERS_MAX - 1).checked_sub(place)?)
     }
@@ -264,9 +262,8 @@ impl Config {
         self.0.groups.get(group.index()).map_or(&[], |group| &group.prefer)
     }
 
-    /// The lease of `group`: detection, one interval and a round trip, and what
-    /// [`stop_budget`](Self::stop_budget) says; longer by what [`counted`](Self::counted) takes
-    /// away.
+    /// The lease of `group`: the sum of `dead`, one interval, one round trip and
+    /// [`stop_budget`](Self::stop_budget), plus a margin for clock drift.
     pub fn lease(&self, group: GroupId) -> Duration {
         self.2[group.index()].whole
     }
@@ -278,27 +275,27 @@ impl Config {
         Lease { whole, counted: whole - whole.ratio(2, 98) }
     }
 
-    /// The lease of which as much as is `needed` remains when two clocks are each wrong by 1 %.
+    /// Adds the margin to `needed` for two clocks that each drift by 1 %.
     pub fn lease_for(needed: Duration) -> Duration {
         needed.ratio(98, 96)
     }
 
-    /// What its owner counts of the lease: each of two clocks may be off by 1 %, so that the
-    /// voter's view never ends first.
+    /// The lease minus the drift margin. The owner relies only on this part, so its lease expires
+    /// before the voters' does (rule 5).
     pub fn counted(&self, group: GroupId) -> Duration {
         let lease = self.2[group.index()];
         if on(Mutation::NoDrift) { lease.whole } else { lease.counted }
     }
 
-    /// The longest time that a stop of `group` takes, the reset after one that hangs, and the
-    /// watchdog: it begins so long before the lease ends. Whoever is killed pets the watchdog once
-    /// more (the kernel does, when it closes the device), so nothing may run in the last timeout.
+    /// How long before the end of the lease the stop of `group` must begin. It covers the stop, a
+    /// reset if that hangs, and one watchdog timeout. The timeout is needed because the kernel pets
+    /// the watchdog once more when it closes the device of a killed process.
     pub fn stop_budget(&self, group: GroupId) -> Duration {
         let Some(group) = self.0.groups.get(group.index()) else { return Duration::ZERO };
         group.stop_budget + self.reset_budget(group) + self.0.watchdog.unwrap_or_default()
     }
 
-    /// How long before the lease's end this node resets itself if `group` is not stopped then.
+    /// The time reserved for a reset, or zero if `group` never causes one.
     fn reset_budget(&self, group: &GroupSettings) -> Duration {
         self.0.reset_takes.filter(|_| group.reset).unwrap_or_default()
     }
@@ -314,13 +311,12 @@ impl Config {
         Some(end - self.reset_budget(group) - self.0.watchdog.unwrap_or_default())
     }
 
-    /// How long the LAN is asked for a silent node's addresses: without an answer for so long it is
-    /// believed.
+    /// How long probes of a silent node's addresses must go unanswered before a takeover.
     pub fn ask_window(&self) -> Duration {
         Config::ask_window_for(self.0.dead)
     }
 
-    /// The same with this `dead`.
+    /// The [`ask_window`](Self::ask_window) for a given `dead`.
     pub fn ask_window_for(dead: Duration) -> Duration {
         dead.ratio(1, 4).max(Duration::from_millis(5)).min(Duration::from_millis(1000))
     }

@@ -33,19 +33,19 @@ macro_rules! index {
                 if index < $max { Some($name(short)) } else { None }
             }
 
-            /// Its place in a table; always within the table's bounds.
+            /// The index, which is always within the table's bounds.
             pub const fn index(self) -> usize {
-                // Always true, but this way the compiler knows it too and leaves no panic behind.
+                // The modulo changes nothing, but lets the compiler omit bounds checks.
                 (self.0 as usize) % $max // lossless: wider
             }
 
-            /// Every possible one, in order.
+            /// All possible ids, in order.
             pub fn all() -> impl Iterator<Item = Self> {
                 (0..$max).filter_map(Self::new)
             }
         }
 
-        /// A set of them, one bit each.
+        /// A bit set of ids.
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
         #[cfg_attr(feature = "defmt", derive(defmt::Format))]
         pub struct $set(pub $bits);
@@ -54,7 +54,7 @@ macro_rules! index {
             /// The empty set.
             pub const EMPTY: Self = $set(0);
 
-            /// The first `count` of them.
+            /// The set of the first `count` ids.
             pub fn first(count: usize) -> Self {
                 $name::all().take(count).fold(Self::EMPTY, |set, item| set.with(item))
             }
@@ -81,12 +81,12 @@ macro_rules! index {
                 *self = if present { self.with(item) } else { self.without(item) };
             }
 
-            /// How many.
+            /// The number of items.
             pub const fn len(self) -> u32 {
                 self.0.count_ones()
             }
 
-            /// Whether there are none.
+            /// Whether the set is empty.
             pub const fn is_empty(self) -> bool {
                 self.0 == 0
             }
@@ -100,15 +100,15 @@ macro_rules! index {
 }
 
 index! {
-    /// A voter (node or witness): its place in the sorted list of voters, the same on every node.
+    /// The number of a voter (node or witness), which is the same on every node.
     NodeId, NodeSet, u8, VOTERS_MAX
 }
 index! {
-    /// A heartbeat link of this node: its place in the configuration.
+    /// The index of a heartbeat link in this node's configuration.
     LinkId, LinkSet, u8, LINKS_MAX
 }
 index! {
-    /// A resource group: its place in the configuration, the same on every node.
+    /// The index of a resource group in the configuration.
     GroupId, GroupSet, u32, GROUPS_MAX
 }
 
@@ -117,26 +117,26 @@ index! {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Incarnation(#[serde(with = "postcard::fixint::le")] pub u64);
 
-/// The number of one asynchronous job (start, stop, probe); an answer with another number is void.
+/// The id of an asynchronous job, such as a start. A report with an outdated id is ignored.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct JobId(pub u32);
 
-/// Names one ownership of a group; never repeats with another owner. Ordered by count, then node.
+/// The id of one ownership of a group, never reused for another owner. Ordered by count, then node.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Term {
-    /// One more than every count known when the claim was made.
+    /// One more than the highest count known when the claim was made.
     pub count: u32,
-    /// Who made it.
+    /// The claiming node.
     pub node: NodeId,
 }
 
 impl Term {
-    /// Below every ownership.
+    /// Lower than every real term.
     pub(super) const NONE: Term = Term { count: 0, node: NodeId(0) };
 }

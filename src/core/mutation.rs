@@ -1,20 +1,20 @@
-//! Deliberate mistakes, one at a time: the simulator must catch each (feature `_mutate`).
+//! Deliberate bugs for mutation tests. The simulator must catch each one (feature `_mutate`).
 //!
-//! Without the feature every question is answered `false` at compile time.
+//! Without the feature, [`on`] is `false` at compile time.
 
-/// A rule of docs/protocol.md left out.
+/// A bug that disables a rule of docs/protocol.md.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Mutation {
-    /// Rule 1: an overtaken frame counts like a new one.
+    /// Rule 1: a reordered frame is treated as new.
     NewestOnly = 1,
-    /// Rule 2: grants for a former claim count, and survive its end.
+    /// Rule 2: grants for an earlier claim count, and outlive it.
     ClaimNumbered,
     /// Rule 3: the owner counts from the receipt of the grant.
     CountsFromReceipt,
-    /// Rule 4: a voter without memory grants at once.
+    /// Rule 4: a voter without saved state grants immediately.
     GrantsBlindly,
-    /// Rule 4: grants read back do not bind.
+    /// Rule 4: restored grants are not binding.
     ForgetsGrants,
     /// Rule 5: nothing is subtracted for drift.
     NoDrift,
@@ -24,15 +24,15 @@ pub enum Mutation {
     AnySuccessor,
     /// Rule 8: stopping starts when the lease ends.
     NoStopBudget,
-    /// Rule 9: silence is taken for a proof.
+    /// Rule 9: silence counts as a proof.
     SilenceIsProof,
     /// Rule 9: a goodbye counts for other incarnations too.
     AnyGoodbye,
-    /// Rule 11: half of the voters are taken for a majority.
+    /// Rule 11: half of the voters count as a majority.
     HalfIsEnough,
-    /// Rule 8: an adopted group counts on a whole lease of its own.
+    /// Rule 8: an adopted group gets a full new lease.
     AdoptsAfresh,
-    /// Rule 8: what runs is vouched for beyond the lease.
+    /// Rule 8: a group may run beyond the end of its lease.
     VouchesLonger,
     /// Rule 12: a new ownership takes the old one's term.
     TermReused,
@@ -40,45 +40,45 @@ pub enum Mutation {
     StaleEcho,
     /// Rule 9: a proof is kept when the node has come back.
     KeepsProof,
-    /// Rule 9: a fence confirmed late strikes off whoever has come back meanwhile.
+    /// Rule 9: a late fence confirmation applies to a node that has since returned.
     LateFence,
     /// Rule 11: a witness counts as two voters.
     WitnessTwice,
     /// Rule 8: the watchdog is petted until the lease's end.
     PetsToTheEnd,
-    /// Rule 4: what could not be written down is granted all the same.
+    /// Rule 4: a grant is sent although saving it failed.
     GrantsUnsaved,
-    /// Rule 4: the longest lease is forgotten with the memory.
+    /// Rule 4: the longest lease is lost with the saved state.
     ForgetsLeases,
-    /// Rule 13: what nothing else ends is started before a silent node is off.
+    /// Rule 13: a group that only fencing can stop starts before the silent node is off.
     StartsBesideWhatHangs,
-    /// Rule 9: a proof outlives its keeper's absence.
+    /// Rule 9: a proof survives its holder's downtime.
     OldProofs,
-    /// Rule 13: a group is started although a node that is heard still has something of it.
+    /// Rule 13: a group starts although a peer reports part of it as active.
     StartsBesideWhatIsHeard,
-    /// Rule 14: an engine that was started anew behind a cut direction is not listened to.
+    /// Rule 14: an engine that restarted during a one-way link failure is ignored.
     IgnoresHeirs,
-    /// Rule 13: a resource that runs elsewhere in a group of another name is not in the way.
+    /// Rule 13: a resource starts although it runs elsewhere in a differently named group.
     IgnoresOtherNames,
-    /// Rule 14: a node whose file has longer times is dead by ours.
+    /// Rule 14: a peer with longer timeouts is judged by ours.
     OwnTimesOnly,
-    /// Rule 15: a node takes a group back at once that has just failed on it.
+    /// Rule 15: a node immediately forgets that a group has failed on it.
     FailedTakesBack,
-    /// Rule 16: a group starts although a node that is heard has a better copy of its files.
+    /// Rule 16: a group starts although a reachable node has a better copy of its files.
     StartsOnOlderFiles,
-    /// Rule 16: an owner goes on although such a node has come.
+    /// Rule 16: an owner continues although a node with a better copy has joined.
     StaysOnOlderFiles,
-    /// Rule 16: of two owners the one with the higher term goes on, whatever its files are.
+    /// Rule 16: when two owners meet, the higher term wins even with the worse copy.
     TermBeatsFiles,
     /// Rule 16: copies are compared by their generations, even if their files have gone.
     IgnoresIntegrity,
-    /// Rule 16: a copy that is not whole is served while the node with a whole one is away.
+    /// Rule 16: a partial copy is served while the node with a whole one is unreachable.
     ServesPartOfTheFiles,
     /// Rule 16: a chain that a reinstalled node began alone counts like the real one.
     TrustsNewChains,
-    /// Rule 16: of equal copies any one starts, not the one that was written last.
+    /// Rule 16: the last owner has no priority among equal copies.
     ForgetsLastOwner,
-    /// Rule 16: a node that is to wait for its peers serves alone.
+    /// Rule 16: `when_unsure = "wait"` is ignored.
     NeverWaits,
     /// Rule 17: a group is stopped for a switchover before its files are copied.
     HandsOverUncopied,
@@ -93,14 +93,14 @@ pub enum Mutation {
 }
 
 impl Mutation {
-    /// Those that concern seats.
+    /// The mutations of seats.
     pub const OF_SEATS: [Mutation; 2] = [Mutation::OutlivesSeat, Mutation::SkipsSeatWait];
 
-    /// Those that concern tracked checks.
+    /// The mutations of tracked checks.
     pub const OF_TRACKING: [Mutation; 2] =
         [Mutation::StartsUnchecked, Mutation::StaysWhereForbidden];
 
-    /// Those that concern a group's files.
+    /// The mutations of rules 16 and 17, about a group's files.
     pub const OF_FILES: [Mutation; 9] = [
         Mutation::StartsOnOlderFiles,
         Mutation::StaysOnOlderFiles,
@@ -113,7 +113,7 @@ impl Mutation {
         Mutation::HandsOverUncopied,
     ];
 
-    /// All that concern ownership.
+    /// The mutations of ownership.
     pub const ALL: [Mutation; 29] = [
         Mutation::NewestOnly,
         Mutation::ClaimNumbered,
@@ -236,12 +236,12 @@ mod chosen {
         }
     }
 
-    /// From now on the core makes this mistake, in the whole process; `None`: none.
+    /// Activates one mutation for the whole process, or none.
     pub fn choose(mutation: Option<impl Into<AnyMutation>>) {
         CHOSEN.store(mutation.map_or(0, number), Ordering::Relaxed);
     }
 
-    /// Whether this mistake is chosen.
+    /// Whether this mutation is active.
     pub fn on(mutation: impl Into<AnyMutation>) -> bool {
         CHOSEN.load(Ordering::Relaxed) == number(mutation)
     }
@@ -249,7 +249,7 @@ mod chosen {
 
 #[cfg(not(feature = "_mutate"))]
 mod chosen {
-    /// Whether this mistake is chosen: never.
+    /// Always `false`, because this build has no mutations.
     pub const fn on(_: impl Copy) -> bool {
         false
     }

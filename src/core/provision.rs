@@ -1,35 +1,33 @@
 //! The cleartext protocol on the cable between a witness board and the machine that provisions it.
 //!
-//! The same frames as on any serial line ([`framing`](super::framing)); the first byte tells them
-//! from sealed ones. A key goes to a board that has none, and never comes back: there is no
-//! question for it. A board that has one takes no other before it was erased, and then it is as
-//! empty as a new one.
+//! Messages use the serial [`framing`](crate::framing), and their first byte distinguishes them
+//! from sealed frames. Keys can be written but never read back. A board that has keys must be
+//! erased completely before it accepts others.
 use super::wire::NameHash;
 use super::witness::KEYS_MAX;
 use super::witness::health::{Cause, Version};
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
-/// The first byte of such a frame. A sealed frame begins with the version of its format, which is
-/// small.
+/// The first byte of a provisioning frame. A sealed frame starts with a small version number.
 pub const MARK: u8 = 0xA5;
-/// Bytes of a board's name.
+/// The maximum length of a board's name, in bytes.
 pub const BOARD_MAX: usize = 16;
 
-/// To the board.
-// There is one at a time, and no heap to keep its large part in.
+/// A request to the board.
+// There is no heap for boxing the large variant.
 #[allow(clippy::large_enum_variant)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BoardRequest {
-    /// Who are you? The number comes back in the answer.
+    /// Asks for the board's identity. The answer repeats the number.
     Identify(u32),
-    /// Be this witness, from now on.
+    /// Stores the witness's settings.
     Provision(BoardSettings),
-    /// Forget everything.
+    /// Erases the settings.
     Erase,
 }
 
-/// What a witness has to know; the board keeps it in its flash.
+/// The witness's settings, which the board stores in flash.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BoardSettings {
     /// Hash of its name.
@@ -42,36 +40,36 @@ pub struct BoardSettings {
 }
 
 impl core::fmt::Debug for BoardSettings {
-    /// Without the keys.
+    /// Omits the keys.
     fn fmt(&self, out: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         let mut out = out.debug_struct("BoardSettings");
         out.field("name", &self.name).field("tag", &self.tag).finish_non_exhaustive()
     }
 }
 
-/// From the board.
+/// An answer from the board.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BoardAnswer {
-    /// To [`BoardRequest::Identify`].
+    /// The answer to [`BoardRequest::Identify`].
     Identity(BoardIdentity),
-    /// It is done, and checked by reading it back; the board starts anew.
+    /// The change was written and verified. The board now restarts.
     Done,
     /// It has a key already: erase it first.
     Provisioned,
-    /// Its flash did not keep what was written.
+    /// Writing to flash failed.
     Flash,
-    /// It does not understand: another version.
+    /// The request could not be decoded, probably because the versions differ.
     What,
 }
 
-/// Who a board is and how it does. No key.
+/// A board's identity and health. It contains no keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BoardIdentity {
-    /// The number of the question.
+    /// The number from the request.
     pub question: u32,
-    /// What board its firmware is for: text, filled up with zeros.
+    /// The board type that the firmware was built for, as zero-padded text.
     pub board: [u8; BOARD_MAX],
-    /// The number of its chip, where it has one.
+    /// The chip's serial number, if it has one.
     pub serial: Option<u64>,
     /// Version of its firmware.
     pub version: Version,
@@ -81,19 +79,19 @@ pub struct BoardIdentity {
     pub starts: u32,
     /// Why it started last.
     pub cause: Cause,
-    /// Its supply, where it can be measured.
+    /// The supply voltage, if the board can measure it.
     pub millivolts: Option<u16>,
-    /// The most bytes of stack that were ever used, where that is known.
+    /// The peak stack usage in bytes, if known.
     pub stack: Option<u16>,
     /// Bytes of memory that are not stack.
     pub memory: u16,
-    /// Frames with a wrong check, on all lines.
+    /// Frames with an invalid CRC, on all serial lines.
     pub damaged: u32,
     /// Its settings without the keys.
     pub settings: Option<Known>,
 }
 
-/// What may be read of [`BoardSettings`].
+/// The non-secret part of [`BoardSettings`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Known {
     /// Hash of its name.
@@ -105,7 +103,7 @@ pub struct Known {
     pub keys: Vec<u8, KEYS_MAX>,
 }
 
-/// Writes such a message as a frame, and returns its length; `None` if it does not fit.
+/// Encodes a request or an answer. Returns its length, or `None` if it does not fit.
 pub fn encode<T: Serialize>(message: &T, out: &mut [u8]) -> Option<usize> {
     let (mark, rest) = out.split_first_mut()?;
     *mark = MARK;
@@ -113,7 +111,8 @@ pub fn encode<T: Serialize>(message: &T, out: &mut [u8]) -> Option<usize> {
     Some(written.saturating_add(1))
 }
 
-/// The message in a frame: `None` if it is no such frame, an error if it is, but not this message.
+/// Decodes a message. Returns `None` if `frame` is not a provisioning frame, and an error if it is
+/// one but does not contain a `T`.
 #[allow(clippy::result_unit_err)]
 pub fn decode<'a, T: Deserialize<'a>>(frame: &'a [u8]) -> Option<Result<T, ()>> {
     let (mark, rest) = frame.split_first()?;
@@ -127,7 +126,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_come_back_and_are_no_sealed_frames() {
+    fn messages_round_trip_and_differ_from_sealed_frames() {
         let keys = (0..8).map(|number| (number, [number; 32])).collect();
         let settings = BoardSettings { name: NameHash(1), tag: 2, keys };
         assert!(!std::format!("{settings:?}").contains('['), "a key in a debug output");
@@ -147,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn other_frames_are_none() {
+    fn other_frames_are_rejected() {
         assert_eq!(decode::<BoardRequest>(&[]), None);
         assert_eq!(decode::<BoardRequest>(&[VERSION, 0, 0]), None);
         assert_eq!(decode::<BoardRequest>(&[MARK, 0x77]), Some(Err(())));

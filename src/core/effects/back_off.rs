@@ -1,13 +1,12 @@
-//! Randomness for pauses, so that two nodes do not try again at the same moment for ever.
+//! Random retry delays, so that two nodes do not keep retrying at the same moment.
 use super::time::Duration;
 
-/// A generator of random spans (xorshift64*). It protects nothing: no secret comes from it.
+/// A generator of random durations (xorshift64*). It is not cryptographically secure.
 #[derive(Clone, Copy, Debug, Hash)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct BackOff(u64);
 
 impl BackOff {
-    /// The spans that follow from `seed`.
     pub(super) fn new(seed: u64) -> BackOff {
         // Zero would stay zero.
         BackOff(seed | 1)

@@ -6,26 +6,26 @@
 use core::cmp::Ordering;
 use serde::{Deserialize, Serialize};
 
-/// How many of its newest epochs a generation names.
+/// The number of recent epochs that a generation stores.
 const RECENT: usize = 4;
 
 /// One epoch, and how far a copy has got in it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Epoch {
-    /// Random; zero: not known.
+    /// Random, or zero if unknown.
     id: u32,
     /// Changed files, counted again in each batch of writes. Release 0.2.0 counts only batches.
     writes: u32,
 }
 
-/// The history of a copy. The default has none, and is older than every other one.
+/// The history of a copy. The default is empty, and older than any other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Generation {
     /// The id of the first epoch of the chain.
     root: u32,
     /// The length of the chain.
     depth: u32,
-    /// Its end, the newest epoch first.
+    /// The most recent epochs, newest first.
     recent: [Epoch; RECENT],
 }
 
@@ -65,7 +65,7 @@ impl Generation {
         self.with_writes(1)
     }
 
-    /// The same for several.
+    /// The generation after `count` more writes in its newest epoch.
     #[must_use]
     pub fn with_writes(mut self, count: u32) -> Generation {
         let [newest, ..] = &mut self.recent;
@@ -73,7 +73,7 @@ impl Generation {
         self
     }
 
-    /// How many writes of its named epochs `other` lacks.
+    /// How many writes in the stored epochs `other` lacks.
     pub(super) fn writes_beyond(&self, other: &Generation) -> u32 {
         let lacked = |(epoch, back): (&Epoch, u32)| {
             let theirs = other.at(self.depth.saturating_sub(back));
@@ -92,8 +92,8 @@ impl Generation {
 
     /// How this copy is related to `other`.
     ///
-    /// A copy that is more epochs behind than a generation names counts as older: if it has writes
-    /// of its own, they are still saved when it receives the other one's files.
+    /// A copy that is more than four epochs behind counts as older, even if it has writes of its
+    /// own. Those are saved as conflict copies when it receives the other's files.
     pub fn relation(&self, other: &Generation) -> Relation {
         let by = |order| match order {
             Ordering::Less => Relation::Older,
@@ -119,7 +119,7 @@ impl Generation {
         matches!(self.relation(other), Relation::Equal | Relation::Newer)
     }
 
-    /// The newest generation that both contain, as far as they name it.
+    /// The newest common ancestor that can be found in the stored epochs.
     #[must_use]
     pub fn common(mut self, other: &Generation) -> Generation {
         if self.root != other.root {
@@ -145,7 +145,7 @@ impl Generation {
         (self.depth, newest.writes)
     }
 
-    /// The epoch at this place of the chain, counted from 1, if it is still named.
+    /// The epoch at `depth` in the chain, counted from 1, if it is still stored.
     fn at(&self, depth: u32) -> Option<Epoch> {
         let back = usize::try_from(self.depth.checked_sub(depth)?).ok()?;
         self.recent.get(back).copied().filter(|epoch| depth > 0 && epoch.id != 0)

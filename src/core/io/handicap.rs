@@ -44,7 +44,7 @@ handicaps! {
     NoNetwork = 7,
     /// A required check fails there.
     RequiredCheck = 8,
-    /// A start has just failed there, and the pause before the next one is not over.
+    /// A start has just failed there, and the retry delay has not elapsed.
     RetryPause = 9,
     /// It runs an earlier release, which reports no reason.
     Unavailable = 10,
@@ -55,7 +55,7 @@ handicaps! {
     // 2. It would not serve the group.
     /// The group has failed there in the present outage.
     HadTurn = 12,
-    /// It runs the group without serving its clients, and a restart has not helped or would not.
+    /// It runs the group but does not serve clients, and a restart cannot fix that.
     NotServing = 13,
     /// It reaches no reference host, and another node does.
     Isolated = 14,
@@ -98,7 +98,7 @@ handicaps! {
 }
 
 impl Handicap {
-    /// Whether something is wrong with the node, unlike an order or a wish.
+    /// Whether this is a fault of the node, rather than the effect of an order or a wish.
     pub const fn is_fault(self) -> bool {
         let all = Handicaps::VETOES.or(Handicaps::FAULTS).or(Handicaps::TOLERABLE);
         all.has(self) && !matches!(self, Handicap::ShuttingDown | Handicap::NotListed)
@@ -109,7 +109,7 @@ impl Handicap {
     }
 }
 
-/// A set of handicaps. Of two sets, the greater has the heaviest handicap in which they differ.
+/// A set of handicaps. Sets are ordered by the heaviest handicap in which they differ.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -118,13 +118,13 @@ pub struct Handicaps(u32);
 impl Handicaps {
     /// The empty set.
     pub const NONE: Handicaps = Handicaps(0);
-    /// Those with which a node may not start a group.
+    /// The handicaps that forbid a start.
     pub const VETOES: Handicaps = Handicaps::range(Handicap::Absent, Handicap::Unavailable);
-    /// Those with which it would not serve the group.
+    /// The handicaps with which a node would not serve the group.
     pub const FAULTS: Handicaps = Handicaps::range(Handicap::HadTurn, Handicap::Condition);
-    /// Those that only delay a move.
+    /// The handicaps that only delay a move.
     pub const DELAYS: Handicaps = Handicaps::range(Handicap::Starting, Handicap::Late);
-    /// Those despite which an administrator may send a group to a node.
+    /// The handicaps that do not prevent an administrator from moving a group to the node.
     pub const TOLERABLE: Handicaps =
         Handicaps::of(&[Handicap::Condition, Handicap::Warning, Handicap::FewerReferences]);
 
@@ -132,7 +132,7 @@ impl Handicaps {
         Handicaps(first.bit() | (first.bit() - last.bit()))
     }
 
-    /// The set of these.
+    /// Creates a set from a list.
     pub const fn of(mut handicaps: &[Handicap]) -> Handicaps {
         let mut bits = 0;
         while let [first, rest @ ..] = handicaps {
@@ -142,35 +142,35 @@ impl Handicaps {
         Handicaps(bits)
     }
 
-    /// Whether this one is in it.
+    /// Whether the set contains `handicap`.
     pub const fn has(self, handicap: Handicap) -> bool {
         self.0 & handicap.bit() != 0
     }
 
-    /// Whether any of these is in it.
+    /// Whether the sets overlap.
     pub const fn has_any(self, handicaps: Handicaps) -> bool {
         self.0 & handicaps.0 != 0
     }
 
-    /// The set with this one added, if it `holds`.
+    /// Adds `handicap` if `holds` is true.
     #[must_use]
     pub const fn with(self, handicap: Handicap, holds: bool) -> Handicaps {
         if holds { Handicaps(self.0 | handicap.bit()) } else { self }
     }
 
-    /// Those that are in either set.
+    /// The union.
     #[must_use]
     pub const fn or(self, other: Handicaps) -> Handicaps {
         Handicaps(self.0 | other.0)
     }
 
-    /// Those that are in both sets.
+    /// The intersection.
     #[must_use]
     pub const fn and(self, other: Handicaps) -> Handicaps {
         Handicaps(self.0 & other.0)
     }
 
-    /// Those that are not in the other set.
+    /// The set difference.
     #[must_use]
     pub const fn without(self, other: Handicaps) -> Handicaps {
         Handicaps(self.0 & !other.0)

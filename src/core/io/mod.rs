@@ -1,4 +1,4 @@
-//! The whole surface of the core: what goes in, what comes out, and what can be looked at.
+//! The core's interface: inputs, outputs, events and status.
 use super::cluster_orders::ClusterOrder;
 use super::health::{GroupHealth, HealthChange, LocalHealth};
 use super::id::{GroupId, GroupSet, Incarnation, JobId, LinkId, LinkSet, NodeId, NodeSet, Term};
@@ -12,227 +12,225 @@ use super::witness::health::Health;
 use super::witness::power;
 use serde::{Deserialize, Serialize};
 
-/// Something that happened.
+/// An input for [`Cluster::handle`](crate::Cluster::handle).
 #[derive(Clone, Copy, Debug)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Input<'a> {
-    /// Time has passed. Harmless at any moment; due at the latest at [`Deadline::at`].
+    /// Time has passed. Send it no later than [`Deadline::at`]. Extra ticks are harmless.
     Tick,
-    /// Bytes arrived on a link; anything at all, from anybody.
+    /// Untrusted bytes arrived on a link.
     Frame {
-        /// Where.
+        /// The receiving link.
         link: LinkId,
-        /// What.
+        /// The received bytes.
         bytes: &'a [u8],
     },
     /// A link was opened or lost (carrier, device, socket).
     Link {
-        /// Which.
+        /// The link.
         link: LinkId,
         /// Whether it can carry frames now.
         up: bool,
     },
-    /// The modem lines of a serial link have dropped: its other end has lost its power, closed the
-    /// port, or is unplugged. [`Input::Link`] tells when they are up again.
+    /// The modem lines of a serial link dropped, because the peer lost power, closed the port or
+    /// was unplugged. Report their return with [`Input::Link`].
     HungUp {
-        /// Which.
+        /// The link.
         link: LinkId,
     },
-    /// The carrier of a link has dropped that is a cable from machine to machine: its other end has
-    /// lost its power, or the cable is unplugged. [`Input::Link`] tells when it is back.
+    /// A direct cable lost its carrier, because the peer lost power or the cable was unplugged.
+    /// Report its return with [`Input::Link`].
     CarrierLost {
-        /// Which.
+        /// The link.
         link: LinkId,
     },
-    /// Whether this node could serve a group's clients now (carrier of its addresses' interfaces).
+    /// Whether this node could serve a group, for example because its interfaces have a carrier.
     Able {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Whether it could.
+        /// True if it could.
         able: bool,
     },
-    /// A resource of a group that runs here fails again and again, or does not any more.
+    /// A resource of a group on this node is failing repeatedly, or has recovered.
     Failing {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// `Some`: for how long this node does not take the group back once another one has it.
+        /// How long this node avoids the group after it has moved away. `None` means recovered.
         failing: Option<Duration>,
     },
-    /// Whether every condition that the group needs is good here. Where none is told they are.
+    /// Whether all conditions that the group needs are good on this node. The default is true.
     Suits {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// Whether they are.
+        /// True if all are good.
         suits: bool,
     },
-    /// Whether people are at work on this machine: then no group leaves it for its own good.
+    /// Maintenance mode changed. During maintenance, no group leaves this node automatically.
     Maintained {
-        /// Whether they are.
+        /// True during maintenance.
         on: bool,
     },
     /// A job that the core asked for has ended.
     Report {
-        /// Which group.
+        /// The group.
         group: GroupId,
         /// The job's number; an outdated one is ignored.
         job: JobId,
-        /// What it came to.
+        /// The result.
         outcome: Outcome,
     },
     /// A fence that the core asked for has ended.
     Fenced {
-        /// Whom.
+        /// The target node.
         node: NodeId,
         /// The request's number; an outdated one is ignored.
         request: JobId,
-        /// What it came to.
+        /// The result.
         outcome: Fenced,
     },
-    /// How many references this node reaches now (changes are told; a group of them counts one).
+    /// The number of reachable reference hosts changed. A group of references counts as one.
     References {
-        /// How many.
+        /// The new number.
         reached: u8,
     },
-    /// Some references are one of the two nodes themselves: how many others this node reaches.
-    /// Whoever never says this means that none of them is.
+    /// Like [`Input::References`], but without the references that are nodes of this cluster. It is
+    /// only needed if there are such references.
     Apart {
-        /// How many of them.
+        /// How many of the other references are reachable.
         reached: u8,
-        /// How many there are.
+        /// How many other references are configured.
         of: u8,
     },
-    /// So many of those have answered a question that was sent since [`Output::Ask`] began.
+    /// References have answered probes that were sent after [`Output::Ask`].
     Confirmed {
-        /// How many.
+        /// How many have answered, not counting nodes of this cluster.
         references: u8,
     },
-    /// Somebody on the LAN, not this node, answered for an address of the group.
+    /// Another machine on the LAN answered a probe for one of the group's addresses.
     Answered {
-        /// Which group.
+        /// The group.
         group: GroupId,
     },
-    /// A machine that may be the other node has an address of the group, too, and comes first.
+    /// A machine that may be the peer also has one of the group's addresses, and takes precedence.
     Contested {
-        /// Which group.
+        /// The group.
         group: GroupId,
     },
-    /// A witness is asked to cut a node's power, in every frame from now on; `None`: nothing is
-    /// asked any more.
+    /// Sets the request for a witness to cut a node's power. Every following frame carries it.
     Power {
-        /// What.
+        /// The request, or `None` to withdraw it.
         request: Option<power::SwitchRequest>,
     },
-    /// The heartbeat wire of a node changed: its loop turns. Proves nothing.
+    /// A node's heartbeat wire toggled, which suggests that its event loop is running.
     Beat {
-        /// Whose.
+        /// The node.
         node: NodeId,
     },
-    /// [`Output::Remember`] could not be carried out: it is asked for again, and nothing is granted
-    /// meanwhile that is not written down.
+    /// [`Output::Remember`] failed. The core will request it again, and sends no unsaved grants.
     NotRemembered,
     /// [`Output::Note`] was carried out.
     Noted {
         /// The request's number; an outdated one is ignored.
         number: JobId,
     },
-    /// Somebody wants something. Answered by one [`Output::Reply`].
+    /// An administrator's command. Answered by one [`Output::Reply`].
     Command {
         /// Chosen by the caller, returned in the reply.
         id: u32,
-        /// What.
+        /// The command.
         command: Command,
     },
-    /// What is known of this node's copy of a group's files. A group of which this is told runs on
-    /// the best copy that is known; it is to be told before the first tick.
+    /// The state of this node's copy of a group's files. It makes the group run on the best known
+    /// copy (rule 16). Send the initial state before the first tick.
     Replica {
-        /// Which group.
+        /// The group.
         group: GroupId,
         /// The copy.
         replica: Replica,
     },
     /// [`Output::Copy`] has ended.
     Copied {
-        /// Which group.
+        /// The group.
         group: GroupId,
         /// The job's number; an outdated one is ignored.
         job: JobId,
-        /// Whether the other node has all but the changes of the last moments.
+        /// Whether the target now has everything but the most recent changes.
         all: bool,
     },
-    /// Something about a replicated disk and a peer.
+    /// Progress in marking a replicated disk as outdated.
     Disk {
-        /// What.
+        /// The step.
         step: super::outdating::Step,
     },
-    /// How the resources of a group are here. From the first of these on, the health of all groups
-    /// is computed, sent and told.
+    /// The health of a group's resources on this node. The first such input enables health
+    /// reporting for all groups.
     Health {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// How they are. To be told before the report of their start.
+        /// The health. Send it before the report that the group has started.
         health: LocalHealth,
     },
-    /// From now on frames carry this note of the load balancer.
+    /// Sets the load balancer's note, which every following frame carries.
     Balance {
         /// The note.
         note: super::balance::BalanceNote,
     },
     /// The result of a group's tracked checks has changed.
     Tracked {
-        /// Which group.
+        /// The group.
         group: GroupId,
         /// The result.
         result: super::tracking::Tracking,
-        /// For a failure: the first failed run. An outage counts from then.
+        /// For a failure, the time of the first failed run, which is the start of the outage.
         since: Instant,
     },
-    /// From now on these keys: nothing else changes, no frame is left out and none repeats.
-    // Never saved as an input; the others keep their numbers because this one is the last.
+    /// Replaces the keys without interrupting the heartbeats.
+    // Keep this variant last. It is never serialised, and must not shift the others' indices.
     #[cfg_attr(feature = "_record", serde(skip))]
     Keys {
-        /// All that are accepted, and the one that seals.
+        /// The new keys.
         keys: &'a Keys,
     },
 }
 
-/// What a job came to.
+/// The result of a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Outcome {
-    /// Everything of the group runs (after a start or a probe).
+    /// All resources are running (after a start or a probe).
     Running,
-    /// Nothing of the group runs (after a stop or a probe).
+    /// No resource is running (after a stop or a probe).
     Stopped,
-    /// Some of it runs (after a probe).
+    /// Some resources are running (after a probe).
     Partial,
-    /// The start or the stop failed or ran out of time; what runs is not known.
+    /// The start or stop failed or timed out. The state of the resources is unknown.
     Failed,
 }
 
-/// What a fence came to.
+/// The result of a fence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Fenced {
     /// Its power was certainly off at some moment since the fence was asked for.
     Confirmed,
-    /// Nothing is certain.
+    /// The node may still be running.
     Failed,
 }
 
-/// What an operator wants.
+/// An administrator's command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Command {
-    /// This node hands its groups over and takes nothing while another node can.
+    /// Moves all groups away. This node then takes a group only if no other node can.
     Standby,
-    /// This node hands these groups over. The new owner is preferred until a failback.
+    /// Moves these groups away. The new owner is preferred until a failback.
     HandOver(GroupSet),
-    /// This node asks for these groups; it is preferred until a failback.
+    /// Moves these groups to this node, which is preferred until a failback.
     Takeover(GroupSet),
-    /// These groups return to their preferred nodes; ends this node's standby and its failures.
+    /// Returns these groups to their preferred nodes, and clears this node's standby and failures.
     Failback(GroupSet),
     /// Switches a node's power off and on, now.
     Fence(NodeId),
@@ -243,20 +241,20 @@ pub enum Command {
     KeepStopped(GroupSet),
     /// These groups run again.
     Start(GroupSet),
-    /// Finds out who accepts the key of this number: [`Status::trial`] tells. Nobody loses a
-    /// heartbeat by it.
+    /// Tests which peers accept the key with this number, without disturbing the heartbeats. The
+    /// result appears in [`Status::trial`].
     TryKey(u8),
-    /// Hands everything over, says goodbye, ends.
+    /// Moves all groups away, sends a goodbye and exits.
     Shutdown,
-    /// The move of these groups that is asked for next happens even if files cannot be copied.
+    /// Lets the next ordered move of these groups proceed even if their files cannot be copied.
     Force(GroupSet),
-    /// Takes back what was asked for of those of these groups that have not moved yet.
+    /// Cancels the pending moves of these groups.
     CallOff(GroupSet),
-    /// Every node that is heard does this.
+    /// Sends an order to all reachable nodes.
     Everywhere(ClusterOrder),
 }
 
-/// The answer to a command. `Ok` means begun: the outcome is seen in [`Status`].
+/// The answer to a command. `Ok` only means accepted; [`Status`] shows the outcome.
 pub type Reply = Result<(), Refusal>;
 
 /// Why a command was refused. Nothing has changed.
@@ -268,49 +266,50 @@ pub enum Refusal {
     Starting,
     /// The node is shutting down.
     ShuttingDown,
-    /// No other node is alive, willing and able to take this group.
+    /// No other node is available to take this group.
     NobodyToTake(GroupId),
     /// This node is not able to run this group (a failed start, no carrier, not in its list).
     NotAble(GroupId),
-    /// The preferred node of this group is not alive, willing and able.
+    /// The preferred node of this group is not available.
     PreferredAway(GroupId),
     /// The nodes' configurations differ.
     ConfigurationsDiffer,
     /// This group is blocked: a resource could not be stopped on its owner.
     Blocked(GroupId),
-    /// This group was stopped by hand, and is to stay so.
+    /// An administrator has stopped this group.
     StoppedByHand(GroupId),
-    /// This node's version does not know groups that are stopped by hand.
+    /// The given node runs a version without [`Command::KeepStopped`].
     OlderVersion(NodeId),
-    /// There is no such other node that could own groups.
+    /// The id is unknown, or is that of a witness or of this node.
     NoSuchNode(NodeId),
-    /// A fence of this node is under way.
+    /// The given node is already being fenced.
     Fencing(NodeId),
-    /// This node is there: it was heard within `dead`.
+    /// The given node was heard within `dead`.
     NodeIsThere(NodeId),
-    /// Under `majority` only a list of voters that is not in force needs a confirmation.
+    /// Under `majority`, [`Command::ConfirmDead`] is only accepted until the voter list is in
+    /// force.
     WordDoesNotCount,
     /// No key of this number is accepted here.
     NoSuchKey(u8),
 }
 
-/// Something to do. Poll until `None` after every input, in the order given.
+/// An action for the caller. After every input, poll until `None` and perform them in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Output {
-    /// Write [`Cluster::memory`](super::Cluster::memory) to the runtime directory before anything
-    /// that comes after this.
+    /// Save [`Cluster::memory`](crate::Cluster::memory) in the runtime directory before polling
+    /// again.
     Remember,
-    /// Stop everything of the group, last resource first; aborts a start that is under way.
+    /// Stop the group's resources in reverse order, aborting any start in progress.
     Stop {
-        /// Which group.
+        /// The group.
         group: GroupId,
         /// The number the report must carry.
         job: JobId,
     },
-    /// Find out what of the group runs, changing nothing.
+    /// Find out which of the group's resources are running, without changing them.
     Probe {
-        /// Which group.
+        /// The group.
         group: GroupId,
         /// The number the report must carry.
         job: JobId,
@@ -319,47 +318,46 @@ pub enum Output {
     Transmit {
         /// Links to send on.
         links: LinkSet,
-        /// Bytes of the frame.
+        /// The frame's length in bytes.
         len: u16,
     },
-    /// Start everything of the group, first resource first.
+    /// Start the group's resources in order.
     Start {
-        /// Which group.
+        /// The group.
         group: GroupId,
         /// The number the report must carry.
         job: JobId,
     },
-    /// Ask the LAN for the addresses of these groups (RFC 5227) and the references for an answer,
-    /// at once and again `every` so long, until told otherwise; no groups: only the references.
-    /// `on` false: stop asking.
+    /// Start or stop probing the reference hosts and the addresses of `groups` (RFC 5227). Send the
+    /// first probes immediately.
     Ask {
-        /// Begin, or end.
+        /// True to start, false to stop.
         on: bool,
-        /// Whose addresses.
+        /// The groups whose addresses are probed. May be empty.
         groups: GroupSet,
-        /// How often.
+        /// The interval between probes.
         every: Duration,
     },
     /// Switch a node's power off, confirm it, then on. Answered by [`Input::Fenced`].
     Fence {
-        /// Whom.
+        /// The target node.
         node: NodeId,
         /// The number the report must carry.
         request: JobId,
     },
-    /// What has come of [`Input::Power`], so far.
+    /// The progress of an [`Input::Power`] request.
     Power {
         /// The request's number.
         number: u32,
         /// The witness's latest answer.
         outcome: power::SwitchOutcome,
     },
-    /// For the watchdog, before anything else.
+    /// An action for the watchdog. It precedes all other outputs.
     Watchdog(Watchdog),
-    /// The list of voters is in force: note it on disk.
+    /// Record on disk that the voter list is in force.
     InForce,
-    /// Note on disk, where it outlives a reboot, what [`Cluster::longest_lease`] and
-    /// [`Cluster::leases_settled`] say now. Answered by [`Input::Noted`].
+    /// Save [`Cluster::longest_lease`] and [`Cluster::leases_settled`] so that they survive a
+    /// reboot. Answered by [`Input::Noted`].
     ///
     /// [`Cluster::longest_lease`]: super::Cluster::longest_lease
     /// [`Cluster::leases_settled`]: super::Cluster::leases_settled
@@ -367,9 +365,9 @@ pub enum Output {
         /// The number the answer must carry.
         number: JobId,
     },
-    /// Announce the group's addresses again: a rival was heard, or has gone.
+    /// Announce the group's addresses again, because a second owner appeared or has gone.
     Announce {
-        /// Which group.
+        /// The group.
         group: GroupId,
     },
     /// The answer to a command.
@@ -379,57 +377,57 @@ pub enum Output {
         /// The answer.
         reply: Reply,
     },
-    /// Something worth telling.
+    /// An event to log.
     Event(Event),
-    /// A clone of this node is about: forget the memory and start anew with another incarnation.
+    /// A clone of this node exists. Discard the saved state, and restart with a new incarnation.
     Restart,
-    /// Another machine had our name, and is gone: start anew with another incarnation, and with
-    /// the memory.
+    /// Another machine used this node's name and is now gone. Keep the saved state, and restart
+    /// with a new incarnation.
     Renew,
     /// Everything is stopped and the goodbye is sent: the program may end.
     Exit,
-    /// Bring a node's copy of the group's files up to date while the group runs: it is to get the
-    /// group. Answered by [`Input::Copied`]. The rest is copied as a part of [`Output::Stop`].
+    /// Copy the running group's files to its next owner. Answered by [`Input::Copied`]. Later
+    /// changes are copied as part of [`Output::Stop`].
     Copy {
-        /// Which group.
+        /// The group.
         group: GroupId,
-        /// To whom.
+        /// The next owner.
         to: NodeId,
         /// The number the answer must carry.
         job: JobId,
     },
-    /// Do for this node's resources what was ordered for all nodes, here or on another one.
+    /// Apply a cluster-wide order to this node's resources.
     Obey(ClusterOrder),
 }
 
-/// What the watchdog is told.
+/// An action for the watchdog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Watchdog {
-    /// All is well for one more timeout.
+    /// Restart its timeout.
     Pet,
     /// Reset this machine now: this group could not be stopped in time.
     Reset(GroupId),
 }
 
-/// Something worth telling. For people and alerts; never needed for correctness.
+/// An event for logs and notifications. Dropping one is safe.
 ///
-/// The events stand in the order of what they are about: [`Event::subject`].
+/// The variants are grouped by [`Event::subject`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum Event {
     // A node, or a witness.
-    /// A node was heard for the first time, or again, not yet both ways.
+    /// A node's frames have begun to arrive, but do not echo ours yet.
     NodeSeen(NodeId),
     /// A node is alive: both directions are proven.
     NodeAlive(NodeId),
-    /// A node's heartbeat was late by this much silence.
+    /// A node's heartbeat is late. The duration is the length of the silence.
     NodeLate(NodeId, Duration),
     /// A node fell silent for the dead time.
     NodeDead(NodeId, Duration),
-    /// A node hears nothing of us, but we hear it.
+    /// A node does not receive our frames, although we receive its frames.
     NodeDeaf(NodeId),
     /// A node said goodbye: it runs nothing.
     NodeLeft(NodeId),
@@ -439,25 +437,25 @@ pub enum Event {
     ConfigurationDiffers(NodeId),
     /// A node's configuration agrees with ours again.
     ConfigurationAgrees(NodeId),
-    /// A node seals with the key of this number from now on.
+    /// A node now sends with the key of this number.
     PeerKey(NodeId, u8),
-    /// Frames in this node's name come on this link, but our key does not open them.
+    /// Frames that name the given node as their sender fail authentication on this link.
     Unsealed(NodeId, LinkId),
-    /// Two machines send under this node's name.
+    /// Two machines send under the given node's name.
     Twins(NodeId),
-    /// A node is fenced now.
+    /// Fencing of a node has begun.
     Fencing(NodeId),
-    /// A node will be fenced after so long, if it stays silent: it may shoot first.
+    /// A node will be fenced after this delay if it stays silent. The delay lets it fence first.
     FenceWaits(NodeId, Duration),
     /// A fence failed; it is tried again.
     FenceFailed(NodeId),
     /// A silent node cannot be fenced: it was not seen since this machine's start.
     FenceUnseen(NodeId),
-    /// A fence was confirmed, but the node has come back meanwhile: it proves nothing.
+    /// A fence confirmation was ignored, because the node has returned in the meantime.
     FenceLate(NodeId),
-    /// A node is certainly off: fenced, or by the operator's word.
+    /// A node is known to be off, from a fence or an administrator's confirmation.
     Proven(NodeId, Proof),
-    /// A node was said to be off, and was not.
+    /// A node that was reported as off turned out to be running.
     Refuted(NodeId, Proof),
     // One link to one node.
     /// A peer's link changed its two-way state.
@@ -467,16 +465,16 @@ pub enum Event {
     LinkUp(LinkId),
     /// One of our links was lost.
     LinkDown(LinkId),
-    /// The other end of a link has hung up: the peer is asked on all links.
+    /// A serial link hung up. The peer is asked for an immediate answer on all links.
     HungUp(LinkId),
-    /// The same of a cable without a carrier: the peer is asked on all other links.
+    /// A direct cable lost its carrier. The peer is asked for an answer on all other links.
     CarrierLost(LinkId),
-    /// Our key opens frames of another cluster's that come on this link, while a peer is missing.
+    /// While a peer is missing, frames arrive with our key but another cluster name.
     OtherCluster(LinkId, Stranger),
     // A group.
     /// This node claims a group, for this reason.
     Claim(GroupId, Term, Reason),
-    /// A claim was withdrawn: another node's was better, or a majority did not come.
+    /// A claim was withdrawn, because another node's ranked higher or it got no majority.
     ClaimWithdrawn(GroupId),
     /// This node starts a group.
     Starting(GroupId, Term),
@@ -494,11 +492,11 @@ pub enum Event {
     ByHand(GroupId, bool),
     /// A start failed on this node.
     StartFailed(GroupId),
-    /// A stop failed on this node: released all the same (true), or blocked (false).
+    /// A stop failed on this node. The group is released anyway (true) or blocked (false).
     StopFailed(GroupId, bool),
     /// This node resets itself: the group could not be stopped in time.
     Reset(GroupId),
-    /// Nobody able and willing is left for this group.
+    /// No node is available to run this group.
     NobodyAble(GroupId),
     /// A silent node is not presumed dead, for this reason.
     HeldBack(GroupId, NodeId, Doubt),
@@ -507,21 +505,21 @@ pub enum Event {
     // This node itself.
     /// `initial dead` is over, or all nodes were seen: claims are made from now on.
     Ready,
-    /// All nodes were heard showing this list of voters: it is in force.
+    /// All nodes have confirmed the voter list, so it is in force.
     InForce,
-    /// This node stood still for so long; it doubts itself before its peers.
+    /// This node stalled for this long. It does not count that time as its peers' silence.
     Stalled(Duration),
-    /// What must be remembered could not be written down: nothing new is granted.
+    /// The state could not be saved, so no new grants are made.
     NotRemembered,
-    /// A peer has heard a frame of ours that we have not sent: a clone of this node is about.
+    /// A peer echoed a frame that we have not sent, so a clone of this node exists.
     Clone(NodeId),
-    /// A frame in our own name came that is not ours, or another node hears somebody else in our
-    /// place: another machine of this name, or a recording.
+    /// We or a peer received frames in our name that we did not send. Either another machine has
+    /// the same name, or they are replays.
     Namesake(NodeId),
-    /// So many events were lost because too many happened at once.
+    /// The event queue overflowed, and this many events were dropped.
     Lost(u32),
-    // A group again: records number the events by their order.
-    /// A group stays here, because its files could not be copied to this node.
+    // More group events. Add new variants at the end, because recordings store their indices.
+    /// A group stays here, because its files could not be copied to the given node.
     SwitchoverRefused(GroupId, NodeId),
     /// An outage of a group begins or ends.
     Health(GroupId, HealthChange),
@@ -618,41 +616,41 @@ pub struct Held {
 pub enum Doubt {
     /// Somebody still answers for an address of the group.
     Answers,
-    /// This node reaches fewer references than that one did: so many, and that one so many. Of a
-    /// node that was never heard nothing is known (0): then this node reaches none.
+    /// This node reaches fewer references (first value) than the silent node did (second value). If
+    /// that node was never heard, both are 0.
     References(u8, u8),
-    /// Its heartbeat wire still beats.
+    /// Its heartbeat wire is still toggling.
     Beats,
 }
 
-/// Somebody who has our key, and calls its cluster by another name.
+/// A sender that has our key but another cluster name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub struct Stranger {
-    /// Its number among the nodes of its list.
+    /// Its number in its own voter list.
     pub node: NodeId,
     /// Hash of the name of its cluster.
     pub tag: u32,
-    /// Its list of voters is ours: the number means the node that it means here.
+    /// Whether it has our voter list, so that `node` is also valid here.
     pub same_voters: bool,
-    /// When it was last heard; it is listened for now and then only.
+    /// When it was last heard. Only a sample of foreign frames is examined.
     pub at: Instant,
 }
 
-/// Who has opened frames that were sealed with a key to try it.
+/// The progress of [`Command::TryKey`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Trial {
     /// The key's number.
     pub key: u8,
-    /// Who has opened one.
+    /// The peers that have accepted a test frame.
     pub opened: NodeSet,
-    /// No more of them are sent.
+    /// Whether the test has ended.
     pub over: bool,
 }
 
-/// Where the certainty comes from that a node runs nothing.
+/// The evidence that a node runs nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
@@ -661,7 +659,7 @@ pub enum Proof {
     Fence,
     /// It said goodbye.
     Goodbye,
-    /// The operator says so.
+    /// An administrator confirmed it.
     Word,
 }
 
@@ -683,7 +681,7 @@ pub enum Reason {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum StopReason {
-    /// The lease is over or about to be.
+    /// The lease has expired or is about to.
     LeaseOver,
     /// Another node owns it by a higher term.
     Rival(NodeId),
@@ -699,7 +697,7 @@ pub enum StopReason {
     Shutdown,
     /// A stop that failed is tried again.
     Again,
-    /// Somebody wants it stopped, everywhere.
+    /// An administrator has stopped it on all nodes.
     ByHand,
     /// A machine that may be the other node has its address, too.
     Contested,
@@ -707,7 +705,7 @@ pub enum StopReason {
     Failing,
     /// A condition that it needs is bad here.
     Unsuited,
-    /// This node has a better copy of its files.
+    /// The given node has a better copy of its files.
     BetterFiles(NodeId),
     /// A tracked check fails here.
     Tracking,
@@ -718,13 +716,13 @@ pub enum StopReason {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub struct Deadline {
-    /// At the latest then.
+    /// The latest time for the tick.
     pub at: Instant,
-    /// What falls due.
+    /// The timer that expires then.
     pub timer: Timer,
 }
 
-/// What falls due.
+/// The reason for a deadline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
@@ -737,13 +735,13 @@ pub enum Timer {
     InitialDead,
     /// A lease ends, or a grant.
     Lease,
-    /// A node is to be fenced, or this one to reset itself.
+    /// A fence or a reset of this node is due.
     Fence,
     /// A group may fail back, or a failure is forgotten.
     Placement,
 }
 
-/// What is known of a node.
+/// The state of a peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum NodeState {
@@ -767,7 +765,7 @@ pub enum NodeState {
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub enum LinkState {
-    /// Nothing comes.
+    /// No frames arrive.
     #[default]
     Down,
     /// One direction only.
@@ -776,14 +774,14 @@ pub enum LinkState {
     Up,
 }
 
-/// What a node does with a group. The frames carry it.
+/// The state of a group on one node, as sent in frames.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum Phase {
     /// Not known yet: the daemon has just started.
     #[default]
     Unknown,
-    /// Nothing of it runs here.
+    /// None of its resources is running.
     Stopped,
     /// It is being started.
     Starting,
@@ -795,12 +793,12 @@ pub enum Phase {
     Blocked,
 }
 
-/// A snapshot for people: what [`Cluster::status`](super::Cluster::status) returns.
+/// The snapshot that [`Cluster::status`](crate::Cluster::status) returns.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Status {
     /// This node hears nobody, and the fault is on its own side.
     pub cut_off: bool,
-    /// The nodes that are in maintenance, as far as they are heard.
+    /// The reachable nodes that are in maintenance.
     pub maintained: NodeSet,
     /// This node.
     pub me: NodeId,
@@ -812,9 +810,9 @@ pub struct Status {
     pub standby: bool,
     /// This node is shutting down.
     pub shutting_down: bool,
-    /// What is known of each node (ours included); as many as are configured.
+    /// The status of each voter, including this node, indexed by [`NodeId`].
     pub nodes: [NodeStatus; VOTERS_MAX],
-    /// What is known of each group; as many as are configured.
+    /// The status of each group, indexed by [`GroupId`].
     pub groups: [GroupStatus; GROUPS_MAX],
     /// Which of our links can carry frames.
     pub links_up: LinkSet,
@@ -822,21 +820,21 @@ pub struct Status {
     pub references: u8,
     /// The list of voters is in force.
     pub in_force: bool,
-    /// The last memory could not be written.
+    /// The last attempt to save the state failed.
     pub unsaved: bool,
-    /// The number of the key that seals.
+    /// The number of the key used for sending.
     pub key: u8,
     /// The latest trial of a key.
     pub trial: Option<Trial>,
-    /// Who was last heard with our key under another cluster's name.
+    /// The last sender that had our key but another cluster name.
     pub stranger: Option<Stranger>,
-    /// When another machine's frames in our name came last.
+    /// When another machine last sent a frame in our name.
     pub namesake: Option<Instant>,
-    /// What was counted since the start.
+    /// The counters since the start.
     pub counters: Counters,
 }
 
-/// What is known of one node.
+/// The status of one node.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NodeStatus {
     /// Its state.
@@ -849,7 +847,7 @@ pub struct NodeStatus {
     pub differs: bool,
     /// It has another list of voters.
     pub other_voters: bool,
-    /// Groups that our file lacks and of which it has something, one after the other.
+    /// Its active groups that are missing from our configuration, from index 0 on.
     pub besides: [NameHash; GROUPS_MAX],
     /// References that it reaches, or reached when it was heard last.
     pub references: u8,
@@ -857,21 +855,21 @@ pub struct NodeStatus {
     pub proof: Option<Proof>,
     /// It is being fenced.
     pub fencing: bool,
-    /// Its device has said that it was off when it was not.
+    /// Its fence device reported it as off while it was running.
     pub lied: bool,
-    /// It is there, but hears another machine in our place.
+    /// It is up, but echoes another machine that uses our name.
     pub elsewhere: bool,
-    /// Frames in its name come for long, and none of them has ever answered one of ours.
+    /// Its frames have been arriving for a long time without ever echoing ours.
     pub deaf: bool,
     /// Two machines send under its name.
     pub twins: bool,
-    /// When a frame in its name came last that our key does not open.
+    /// When a frame in its name last failed authentication.
     pub unsealed: Option<Instant>,
     /// It was seen since this machine's start: it may be fenced.
     pub seen: bool,
     /// The number of the key that its last frame was sealed with.
     pub key: Option<u8>,
-    /// What it says of its board, if it is a witness on one.
+    /// Its health report, if it is a microcontroller witness.
     pub board: Option<Health>,
     /// Its links to us.
     pub links: [PeerLink; LINKS_MAX],
@@ -882,39 +880,38 @@ pub struct NodeStatus {
 pub struct PeerLink {
     /// Its two-way state.
     pub state: LinkState,
-    /// Its state is too young to mean anything: the nodes have just met, or one direction is ahead
-    /// of the other.
+    /// The state is not reliable yet, because the nodes have just met or one direction lags.
     pub fresh: bool,
-    /// Round trip of the last fresh frame, without the peer's thinking time; `None`: not measured.
+    /// The round-trip time of the last fresh frame, excluding the peer's delay, if measured.
     pub rtt: Option<Duration>,
 }
 
-/// What is known of one group.
+/// The status of one group.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct GroupStatus {
     /// Whether its clients are served.
     pub health: GroupHealth,
     /// Who owns it: the node with a claim, a phase other than stopped, and the highest term.
     pub owner: Option<NodeId>,
-    /// What the owner does with it; ours if nobody owns it.
+    /// Its phase on the owner, or on this node if there is no owner.
     pub phase: Phase,
-    /// What this node does with it.
+    /// Its phase on this node.
     pub local: Phase,
-    /// The present or latest ownership.
+    /// The current or latest term.
     pub term: Term,
     /// What is left of this node's lease, if it holds one.
     pub lease_left: Option<Duration>,
-    /// This node has forgotten its votes with its last start, and gives none for so long.
+    /// The time until this node votes again, after a start without saved state.
     pub blind_left: Option<Duration>,
-    /// This node failed to start it and will not try until told to, or until the failure is old.
+    /// It failed to start here. This node retries only on command, or when the failure expires.
     pub failed_here: bool,
     /// Why it is not taken from a silent node.
     pub held_back: Option<(NodeId, Doubt)>,
     /// It was moved by hand and does not fail back on its own.
     pub pinned: bool,
-    /// It was stopped by hand, and is to stay so.
+    /// An administrator has stopped it.
     pub by_hand: bool,
-    /// Nodes that could not stop it and have released it all the same: it may still run there.
+    /// The nodes that released it after a failed stop. It may still be running there.
     pub left: NodeSet,
     /// This node could serve its clients (carrier of its addresses' interfaces).
     pub able: bool,
@@ -924,32 +921,32 @@ pub struct GroupStatus {
     pub unsuited: bool,
     /// Nodes that could own it now, as far as this node knows.
     pub candidates: NodeSet,
-    /// A living node's file says something else of it.
+    /// A live peer configures it differently.
     pub varies: bool,
-    /// It is not started here, because this node may run a part of it under another name.
+    /// The peer that blocks its start, by possibly running one of its resources in another group.
     pub waits_for: Option<NodeId>,
     /// The copies of its files.
     pub copies: CopiesStatus,
 }
 
-/// What was counted since the start.
+/// Counters since the start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub struct Counters {
     /// Frames sent.
     pub sent: u64,
-    /// Frames that counted.
+    /// Frames accepted.
     pub fresh: u64,
-    /// Second copies, and frames overtaken by newer ones: evidence for their link, nothing else.
+    /// Duplicate or out-of-order frames. They only show that their link works.
     pub doubled: u64,
     /// Authentic frames that do not echo anything we sent lately.
     pub stale: u64,
-    /// Too short, too long, or of another version.
+    /// Frames with an invalid length or version.
     pub malformed: u64,
-    /// Of another cluster.
+    /// Frames from another cluster.
     pub foreign: u64,
-    /// Unknown key, or a seal that does not fit.
+    /// Frames that used an unknown key or failed authentication.
     pub unsealed: u64,
     /// Authentic, but the body could not be read: another version of Latido.
     pub unreadable: u64,

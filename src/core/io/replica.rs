@@ -1,14 +1,13 @@
-//! One node's copy of a group's files: what is known of it, how that changes, and which of two
-//! copies is the better one (rule 16).
+//! The state of one node's copy of a group's files, and the comparison of copies (rule 16).
 //!
-//! Whoever copies the files keeps a [`Replica`] on disk, changes it by the methods here, and gives
-//! it to the core with [`Input::Replica`](super::io::Input::Replica).
+//! The replication companion stores a [`Replica`] on disk, updates it with these methods, and
+//! passes it to the core in [`Input::Replica`](crate::io::Input::Replica).
 use super::generation::{Generation, Relation};
 use super::mutation::{FileMutation, Mutation, on};
 use core::cmp::Ordering;
 use serde::{Deserialize, Serialize};
 
-/// Whether a copy has the files that its generation stands for.
+/// Whether a copy has the files that its generation implies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 #[serde(rename_all = "kebab-case")]
@@ -18,13 +17,13 @@ pub enum Integrity {
     Empty,
     /// Nothing was ever received or written, but there are files from elsewhere.
     Foreign,
-    /// A first copy has begun and not ended.
+    /// The initial transfer is incomplete.
     Partial,
-    /// Most of the files have gone without anybody seeing it: an emptied or another disk.
+    /// Most files disappeared while unwatched, for example because the disk was wiped or replaced.
     Damaged,
     /// Some files were changed or lost, and not by the group's services.
     Altered,
-    /// It has them all.
+    /// All files are present.
     Complete,
 }
 
@@ -45,7 +44,7 @@ impl Integrity {
     }
 }
 
-/// What is known of one copy.
+/// The state of one copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Replica {
@@ -53,7 +52,7 @@ pub struct Replica {
     pub integrity: Integrity,
     /// Its history.
     pub generation: Generation,
-    /// Counts how often a person has chosen this copy or one of its ancestors over all others.
+    /// How often an administrator has chosen this copy, or an ancestor, over all others.
     pub decisions: u16,
     /// Its chain was begun before the other nodes were heard: one of them may have the real files.
     pub provisional: bool,
@@ -62,7 +61,7 @@ pub struct Replica {
     pub last_owner: bool,
     /// Another node has, or has had, a whole copy.
     pub replicated: bool,
-    /// It receives the owner's changes, and lags less than is allowed.
+    /// It receives the owner's changes, within the allowed lag.
     pub follows: bool,
     /// It was compared with the other nodes' copies since the daemon started, or a person chose it.
     pub sure: bool,
@@ -73,7 +72,8 @@ pub struct Replica {
 }
 
 impl Replica {
-    /// The group starts on this copy. To be on disk before its services start. `epoch` is random.
+    /// Records that the group starts on this copy. Save the result before the services start.
+    /// `epoch` must be random.
     pub fn serve(&mut self, epoch: u32) {
         (self.last_owner, self.follows) = (true, false);
         if matches!(self.integrity, Integrity::Foreign | Integrity::Partial) {
@@ -81,7 +81,7 @@ impl Replica {
         }
     }
 
-    /// Files were written. `epoch`: a random id, if they are the first of this ownership.
+    /// Records a write. For the first write of an ownership, `epoch` is a new random id.
     pub fn write(&mut self, epoch: Option<u32>) {
         match epoch {
             Some(epoch) if self.integrity == Integrity::Empty => self.begin_chain(epoch),
@@ -90,8 +90,8 @@ impl Replica {
         }
     }
 
-    /// No better copy is known, and another node is about to receive this one as it is. What is
-    /// amiss with it becomes a write.
+    /// Declares this copy complete, before it is sent to another node as the best known one. Any
+    /// missing or altered files count as a write.
     pub fn accept(&mut self, epoch: u32) {
         match self.integrity {
             Integrity::Complete => {}
@@ -103,7 +103,7 @@ impl Replica {
         }
     }
 
-    /// A person has chosen this copy. `decisions`: the highest count that any node has shown.
+    /// Records that an administrator chose this copy. `decisions` is the highest count on any node.
     pub fn choose(&mut self, epoch: u32, decisions: u16) {
         self.sure = true;
         self.accept(epoch);
@@ -111,8 +111,8 @@ impl Replica {
         self.decisions = self.decisions.max(decisions).saturating_add(1);
     }
 
-    /// Files of `source` are about to replace this copy's. From now on it only stands for what both
-    /// have in common.
+    /// Records that a transfer from `source` begins. The generation falls back to the common
+    /// ancestor until the transfer completes.
     pub fn overwrite(&mut self, source: &Replica) {
         let unrelated = self.generation.relation(&source.generation) == Relation::Unrelated;
         if unrelated || !self.integrity.is_whole() {
@@ -125,15 +125,15 @@ impl Replica {
         (self.last_owner, self.replicated) = (false, true);
     }
 
-    /// This copy has everything that `source` had.
+    /// Records that the transfer from `source` is complete.
     pub fn received(&mut self, source: &Replica) {
         (self.integrity, self.generation) = (Integrity::Complete, source.generation);
         (self.decisions, self.provisional) = (source.decisions, source.provisional);
         (self.last_owner, self.replicated) = (false, true);
     }
 
-    /// Whether this copy is better than `other`, whoever serves either of them. Then it must not
-    /// receive that one's files.
+    /// Whether this copy is better than `other`, regardless of which is being served. A better copy
+    /// must not be overwritten.
     pub fn is_better_than(&self, other: &Replica) -> bool {
         self.order(other) == Some(Ordering::Greater)
     }
@@ -149,7 +149,7 @@ impl Replica {
             && !on(FileMutation::IgnoresWeight)
     }
 
-    /// How good it is beside `other`; `None`: they have diverged, and the files alone do not say.
+    /// Compares the copies; greater is better. Returns `None` if their histories cannot be ordered.
     pub(super) fn order(&self, other: &Replica) -> Option<Ordering> {
         let classes = self.integrity.class().cmp(&other.integrity.class());
         if classes != Ordering::Equal && !on(Mutation::IgnoresIntegrity) {

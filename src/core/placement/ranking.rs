@@ -11,15 +11,15 @@ use heapless::Vec;
 /// Why a group is not on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WhyNot {
-    /// It has this handicap, which decides.
+    /// The node has this deciding handicap.
     Handicap(Handicap),
     /// The owner comes first in `prefer`.
     NotPreferred,
-    /// It ranks above the owner, but that is in maintenance.
+    /// The node ranks higher, but the owner is in maintenance.
     Paused,
     /// It ranks above the owner only by a wish or by `prefer`, and failback is manual.
     ManualFailback,
-    /// Nothing but a delay: the group is going to move.
+    /// The group is about to move there.
     Soon,
 }
 
@@ -28,12 +28,12 @@ pub enum WhyNot {
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct RankedMove {
     pub(super) to: NodeId,
-    /// The owner's handicap that decides; `None`: `prefer` does.
+    /// The owner's deciding handicap, or `None` if `prefer` decides.
     pub(super) cause: Option<Handicap>,
 }
 
 impl RankedMove {
-    /// Whether only a wish or `prefer` speaks for it.
+    /// Whether the only reason is a wish or `prefer`.
     pub(super) fn is_failback(self) -> bool {
         matches!(self.cause, None | Some(Handicap::Replacement | Handicap::NotWished))
     }
@@ -53,7 +53,7 @@ impl Ranking {
         listed.map_or(Handicaps::of(&[Handicap::NotListed]), |listed| listed.1)
     }
 
-    /// The smallest is the best.
+    /// A sort key; lower is better.
     pub(super) fn rank(&self, node: NodeId) -> (Handicaps, Option<usize>) {
         let place = self.nodes.iter().position(|listed| listed.0 == node);
         (self.handicaps(node).without(Handicaps::DELAYS), place)
@@ -69,7 +69,7 @@ impl Ranking {
         all.filter(move |other| self.may_start(*other) && self.rank(*other) < own)
     }
 
-    /// The handicap for which `lower` ranks below `higher`; `None`: `prefer` decides.
+    /// The handicap that ranks `lower` below `higher`, or `None` if `prefer` decides.
     pub(super) fn difference(&self, lower: NodeId, higher: NodeId) -> Option<Handicap> {
         self.rank(lower).0.without(self.rank(higher).0).heaviest()
     }
@@ -88,7 +88,7 @@ impl Ranking {
             || own
                 .without(theirs)
                 .has_any(Handicaps::of(&[Handicap::ShuttingDown, Handicap::NotOrdered]));
-        // A group that is served does not go to a node that may be about to die.
+        // A working group does not move to a late node, which may be about to die.
         let is_served = !own.has_any(Handicaps::VETOES.or(Handicaps::FAULTS));
         if own.has(Handicap::Maintenance) && !is_ordered {
             WhyNot::Paused
@@ -103,15 +103,15 @@ impl Ranking {
         }
     }
 
-    /// The move that `owner` is to make.
+    /// The move that `owner` should make now, if any.
     pub(super) fn next_move(&self, owner: NodeId) -> Option<RankedMove> {
         let ready = self.above(owner).filter(|node| self.why_not(owner, *node) == WhyNot::Soon);
         let to = ready.min_by_key(|node| self.rank(*node))?;
         Some(RankedMove { to, cause: self.difference(owner, to) })
     }
 
-    /// The forecast for an order: why the group would not be served if it were sent to `target`.
-    /// A fault that the owner has too is no reason to refuse.
+    /// The reason to refuse an ordered move to `target`, if any. A fault that the owner shares does
+    /// not count.
     pub(super) fn objection(&self, owner: Option<NodeId>, target: NodeId) -> Option<Handicap> {
         let faults = |node| self.handicaps(node).and(Handicaps::FAULTS.or(Handicaps::VETOES));
         let own = owner.map(faults).unwrap_or_default();

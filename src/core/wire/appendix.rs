@@ -1,31 +1,31 @@
-//! The sections at the end of a node's frame, behind its body, request and tail.
+//! The optional sections at the end of a node's frame, after its body, relay request and tail.
 //!
-//! Each is a mark of one byte, a length of two (little endian) and so many bytes. A reader skips
-//! the marks that it does not know, and releases that know no sections read past all of them.
+//! Each consists of a one-byte mark, a two-byte length (little endian) and the content. Readers
+//! skip unknown marks, and releases without sections ignore them all.
 use super::outline::Tail;
 use super::witness::power::SwitchRequest;
 
-/// Bytes in front of a section's content.
+/// The length of a section's header.
 const HEAD: usize = 3;
 
-/// What a section contains. No request to a witness and no tail begins with one of these.
+/// The type of a section. The values differ from the first byte of any relay request or tail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(super) enum Mark {
-    /// The sender's copies of the groups' files: `replicas.rs`.
+    /// The state of the sender's copies of the groups' files.
     Replicas = 0xd2,
-    /// Requests to mark replicated disks as outdated, and their answers: `outdating.rs`.
+    /// Requests to mark replicated disks as outdated, and their answers.
     Disks = 0xd8,
-    /// Why groups are not served, and orders for all nodes: `health_frames.rs`.
+    /// Group health, and cluster-wide orders.
     Health = 0xd9,
-    /// Drained servers, and what else load balancers share: `balance.rs`.
+    /// State that load balancers share, such as drained servers.
     Balance = 0xda,
     /// The results of tracked checks; only in snapshots.
     #[cfg(feature = "_record")]
     Tracking = 0xdb,
-    /// Readiness, and results from outside: `observations.rs`.
+    /// Readiness, and the results of checks from outside.
     Observations = 0xdc,
-    /// Handicaps, orders and wishes: `placement_frames.rs`.
+    /// Handicaps, orders and wishes.
     Placement = 0xdd,
 }
 
@@ -35,8 +35,8 @@ impl Mark {
     }
 }
 
-/// Writes a section whose content `fill` writes and measures; the section's length. An empty one,
-/// or one for which there is no room, is left out.
+/// Writes a section and returns its length. `fill` writes the content and returns the content's
+/// length. A section that is empty or does not fit is omitted.
 pub(super) fn write(mark: Mark, out: &mut [u8], fill: impl FnOnce(&mut [u8]) -> usize) -> usize {
     let Some((head, content)) = out.split_first_chunk_mut::<HEAD>() else { return 0 };
     let len = fill(content);
@@ -48,13 +48,13 @@ pub(super) fn write(mark: Mark, out: &mut [u8], fill: impl FnOnce(&mut [u8]) -> 
     HEAD + len
 }
 
-/// The content of a section, from the bytes that follow a node's body.
+/// Finds a section's content in `rest`, the bytes after a node's body.
 pub(super) fn read(mark: Mark, rest: &[u8]) -> Option<&[u8]> {
     let rest = postcard::take_from_bytes::<SwitchRequest>(rest).map_or(rest, |(_, after)| after);
     find(mark, Tail::split(rest).map_or(rest, |(_, after)| after))
 }
 
-/// The same from bytes that are nothing but sections.
+/// Finds a section's content in a sequence of sections.
 pub(super) fn find(mark: Mark, mut sections: &[u8]) -> Option<&[u8]> {
     loop {
         let (found, content, next) = split(sections)?;
@@ -74,7 +74,7 @@ pub(super) fn is_sections(mut bytes: &[u8]) -> bool {
     bytes.is_empty()
 }
 
-/// The mark and the content of the first section, and what follows it.
+/// Returns the first section's mark and content, and the remaining bytes.
 fn split(bytes: &[u8]) -> Option<(u8, &[u8], &[u8])> {
     let ([mark, low, high], after) = bytes.split_first_chunk::<HEAD>()?;
     let (content, next) = after.split_at_checked(u16::from_le_bytes([*low, *high]).into())?;
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_section_is_found_behind_unknown_ones_and_not_in_a_cut_frame() {
+    fn unknown_sections_are_skipped_and_truncated_ones_rejected() {
         let mut bytes = [0xee, 2, 0, 7, 7, 0, 0, 0, 0, 0];
         let len = write(Mark::Replicas, &mut bytes[5..], |out| {
             out.copy_from_slice(&[1, 2]);

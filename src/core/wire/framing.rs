@@ -1,28 +1,27 @@
 //! Frames on a serial line: `0x00 COBS(frame ‖ CRC-32) 0x00`.
 //!
-//! A line delivers bytes, some of them wrong, and starts in the middle. Consistent Overhead Byte
-//! Stuffing keeps 0x00 out of a frame, so that 0x00 is always a boundary; the CRC (iSCSI's, RFC
-//! 3720 §B.4, little endian) throws damage away before any cryptography. The delimiter stands in
-//! front of a frame as well, so that noise before it costs only the noise.
+//! A serial line corrupts bytes, and a receiver may start in the middle of a frame. Consistent
+//! Overhead Byte Stuffing removes 0x00 from the data, so 0x00 always marks a boundary. The CRC (RFC
+//! 3720 §B.4, little endian) rejects corrupt frames before decryption. The leading delimiter
+//! separates a frame from any noise before it.
 //!
-//! Nothing here panics, whatever the bytes: the line is open to everybody.
+//! The input is untrusted, and never causes a panic.
 use super::limits::FRAME_MAX;
 use cobs::{CobsEncoder, DecodeResult, DecoderState};
 use crc::{CRC_32_ISCSI, Crc, Table};
 
-/// Bytes of the check value.
-const CHECK_LEN: usize = 4;
-const DECODED_MAX: usize = FRAME_MAX + CHECK_LEN;
-/// Bytes of the longest frame on the line: frame, check, stuffing and both delimiters.
+const CRC_LEN: usize = 4;
+const DECODED_MAX: usize = FRAME_MAX + CRC_LEN;
+/// The maximum encoded length, including the CRC, the stuffing and both delimiters.
 pub const ENCODED_MAX: usize = cobs::max_encoding_length(DECODED_MAX) + 2;
 
-// A table makes it eight times as fast for 1 KiB; a microcontroller's flash is dearer than that.
+// The table is eight times as fast, but costs 1 KiB, too much for a microcontroller's flash.
 #[cfg(feature = "crc-table")]
-static CHECK: Crc<u32, Table<1>> = Crc::<u32, Table<1>>::new(&CRC_32_ISCSI);
+static CRC: Crc<u32, Table<1>> = Crc::<u32, Table<1>>::new(&CRC_32_ISCSI);
 #[cfg(not(feature = "crc-table"))]
-static CHECK: Crc<u32, Table<0>> = Crc::<u32, Table<0>>::new(&CRC_32_ISCSI);
+static CRC: Crc<u32, Table<0>> = Crc::<u32, Table<0>>::new(&CRC_32_ISCSI);
 
-/// Writes `frame` to `out` as it goes on the line and returns the length.
+/// Encodes `frame` into `out`, and returns the encoded length.
 ///
 /// `None` if the frame is empty or longer than [`FRAME_MAX`], or if `out` is too small;
 /// [`ENCODED_MAX`] bytes always suffice.
@@ -33,27 +32,27 @@ pub fn encode(frame: &[u8], out: &mut [u8]) -> Option<usize> {
     let (first, rest) = out.split_first_mut()?;
     let mut encoder = CobsEncoder::new(rest);
     encoder.push(frame).ok()?;
-    encoder.push(&CHECK.checksum(frame).to_le_bytes()).ok()?;
+    encoder.push(&CRC.checksum(frame).to_le_bytes()).ok()?;
     let len = encoder.finalize();
     *first = 0;
     *rest.get_mut(len)? = 0;
     Some(len.saturating_add(2))
 }
 
-/// Where a frame stands in a buffer for [`encode_in_place`]: stuffing moves it forward.
+/// The offset of the input for [`encode_in_place`]. It leaves room for the stuffing.
 pub const FRAME_AT: usize = ENCODED_MAX - DECODED_MAX - 1;
 
-/// The same without a second buffer, for a machine with little memory: the frame of `len` bytes
-/// stands at [`FRAME_AT`], and what goes on the line then stands at the start.
+/// Like [`encode`], but with a single buffer. The input is the `len` bytes at [`FRAME_AT`], and the
+/// output starts at offset 0.
 pub fn encode_in_place(buffer: &mut [u8; ENCODED_MAX], len: usize) -> Option<usize> {
     if len == 0 || len > FRAME_MAX {
         return None;
     }
-    let frame = buffer.get_mut(FRAME_AT..)?.get_mut(..len.saturating_add(CHECK_LEN))?;
-    let (text, check) = frame.split_last_chunk_mut::<CHECK_LEN>()?;
-    *check = CHECK.checksum(text).to_le_bytes();
-    let end = FRAME_AT.saturating_add(len).saturating_add(CHECK_LEN);
-    // The code of a block stands before it, and is known at its end.
+    let frame = buffer.get_mut(FRAME_AT..)?.get_mut(..len.saturating_add(CRC_LEN))?;
+    let (text, check) = frame.split_last_chunk_mut::<CRC_LEN>()?;
+    *check = CRC.checksum(text).to_le_bytes();
+    let end = FRAME_AT.saturating_add(len).saturating_add(CRC_LEN);
+    // A block's code byte precedes it, but is only known when the block ends.
     let (mut code_at, mut write, mut code) = (1_usize, 2_usize, 1_u8);
     *buffer.first_mut()? = 0;
     for read in FRAME_AT..end {
@@ -76,27 +75,27 @@ pub fn encode_in_place(buffer: &mut [u8; ENCODED_MAX], len: usize) -> Option<usi
     Some(write.saturating_add(1))
 }
 
-/// What came over a line so far.
+/// The receive counters of a serial line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct Tally {
-    /// Frames whose check was right.
+    /// Frames with a valid CRC.
     pub good: u64,
-    /// Runs of bytes between two delimiters that were no frame: noise, halves, too long, damaged.
+    /// Invalid runs of bytes between delimiters: noise, or truncated, oversized or corrupt frames.
     pub damaged: u64,
 }
 
-/// Finds the frames in a stream of bytes, however it is cut into pieces.
+/// Extracts frames from a byte stream that arrives in arbitrary chunks.
 pub struct Deframer {
     buffer: [u8; DECODED_MAX],
     len: usize,
     state: DecoderState,
-    /// The run is no frame already: skip to the next delimiter.
+    /// The current run is invalid, so bytes are skipped until the next delimiter.
     skipping: bool,
-    /// Something other than a delimiter has come since the last delimiter.
+    /// Whether the current run has any bytes.
     begun: bool,
     tally: Tally,
-    /// Bytes of the frame that was complete last.
+    /// The length of the last complete frame.
     last: usize,
 }
 
@@ -107,7 +106,7 @@ impl Default for Deframer {
 }
 
 impl Deframer {
-    /// A deframer that has seen nothing; it takes a frame from the first byte on.
+    /// Creates a deframer. The first frame needs no leading delimiter.
     pub const fn new() -> Self {
         Deframer {
             buffer: [0; DECODED_MAX],
@@ -122,13 +121,13 @@ impl Deframer {
 
     /// Takes bytes from the front of `bytes` until a frame is complete, and returns that frame.
     ///
-    /// `None`: all bytes were taken. Call again with what is left until then. A frame is 1 to
-    /// [`FRAME_MAX`] bytes long and its check was right; who sent it is not known yet.
+    /// Call it until it returns `None`, which means that all bytes are consumed. A returned frame
+    /// has 1 to [`FRAME_MAX`] bytes and a valid CRC, but is not authenticated yet.
     pub fn push(&mut self, bytes: &mut &[u8]) -> Option<&[u8]> {
         self.push_mut(bytes).map(|frame| &*frame)
     }
 
-    /// The same; the frame may be changed where it stands.
+    /// Like [`push`](Self::push), but the frame can be modified in place.
     pub fn push_mut(&mut self, bytes: &mut &[u8]) -> Option<&mut [u8]> {
         while let Some((&byte, rest)) = bytes.split_first() {
             *bytes = rest;
@@ -142,17 +141,17 @@ impl Deframer {
         None
     }
 
-    /// The frame that was complete last, until more bytes come.
+    /// The last complete frame, or an empty slice once the next one has begun.
     pub fn last(&self) -> &[u8] {
         self.buffer.get(..self.last).unwrap_or_default()
     }
 
-    /// What was counted since the start.
+    /// The counters since creation.
     pub const fn tally(&self) -> Tally {
         self.tally
     }
 
-    /// Takes a byte that is no delimiter.
+    /// Decodes a byte other than the delimiter.
     fn take(&mut self, byte: u8) {
         self.begun = true;
         self.last = 0;
@@ -168,13 +167,12 @@ impl Deframer {
                 None => self.skipping = true,
             },
             Ok(DecodeResult::NoData) => {}
-            // Only a delimiter completes or breaks a run; should the crate ever think otherwise,
-            // the run is lost and nothing else.
+            // `cobs` only returns these for a delimiter. If that ever changes, drop the run.
             Ok(DecodeResult::DataComplete) | Err(_) => self.skipping = true,
         }
     }
 
-    /// A delimiter came: judges the run before it and starts anew.
+    /// Ends the current run at a delimiter. Returns the frame's length if the run is valid.
     fn finish(&mut self) -> Option<usize> {
         let begun = core::mem::take(&mut self.begun);
         let skipped = core::mem::take(&mut self.skipping);
@@ -192,11 +190,11 @@ impl Deframer {
         frame_len
     }
 
-    /// The length of the frame in the first `len` bytes, if its check is right.
+    /// The length of the frame in the first `len` bytes, if its CRC is valid.
     fn checked(&self, len: usize) -> Option<usize> {
-        let (frame, check) = self.buffer.get(..len)?.split_last_chunk::<CHECK_LEN>()?;
-        let right = CHECK.checksum(frame).to_le_bytes() == *check;
-        (right && !frame.is_empty()).then_some(frame.len())
+        let (frame, check) = self.buffer.get(..len)?.split_last_chunk::<CRC_LEN>()?;
+        let valid = CRC.checksum(frame).to_le_bytes() == *check;
+        (valid && !frame.is_empty()).then_some(frame.len())
     }
 }
 
@@ -233,7 +231,7 @@ mod tests {
         len.prop_flat_map(move |len| prop::collection::vec(byte.clone(), len))
     }
 
-    /// Noise that ends somewhere: any bytes, also delimiters.
+    /// Line noise, which may contain delimiters.
     fn garbage() -> impl Strategy<Value = Vec<u8>> {
         prop_oneof![
             prop::collection::vec(any::<u8>(), 0..80),
@@ -243,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_on_the_line_are_these() {
+    fn the_encoding_is_stable() {
         // CRC-32C of "123456789" is the catalogue's check value 0xE3069283.
         let line = encoded(b"123456789");
         let expected = [&[0, 14][..], b"123456789", &[0x83, 0x92, 0x06, 0xE3, 0]].concat();
@@ -251,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn frames_that_cannot_be_are_refused() {
+    fn invalid_lengths_are_refused() {
         let mut out = [0; ENCODED_MAX];
         assert_eq!(encode(&[], &mut out), None);
         assert_eq!(encode(&[7; FRAME_MAX + 1], &mut out), None);
@@ -263,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn an_endless_run_is_one_damage_and_the_next_frame_is_whole() {
+    fn an_oversized_run_counts_once_and_the_next_frame_decodes() {
         let mut deframer = Deframer::new();
         for _ in 0..100 {
             assert!(frames(&mut deframer, &[0x55; 4096]).is_empty());
@@ -273,15 +271,15 @@ mod tests {
     }
 
     #[test]
-    fn delimiters_alone_are_no_damage() {
+    fn repeated_delimiters_are_not_errors() {
         let mut deframer = Deframer::new();
         assert!(frames(&mut deframer, &[0; 10_000]).is_empty());
         assert_eq!(deframer.tally(), Tally::default());
     }
 
     #[test]
-    fn a_check_without_a_frame_is_damage() {
-        // The check of nothing is 0: four zero bytes are five times "next byte is zero".
+    fn an_empty_frame_is_an_error() {
+        // The CRC of an empty frame is four zero bytes, which COBS encodes as five ones.
         let mut deframer = Deframer::new();
         assert!(frames(&mut deframer, &[0, 1, 1, 1, 1, 1, 0]).is_empty());
         assert_eq!(deframer.tally(), Tally { good: 0, damaged: 1 });
@@ -297,7 +295,7 @@ mod tests {
         }
 
         #[test]
-        fn in_place_is_the_same(frame in frame()) {
+        fn encode_in_place_matches_encode(frame in frame()) {
             let mut buffer = [0xAA; ENCODED_MAX];
             buffer[FRAME_AT..FRAME_AT + frame.len()].copy_from_slice(&frame);
             let len = encode_in_place(&mut buffer, frame.len()).expect("fits");
@@ -315,12 +313,12 @@ mod tests {
                 found.extend(frames(&mut deframer, &encoded(frame)));
             }
             let sent: Vec<_> = parts.into_iter().map(|part| part.1).collect();
-            // Garbage that is a frame by chance would have to guess 32 bits.
+            // The chance that garbage has a valid CRC is negligible.
             prop_assert_eq!(found, sent);
         }
 
         #[test]
-        fn a_half_frame_costs_only_itself(one in frame(), two in frame(), cut in 0usize..1200) {
+        fn recovers_after_truncation(one in frame(), two in frame(), cut in 0usize..1200) {
             let half = encoded(&one);
             let half = &half[..cut.min(half.len() - 2)];
             let mut deframer = Deframer::new();

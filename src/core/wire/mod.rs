@@ -9,8 +9,8 @@
 //! | 7..15 | incarnation |
 //! | 15..23 | sequence number: microseconds of the sender's clock, strictly increasing |
 //!
-//! The sequence number *is* the sending time in the sender's own clock, so that an echo of it
-//! tells its sender how old it is, without a table of what was sent when.
+//! The sequence number is also the send time. So a sender can compute the age of an echo without
+//! keeping a table of sent frames.
 use super::id::{GroupId, Incarnation, LinkSet, NodeId, Term};
 use super::io::Phase;
 use super::limits::{FRAME_MAX, GROUPS_MAX, VOTERS_MAX};
@@ -18,24 +18,24 @@ use super::witness::health::{Health, HealthAndRest};
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
-/// The version that this code speaks.
+/// The version of the frame format.
 pub const VERSION: u8 = 3;
-/// Bytes of the header.
+/// The header's length in bytes.
 pub const HEADER_LEN: usize = 23;
-/// Bytes of the seal at the end of a frame.
+/// The length of the seal, the authentication tag at the end of a frame.
 pub const SEAL_LEN: usize = 16;
 /// Frames are at least this long.
 pub const FRAME_MIN: usize = HEADER_LEN + SEAL_LEN;
-/// Bytes of the largest body.
+/// The maximum length of a body.
 pub const BODY_MAX: usize = FRAME_MAX - FRAME_MIN;
 
 /// The caller's buffer for one frame.
 pub type FrameBuf = [u8; FRAME_MAX];
 
-/// What stands in the clear at the start of a frame. Not to be believed before the seal is checked.
+/// The plaintext header of a frame. It is untrusted until the seal has been verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header {
-    /// Which of the accepted keys seals it.
+    /// The number of the key that sealed the frame.
     pub key: u8,
     /// Hash of the cluster's name.
     pub tag: u32,
@@ -47,7 +47,7 @@ pub struct Header {
     pub sequence: u64,
 }
 
-/// Why bytes are no frame of ours.
+/// Why a frame could not be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub enum DecodeError {
@@ -55,9 +55,9 @@ pub enum DecodeError {
     Length,
     /// Another version of the format.
     Version,
-    /// A node number past the table's end.
+    /// The node number is out of range.
     Node,
-    /// The body is not what this version writes.
+    /// The body is malformed.
     Body,
 }
 
@@ -65,7 +65,7 @@ impl Header {
     /// Reads the header of `frame`.
     ///
     /// # Errors
-    /// [`DecodeError`] says why the bytes cannot be a frame; nothing else was looked at.
+    /// [`DecodeError`] if the length, the version or the node number is invalid.
     pub fn decode(frame: &[u8]) -> Result<Header, DecodeError> {
         if frame.len() < FRAME_MIN || frame.len() > FRAME_MAX {
             return Err(DecodeError::Length);
@@ -103,9 +103,9 @@ impl Header {
 /// The sealed part of a frame.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Body {
-    /// Counts the sender's frames, modulo 2^16: the receiver's measure of loss.
+    /// The sender's frame count modulo 2^16, from which the receiver computes the loss rate.
     pub count: u16,
-    /// What the node as a whole says of itself.
+    /// The sender's state.
     pub flags: NodeFlags,
     /// Digest of the cluster-wide configuration.
     #[serde(with = "postcard::fixint::le")]
@@ -113,24 +113,24 @@ pub struct Body {
     /// Digest of the list of voters.
     #[serde(with = "postcard::fixint::le")]
     pub voters: u32,
-    /// The incarnation before this one in the same boot, whose memory this one has.
+    /// The previous incarnation in this boot, whose saved state the sender has restored.
     pub predecessor: Option<Incarnation>,
     /// How many references the sender reaches.
     pub references: u8,
-    /// The longest lease that may be about as far as the sender knows, in ms: what a witness waits
-    /// for after its start.
+    /// The longest lease that the sender knows may be in use, in ms. A witness waits this long
+    /// after its start.
     pub longest: u32,
-    /// Hashes of the witnesses' names, in order: how a witness learns which voter it is.
+    /// Hashes of the witnesses' names. A witness derives its voter number from its position.
     pub witnesses: Vec<NameHash, VOTERS_MAX>,
-    /// What the sender heard of each voter, and of those that are not proven yet.
+    /// The echoes for each voter, and for unproven incarnations.
     pub heard: Vec<Heard, { 2 * VOTERS_MAX }>,
-    /// What the sender does with each group, in its order; [`Body::align`] brings them into ours.
+    /// The sender's state for each group, in the sender's order until [`Body::align`] is called.
     pub groups: Vec<GroupPart, GROUPS_MAX>,
-    /// To whom the sender grants each of them, in the same order.
+    /// The sender's grant for each group, in the same order.
     pub grants: Vec<GrantPart, GROUPS_MAX>,
 }
 
-/// What a node as a whole says of itself: bits of [`Body::flags`].
+/// The bits of [`Body::flags`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct NodeFlags(u8);
 
@@ -142,7 +142,7 @@ macro_rules! flags {
                 pub const fn $get(self) -> bool {
                     self.0 & (1 << $bit) != 0
                 }
-                /// The same with this flag as given.
+                /// Returns a copy with this flag set to `on`.
                 #[must_use]
                 pub const fn $with(self, on: bool) -> Self {
                     $type(if on { self.0 | (1 << $bit) } else { self.0 & !(1 << $bit) })
@@ -163,53 +163,53 @@ flags!(NodeFlags {
     ready, with_ready = 3;
     /// The sender is a witness: it votes, and owns nothing.
     witness, with_witness = 4;
-    /// No node but a test of a link: it wants to be echoed, and is never taken for the node.
+    /// The frame is from a link test. It is echoed, but does not count as a heartbeat.
     testing, with_testing = 5;
-    /// The sender wants to be answered at once: somebody has hung up on it.
+    /// The sender requests an immediate answer, because one of its links hung up.
     asks, with_asks = 6;
-    /// The sender knows groups that were stopped by hand ([`GroupFlags::word`]).
+    /// The sender supports administrative stops ([`GroupFlags::word`]).
     heeds, with_heeds = 7;
 });
 
-/// Hash of a name (CRC-32C): what a group or a witness is called in frames and memories.
+/// The CRC-32C of a name, which identifies a group or a witness in frames and in the saved state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "defmt", derive(defmt::Format))]
 pub struct NameHash(#[serde(with = "postcard::fixint::le")] pub u32);
 
-/// What the sender heard of one incarnation of one voter.
+/// An echo of the newest frame that the sender received from one incarnation of a voter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Heard {
-    /// Whom.
+    /// The voter.
     pub node: NodeId,
-    /// Which incarnation.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// Its newest sequence number.
     pub sequence: u64,
-    /// How long before the sending of this frame it came, in µs.
+    /// The time from the receipt of that frame to the sending of this one, in µs.
     pub age: u64,
     /// The links on which that node was heard within the dead time.
     pub links: LinkSet,
 }
 
-/// What the sender does with one group.
+/// The sender's state for one group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GroupPart {
-    /// Which group: groups have other places where the configuration is another.
+    /// The group's name. Its index can differ between configurations.
     pub name: NameHash,
-    /// What it does with it.
+    /// The group's phase on the sender.
     pub phase: Phase,
-    /// Its wishes.
+    /// The sender's flags for the group.
     pub flags: GroupFlags,
     /// Its claim, if it makes one.
     pub claim: Option<ClaimPart>,
-    /// The highest ownership it knows of.
+    /// The highest term known to the sender.
     pub term: Term,
-    /// How well it could serve it; 0: not at all.
+    /// How well the sender could serve the group, from 0 (not at all) upwards.
     pub score: u8,
 }
 
 impl GroupPart {
-    /// Of a group that the sender says nothing of.
+    /// The placeholder for a group that the sender does not list.
     pub(super) const NONE: GroupPart = GroupPart {
         name: NameHash(0),
         phase: Phase::Unknown,
@@ -225,27 +225,27 @@ impl GroupPart {
 pub struct GroupFlags(u8);
 
 flags!(GroupFlags {
-    /// The sender asks its owner for the group.
+    /// The sender asks the owner to release the group to it.
     wanted, with_wanted = 0;
     /// The group was moved by hand: no failback on its own.
     pinned, with_pinned = 1;
-    /// The sender ranks below another node for more than `prefer`: it is the last resort.
+    /// A handicap ranks the sender below another node, so it takes the group only as a last resort.
     declined, with_declined = 2;
-    /// The sender does not know to whom it granted it: it can neither vote for it nor take it yet.
+    /// The sender does not know its earlier grants, so it cannot vote for or take the group yet.
     blind, with_blind = 3;
-    /// It failed on the sender, which tries it again while nobody else can run it.
+    /// The group failed on the sender, which retries only while no other node can run it.
     failed, with_failed = 7;
 });
 
 impl GroupFlags {
     const WORD: u8 = 0b0111_0000;
 
-    /// How often people have stopped or started the group, modulo 8: odd is stopped.
+    /// The number of administrative stops and starts, modulo 8. An odd number means stopped.
     pub const fn word(self) -> u8 {
         (self.0 & Self::WORD) >> 4
     }
 
-    /// The same with this count.
+    /// Returns a copy with [`word`](Self::word) set to `count`.
     #[must_use]
     pub const fn with_word(self, count: u8) -> Self {
         GroupFlags(self.0 & !Self::WORD | count << 4 & Self::WORD)
@@ -255,7 +255,7 @@ impl GroupFlags {
 /// A claim to a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClaimPart {
-    /// The claim's number (the sequence number of its first frame) lies so far before this frame's.
+    /// This frame's sequence number minus that of the claim's first frame.
     pub behind: u64,
     /// The lease that it asks for, in µs.
     pub lease: u64,
@@ -267,19 +267,18 @@ pub enum GrantPart {
     /// To nobody, or to the sender itself.
     #[default]
     None,
-    /// To the incarnation of `node` that [`Body::heard`] names first for it; the claim frame that
-    /// set the expiry lies `behind` µs before the sequence number named there.
+    /// The short form: a grant to the incarnation in the first entry for `node` in [`Body::heard`].
     Heard {
-        /// To whom.
+        /// The holder.
         node: NodeId,
-        /// How far before the last frame heard.
+        /// That entry's sequence number minus that of the claim frame that set the expiry.
         behind: u64,
     },
-    /// To another incarnation.
+    /// The long form, for any other incarnation.
     Other {
-        /// To whom.
+        /// The holder.
         node: NodeId,
-        /// Which incarnation.
+        /// Its incarnation.
         incarnation: Incarnation,
         /// The claim frame that set the expiry.
         sequence: u64,
@@ -306,7 +305,7 @@ impl GrantPart {
 }
 
 impl Body {
-    /// Writes the body into `out`; the length, or `None` if it does not fit.
+    /// Encodes the body into `out`. Returns its length, or `None` if it does not fit.
     pub fn encode(&self, out: &mut [u8]) -> Option<usize> {
         postcard::to_slice(self, out).ok().map(|written| written.len())
     }
@@ -319,8 +318,8 @@ impl Body {
         Self::with_board(bytes).map(|(body, _)| body)
     }
 
-    /// The same, and what a witness says behind it of its board, with what follows that. Other
-    /// bytes there are of a later version.
+    /// Like [`decode`](Self::decode), and also returns a witness's health report, if there is one,
+    /// with the bytes after it.
     ///
     /// # Errors
     /// As for [`decode`](Self::decode).
@@ -330,7 +329,7 @@ impl Body {
         Ok((body, board))
     }
 
-    /// The same, and the bytes that follow the body.
+    /// Like [`decode`](Self::decode), and also returns the bytes after the body.
     ///
     /// # Errors
     /// As for [`decode`](Self::decode).
@@ -338,19 +337,18 @@ impl Body {
         postcard::take_from_bytes(bytes).map_err(|_| DecodeError::Body)
     }
 
-    /// Reads a body in the place of this one; the bytes that follow it. A whole body takes three
-    /// kilobytes, most of them empty: with [`with_rest`](Self::with_rest) it would be moved several
-    /// times, which costs more than to read it.
+    /// Like [`with_rest`](Self::with_rest), but decodes into `self`. A body takes three kilobytes,
+    /// and moving it costs more than decoding it.
     ///
     /// # Errors
-    /// As for [`decode`](Self::decode); what is in this one then means nothing.
+    /// As for [`decode`](Self::decode). The contents of `self` are then unspecified.
     pub(super) fn read<'a>(&mut self, bytes: &'a [u8]) -> Result<&'a [u8], DecodeError> {
         let mut from = Source::from_bytes(bytes);
         let read = self.read_fields(&mut from).and_then(|()| from.finalize());
         read.map_err(|_| DecodeError::Body)
     }
 
-    /// In the order in which they are declared: that is the order in the frame.
+    /// The order must match the declaration of the fields, which defines the wire format.
     fn read_fields(&mut self, from: &mut Source<'_>) -> postcard::Result<()> {
         self.count = next(from)?;
         self.flags = next(from)?;
@@ -365,8 +363,8 @@ impl Body {
         read_list(&mut self.grants, from)
     }
 
-    /// Brings groups and grants into the order of `names`: what the sender does not know is empty,
-    /// what is not in `names` is left out.
+    /// Reorders groups and grants to match `names`. Groups that the sender lacks get default
+    /// entries, and groups that are not in `names` are dropped.
     pub fn align(&mut self, names: impl Iterator<Item = NameHash> + Clone) {
         let same = names.clone().zip(&self.groups).all(|(name, part)| name == part.name);
         if same && names.clone().count() == self.groups.len() {
@@ -377,7 +375,7 @@ impl Body {
             let place = self.groups.iter().position(|part| part.name == name);
             let part = place.and_then(|place| self.groups.get(place)).copied();
             let grant = place.and_then(|place| self.grants.get(place)).copied();
-            // Cannot fail: there are no more names than places.
+            // Cannot fail: there are at most `GROUPS_MAX` names.
             let _ = groups.push(part.unwrap_or(GroupPart { name, ..GroupPart::default() }));
             let _ = grants.push(grant.unwrap_or_default());
         }
@@ -455,7 +453,7 @@ mod tests {
             count: u16::MAX,
             predecessor: Some(Incarnation(u64::MAX)),
             heard: core::iter::repeat_n(heard, 10).collect(),
-            // A group that this node claims it grants to itself: no `Other` beside a claim.
+            // A node grants a group that it claims to itself, so a claim never comes with `Other`.
             groups: core::iter::repeat_n(part, GROUPS_MAX).collect(),
             grants: core::iter::repeat_n(GrantPart::None, GROUPS_MAX).collect(),
             ..Body::default()
@@ -489,8 +487,8 @@ mod tests {
 
         #[test]
         fn read_in_place_is_the_same(bytes in proptest::collection::vec(any::<u8>(), 0..200),
-                                     from in 0..90usize, sound in any::<bool>()) {
-            // Damaged, or followed by something.
+                                     from in 0..90usize, valid in any::<bool>()) {
+            // The random bytes either follow a valid body or overwrite a part of it.
             let mut text = [0; BODY_MAX];
             let node = NodeId::new(1).unwrap();
             let incarnation = Incarnation(7);
@@ -509,10 +507,10 @@ mod tests {
                 grants: [GrantPart::Heard { node, behind: 3 }; 2].into_iter().collect(),
             };
             let len = body.encode(&mut text).unwrap();
-            let from = if sound { len } else { from };
+            let from = if valid { len } else { from };
             text[from..][..bytes.len()].copy_from_slice(&bytes);
-            // What was there before does not matter.
-            let mut read = if sound { Body::default() } else { body };
+            // The previous contents must not affect the result.
+            let mut read = if valid { Body::default() } else { body };
             let rest = read.read(&text[..from + bytes.len()]);
             let expected = Body::with_rest(&text[..from + bytes.len()]);
             prop_assert_eq!(rest.map(|rest| (&read, rest)), expected.as_ref().map(|(b, r)| (b, *r))
@@ -536,7 +534,7 @@ mod tests {
                 prop_assert_eq!(body.groups[place].name, NameHash(*name));
                 match theirs.iter().position(|known| known == name) {
                     Some(index) => {
-                        // Where both lists are the same, doubled names stay in their places.
+                        // If the lists are equal, duplicate names keep their positions.
                         let index = if theirs == ours { place } else { index };
                         prop_assert_eq!(body.groups[place].score, index as u8);
                         let behind = index as u64;

@@ -1,23 +1,22 @@
-//! The configuration outline: what the nodes' files may disagree on, at the least possible cost.
+//! The configuration outline, which lets nodes with different configurations cooperate.
 //!
-//! Every frame carries one digest of everything cluster-wide. As long as all nodes show the same
-//! one, there is nothing more to say. Otherwise an *outline* of the sender's file follows the body:
-//! its times, the names of its nodes, and for each group who may own it and what it consists of.
-//! The released version reads past it.
+//! Every frame carries a digest of the cluster-wide configuration. While the digests differ, an
+//! *outline* of the sender's configuration follows the body. It has the timeouts, the node names,
+//! and each group's possible owners and resources. Releases without outlines ignore it.
 use super::limits::{GROUPS_MAX, VOTERS_MAX};
 use super::wire::NameHash;
 use super::witness::power::SwitchRequest;
 use heapless::Vec;
 use serde::{Deserialize, Serialize};
 
-/// No request to a witness begins like this: it begins with the number of a voter.
+/// The first byte of a tail. It differs from that of a relay request, which is a voter number.
 const MARK: u8 = 0xd1;
-/// Groups that one frame tells of; a longer list takes several frames.
+/// The maximum number of group outlines per frame. A longer list takes several frames.
 pub(super) const GROUPS_TOLD: usize = 6;
-/// Resources of a group that are told one by one.
+/// The maximum number of a group's resources that are listed individually.
 const FEW: usize = 8;
 
-/// What a node's file says, as far as it decides who may own what.
+/// The parts of a node's configuration that affect ownership.
 #[derive(Clone, Debug, Default)]
 #[cfg_attr(feature = "_record", derive(serde::Serialize, serde::Deserialize))]
 pub struct Outline {
@@ -27,12 +26,12 @@ pub struct Outline {
     pub references: u32,
     /// One for each group, in the order of the settings.
     pub groups: Vec<GroupOutline, GROUPS_MAX>,
-    /// The same in words, for whoever reads `status` on another node.
+    /// The outline as text, for `status` on other nodes.
     #[cfg_attr(feature = "_record", serde(skip))]
     pub text: &'static str,
 }
 
-/// What decides who may own one group.
+/// The outline of one group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct GroupOutline {
     /// Digest of the nodes that may own it and of its resources, each in order.
@@ -42,12 +41,12 @@ pub struct GroupOutline {
     pub parts: Parts,
 }
 
-/// A group's resources, as far as it takes to see whether two groups share one.
+/// A summary of a group's resources, for detecting that two groups share one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Parts {
     /// A hash of each.
     Few(Vec<u16, FEW>),
-    /// Too many to name: one bit of 128 for each. Two groups may seem to share one.
+    /// A 128-bit Bloom filter, for longer lists. It can report false overlaps.
     Many(#[serde(with = "postcard::fixint::le")] u128),
 }
 
@@ -58,7 +57,7 @@ impl Default for Parts {
 }
 
 impl Parts {
-    /// The parts with these hashes.
+    /// Summarises the resources with these hashes.
     pub fn of(hashes: impl Iterator<Item = u16> + Clone) -> Parts {
         let mut few = Vec::new();
         if hashes.clone().all(|hash| few.push(hash).is_ok()) {
@@ -74,7 +73,7 @@ impl Parts {
         }
     }
 
-    /// Whether the two may share a resource; certain only of a few.
+    /// Whether the groups may share a resource. False positives are possible.
     pub fn overlap(&self, other: &Parts) -> bool {
         match (self, other) {
             (Parts::Few(one), Parts::Few(two)) => one.iter().any(|hash| two.contains(hash)),
@@ -87,14 +86,15 @@ fn bit(hash: u16) -> u128 {
     1 << (hash % 128)
 }
 
-/// What stands behind the body of a node's frame.
+/// The data that follows the body of a node's frame.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tail<'a> {
     /// Hash of the sender's own name.
     pub name: NameHash,
-    /// Groups, by their places in the body, that it could not stop and has released all the same.
+    /// The groups that the sender released after a failed stop, as a bit set of indices in the
+    /// body.
     pub left: u32,
-    /// Its file, while somebody has another one or is not heard.
+    /// The sender's outline, while a peer is unreachable or has another configuration.
     #[serde(borrow)]
     pub file: Option<File<'a>>,
 }
@@ -102,9 +102,9 @@ pub struct Tail<'a> {
 /// A part of the sender's outline.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct File<'a> {
-    /// Between two of its heartbeats, in µs.
+    /// The sender's heartbeat interval, in µs.
     pub interval: u64,
-    /// Silence after which a node is dead to it, in µs.
+    /// The sender's `dead`, in µs.
     pub dead: u64,
     /// The number of its quorum rule.
     pub rule: u8,
@@ -113,29 +113,29 @@ pub struct File<'a> {
     pub references: u32,
     /// Hashes of its nodes' names, in order.
     pub nodes: Vec<NameHash, VOTERS_MAX>,
-    /// The place of the first of these groups in the body.
+    /// The index in the body of the first entry of `groups`.
     pub first: u8,
     /// Some of its groups.
     pub groups: Vec<GroupOutline, GROUPS_TOLD>,
-    /// A piece of the outline in words.
+    /// A chunk of [`Outline::text`].
     #[serde(borrow)]
     pub text: Piece<'a>,
 }
 
-/// A piece of a text.
+/// A chunk of a text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Piece<'a> {
-    /// Bytes of the whole.
+    /// The length of the whole text, in bytes.
     pub len: u16,
-    /// Where the piece begins.
+    /// The chunk's offset.
     pub at: u16,
-    /// The piece; it may begin and end within a character.
+    /// The chunk, which may split a UTF-8 character at either end.
     #[serde(borrow)]
     pub bytes: &'a [u8],
 }
 
 impl Tail<'_> {
-    /// What follows a node's body, behind a request to a witness if there is one.
+    /// Decodes the tail from `rest`, the bytes after a node's body, skipping any relay request.
     pub fn behind(rest: &[u8]) -> Option<Tail<'_>> {
         let rest = match postcard::take_from_bytes::<SwitchRequest>(rest) {
             Ok((_, after)) => after,
@@ -144,33 +144,33 @@ impl Tail<'_> {
         Tail::split(rest).map(|(tail, _)| tail)
     }
 
-    /// The tail with which `bytes` begin, and what follows it.
+    /// Decodes the tail at the start of `bytes`, and also returns the remaining bytes.
     pub(super) fn split(bytes: &[u8]) -> Option<(Tail<'_>, &[u8])> {
         let (mark, tail) = bytes.split_first()?;
         (*mark == MARK).then(|| postcard::take_from_bytes(tail).ok()).flatten()
     }
 
-    /// Writes it into `out`; the length. Where there is no room for all of it, the text is left out
-    /// first, then the groups, then everything: the heartbeat is what matters.
+    /// Encodes the tail and returns its length. If it does not fit, the text is dropped, then the
+    /// groups, and finally the whole tail, so that the heartbeat can always be sent.
     pub(super) fn encode(&self, out: &mut [u8]) -> usize {
-        let Some((mark, place)) = out.split_first_mut() else { return 0 };
+        let Some((mark, buffer)) = out.split_first_mut() else { return 0 };
         *mark = MARK;
-        let whole = |tail: &Tail<'_>, place: &mut [u8]| {
-            postcard::to_slice(tail, place).ok().map(|written| written.len().saturating_add(1))
+        let try_encode = |tail: &Tail<'_>, buffer: &mut [u8]| {
+            postcard::to_slice(tail, buffer).ok().map(|written| written.len().saturating_add(1))
         };
         let mut tail = self.clone();
-        if let Some(len) = whole(&tail, place) {
+        if let Some(len) = try_encode(&tail, buffer) {
             return len;
         }
         if let Some(file) = &mut tail.file {
             file.text = Piece::default();
         }
-        if let Some(len) = whole(&tail, place) {
+        if let Some(len) = try_encode(&tail, buffer) {
             return len;
         }
         if let Some(file) = &mut tail.file {
             file.groups.clear();
         }
-        whole(&tail, place).unwrap_or_default()
+        try_encode(&tail, buffer).unwrap_or_default()
     }
 }

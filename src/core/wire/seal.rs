@@ -1,29 +1,23 @@
-//! Sealing and opening of frames: XChaCha20-Poly1305 over the body, the header authenticated.
+//! Frame encryption with XChaCha20-Poly1305. The header is authenticated but not encrypted.
 //!
-//! The nonce is node ‖ incarnation ‖ sequence (17 of 24 bytes, hence the extended nonce). Under one
-//! key it never comes twice:
+//! The nonce is node ‖ incarnation ‖ sequence. That is 17 bytes, hence the extended 24-byte nonce.
+//! It must never repeat under one key:
 //!
-//! * **Two nodes**: the node's number is in it. (Two machines that run under one name differ by
-//!   their incarnations.)
-//! * **Two starts**, be it of the machine, of the daemon, or of the engine for a reload: each start
-//!   draws 64 random bits from the kernel (`run_dir::draw_incarnation`); nothing of it is read from
-//!   a disk. Even two equal draws, one start in 2^64, would do harm only if the clock, which is the
-//!   sequence number, also showed the same microsecond in both: within one boot it does not.
-//! * **Within one start**: the sequence number is the clock in µs, and a frame is sent only if its
-//!   number is larger than the one before (`Cluster::transmit`, the only caller of [`Keys::seal`]).
-//!   A clock that stands still or goes back holds frames back; one that jumps (suspend) skips
-//!   numbers.
-//! * **Another key**, and back: [`Input::Keys`](super::io::Input::Keys) changes nothing but the
-//!   keys. The incarnation goes on and its numbers go on, so that a key which is used again finds
-//!   all of them larger. A trial of a key takes a number of its own.
-//! * **A machine that was copied while it ran** (a clone, a restored snapshot) has the incarnation
-//!   twice, which no program can see from inside. The two go on with one clock, so their numbers
-//!   may meet until either hears of the other: by a frame of its own that it has not sent, or by
-//!   a peer's echo of one. Then it sends nothing more before it has drawn anew. What one such
-//!   meeting tells an eavesdropper: the difference of two bodies; forging needs both frames and a
-//!   receiver who has taken neither.
+//! * **Different nodes** have different numbers. Two machines with the same name have different
+//!   incarnations.
+//! * **Each start or reload** gets a 64-bit incarnation from the kernel's random generator, never
+//!   from disk. Even a collision would also need the same sequence number, which is impossible
+//!   within one boot.
+//! * **Within one incarnation**, the sequence number is the clock in µs, and a frame is only sent
+//!   with a larger number than the previous one. A clock that stops or goes back delays frames.
+//! * **A key change** with [`Input::Keys`](crate::io::Input::Keys) does not reset the sequence, so
+//!   returning to an earlier key is safe. Frames that test a key get their own numbers.
+//! * **A clone or restored snapshot of a running machine** is the exception. Both copies share the
+//!   incarnation and the clock, so nonces can collide. Once a copy sees the other's frame, or an
+//!   echo of it, it stops sending until it has a new incarnation. A collision reveals the XOR of
+//!   two bodies. A forgery needs both frames, and a receiver that has accepted neither.
 //!
-//! `rekey::tests` plays all of this at random and collects every nonce.
+//! The key rotation tests check in random scenarios that nonces are unique.
 use super::outline::Tail;
 use super::wire::{BODY_MAX, Body, FRAME_MIN, FrameBuf, HEADER_LEN, Header, NameHash, SEAL_LEN};
 use super::witness::power::SwitchRequest;
@@ -31,10 +25,10 @@ use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{KeyInit, Tag, XChaCha20Poly1305, XNonce};
 use heapless::Vec;
 
-/// Keys that may be accepted at once.
+/// The maximum number of accepted keys.
 pub const KEYS_MAX: usize = 16;
 
-/// The accepted keys, and the one that sends.
+/// The accepted keys, one of which is used for sending.
 #[derive(Clone)]
 pub struct Keys {
     sealing: u8,
@@ -47,12 +41,12 @@ pub struct Keys {
 pub enum VerifyError {
     /// None of our keys has its number.
     UnknownKey,
-    /// The seal does not fit: another key, or damaged on the way, or forged.
+    /// Authentication failed: the key differs, or the frame is corrupt or forged.
     Seal,
 }
 
 impl core::fmt::Debug for Keys {
-    /// The numbers alone.
+    /// Shows only the key numbers.
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         let numbers = self.accepted.iter().map(|key| key.0);
         write!(f, "Keys({}", self.sealing)?;
@@ -62,8 +56,8 @@ impl core::fmt::Debug for Keys {
 }
 
 impl Keys {
-    /// Keys by number; `sealing` seals what is sent. `None` if it is not among them, or if there
-    /// are more than [`KEYS_MAX`].
+    /// Creates a set of numbered keys that sends with number `sealing`. Returns `None` if that key
+    /// is missing, or if there are more than [`KEYS_MAX`].
     pub fn new(sealing: u8, keys: &[(u8, [u8; 32])]) -> Option<Keys> {
         if keys.len() > KEYS_MAX || !keys.iter().any(|key| key.0 == sealing) {
             return None;
@@ -72,15 +66,15 @@ impl Keys {
         Some(Keys { sealing, accepted })
     }
 
-    /// The number of the key that seals.
+    /// The number of the key used for sending.
     pub fn sealing(&self) -> u8 {
         self.sealing
     }
 
-    /// The key with which `witness` can only vote in the cluster `tag`, derived from key `number`.
+    /// Derives from key `number` the vote-only key for `witness` in the cluster `tag`.
     ///
-    /// It is 32 bytes of that key's XChaCha20 stream, under a nonce that no frame has: theirs end
-    /// in zeros. It reveals neither that key nor any other that is derived from it.
+    /// The result is 32 bytes of XChaCha20 key stream. Its nonce cannot collide with a frame's,
+    /// which ends in zeros. It reveals neither the original key nor other derived keys.
     pub fn vote_key(&self, number: u8, tag: u32, witness: NameHash) -> Option<[u8; 32]> {
         let mut nonce = *b"tag-namelatido vote key1";
         let names = tag.to_le_bytes().into_iter().chain(witness.0.to_le_bytes());
@@ -95,13 +89,13 @@ impl Keys {
         self.accepted.iter().find(|key| key.0 == number).map(|key| &key.1)
     }
 
-    /// Writes the whole frame, sealed by the key that the header names, into `out` and returns its
-    /// length; `None` if the body does not fit or there is no such key.
+    /// Encodes and encrypts a frame with the key `header.key`. Returns its length, or `None` if the
+    /// body does not fit or the key is unknown.
     pub fn seal(&self, header: &Header, body: &Body, out: &mut FrameBuf) -> Option<usize> {
         self.seal_with(header, body, None, out)
     }
 
-    /// The same, with a request to a witness behind the body.
+    /// Like [`seal`](Self::seal), and appends a relay request for a witness.
     pub fn seal_with(
         &self,
         header: &Header,
@@ -112,7 +106,7 @@ impl Keys {
         self.seal_all(header, body, request, None, out)
     }
 
-    /// The same, with what is told of the sender's file behind that.
+    /// Like [`seal_with`](Self::seal_with), and appends a [`Tail`].
     pub fn seal_all(
         &self,
         header: &Header,
@@ -124,7 +118,8 @@ impl Keys {
         self.seal_sections(header, (body, request, tail), |_| 0, out)
     }
 
-    /// The same, with the sections (`appendix.rs`) that `sections` writes and measures behind that.
+    /// Like [`seal_all`](Self::seal_all), and appends sections. `sections` writes them and returns
+    /// their length.
     #[doc(hidden)] // For the fuzzer.
     pub fn seal_sections(
         &self,
@@ -133,17 +128,17 @@ impl Keys {
         sections: impl FnOnce(&mut [u8]) -> usize,
         out: &mut FrameBuf,
     ) -> Option<usize> {
-        let place = out.get_mut(HEADER_LEN..)?.get_mut(..BODY_MAX)?;
-        let mut len = body.encode(place)?;
+        let plaintext = out.get_mut(HEADER_LEN..)?.get_mut(..BODY_MAX)?;
+        let mut len = body.encode(plaintext)?;
         if let Some(request) = request {
-            // Where there is no room left, the heartbeat is what matters.
-            let behind = postcard::to_slice(&request, place.get_mut(len..)?);
-            len += behind.map_or(0, |written| written.len());
+            // If the request does not fit, the heartbeat is sent without it.
+            let appended = postcard::to_slice(&request, plaintext.get_mut(len..)?);
+            len += appended.map_or(0, |written| written.len());
         }
         if let Some(tail) = tail {
-            len += tail.encode(place.get_mut(len..)?);
+            len += tail.encode(plaintext.get_mut(len..)?);
         }
-        len += sections(place.get_mut(len..)?);
+        len += sections(plaintext.get_mut(len..)?);
         close(self.cipher(header.key)?, header, len, out)
     }
 
@@ -158,10 +153,10 @@ impl Keys {
         self.accepted.iter().map(|key| key.0)
     }
 
-    /// Opens `frame`, whose header was read before, and returns the body's bytes in `out`.
+    /// Authenticates `frame`, decrypts it into `out`, and returns the plaintext.
     ///
     /// # Errors
-    /// [`VerifyError`] if the frame is not by somebody who has one of our keys.
+    /// [`VerifyError`] if the frame was not sealed with one of our keys.
     pub fn open<'a>(
         &self,
         header: &Header,
@@ -172,12 +167,12 @@ impl Keys {
     }
 }
 
-/// The cipher of a key.
 pub(super) fn cipher(key: &[u8; 32]) -> XChaCha20Poly1305 {
     XChaCha20Poly1305::new(&(*key).into())
 }
 
-/// Seals the frame whose body of `len` bytes stands in its place in `out`; the frame's length.
+/// Encrypts the `len` bytes at [`HEADER_LEN`] in `out`, and adds the header and the seal. Returns
+/// the frame's length.
 pub(super) fn close(
     cipher: &XChaCha20Poly1305,
     header: &Header,
@@ -193,7 +188,7 @@ pub(super) fn close(
     Some(FRAME_MIN + len)
 }
 
-/// Opens `frame`, whose header was read before, and returns the body's bytes in `out`.
+/// Authenticates `frame`, decrypts it into `out`, and returns the plaintext.
 pub(super) fn open<'a>(
     cipher: &XChaCha20Poly1305,
     header: &Header,
@@ -205,7 +200,7 @@ pub(super) fn open<'a>(
     open_in_place(cipher, header, copy)
 }
 
-/// Opens `frame`, whose header was read before, where it stands.
+/// Like [`open`], but decrypts in place.
 pub(super) fn open_in_place<'a>(
     cipher: &XChaCha20Poly1305,
     header: &Header,
