@@ -1,104 +1,118 @@
-//! The state machine that decides everything: bytes and time in, decisions out.
+//! Latido's state machine for failure detection, quorum and the ownership of resource groups.
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` with
 //! `default-features = false`. There, `latido_core` is called `latido::core`.
 //!
-//! It runs in the daemon, in the simulator and on a microcontroller, and whoever wants to can build
-//! on it. It has no heap, no clock and no I/O, and panics on no input; its work and its tables are
-//! bounded ([`limits`]). The same inputs give the same outputs on every machine. docs/protocol.md
-//! has its words and its rules, and says where each thing is decided.
+//! The core has no heap, clock or I/O, so the same code runs in the daemon, in the simulator and on
+//! microcontrollers. It is deterministic, its work and memory are bounded ([`limits`]), and no
+//! input makes it panic. docs/protocol.md defines its terms and rules.
 //!
-//! # How to drive it
+//! # Porting Latido to another board
 //!
-//! [`Cluster`] is one node. Three calls drive it:
+//! [`Cluster`] is one node. It needs a monotonic clock, 64 random bits per start, and a way to send
+//! frames. `examples/udp_pair.rs` in the repository is a complete node over UDP. Run it in two
+//! terminals:
 //!
-//! 1. [`handle`](Cluster::handle)`(now, input)` takes one thing that has happened: a frame, a link
-//!    that was lost, the end of a job, a command.
-//! 2. [`poll`](Cluster::poll)`(frame)` says what to do now. Call it until it returns `None`, and
-//!    carry out each output before the next call: their order is part of the protocol.
-//! 3. [`deadline`](Cluster::deadline) says when to call `handle(now, Input::Tick)` at the latest,
-//!    if nothing else happens before.
+//! ```text
+//! cargo run -p latido-core --example udp_pair -- 0 127.0.0.1:7000 127.0.0.1:7001
+//! cargo run -p latido-core --example udp_pair -- 1 127.0.0.1:7001 127.0.0.1:7000
+//! ```
 //!
-//! What the caller promises:
+//! Node 0 prints `serving`. End it with Ctrl-C, and node 1 takes over after about a second. A port
+//! has the same five steps as the example, and repeats the last three:
 //!
-//! * `now` comes from one clock that never goes back and counts while the machine sleeps. All
-//!   inputs of one wake may have the same `now`.
-//! * [`Output::Remember`](io::Output::Remember): [`memory`](Cluster::memory) is written before
-//!   `poll` is called again. The next call takes it for written, unless it brings
-//!   [`Input::NotRemembered`](io::Input::NotRemembered).
-//! * [`Output::Transmit`](io::Output::Transmit): the frame is sent at once or never. A late one
-//!   would say something that is no longer true.
-//! * After each wake [`vouched_until`](Cluster::vouched_until) says for each group until when it
-//!   may run here without another word. The caller ends it then, even if this code hangs.
-//! * Several inputs may be handled before `poll` is called, but only one command: there is room for
-//!   one answer.
-//! * What was noted before ([`recall_leases`](Cluster::recall_leases),
-//!   [`recall_wishes`](Cluster::recall_wishes), [`goes_on`](Cluster::goes_on)) is given back
-//!   between [`Cluster::new`] and the first input.
+//! 1. **Describe the cluster** in [`Settings`], and validate them with [`Config::new`]. The example
+//!    uses [`Rule::AssumeDead`], under which both nodes serve if the link fails. The other rules
+//!    prevent that, with a fence device or a third voter.
+//! 2. **Create the node** with [`Cluster::new`], and report each working link with
+//!    [`Input::Link`](io::Input::Link). The incarnation in [`Identity`] must be random for each
+//!    start, because it is part of the encryption nonce.
+//! 3. **Perform the outputs.** Call [`poll`](Cluster::poll) until it returns `None`, and act on
+//!    each [`Output`](io::Output) before the next call. Send a frame immediately or drop it. A
+//!    `Start`, `Stop` or `Probe` may run in the background; answer it with
+//!    [`Input::Report`](io::Input::Report) when it ends.
+//! 4. **Enforce [`vouched_until`](Cluster::vouched_until).** A group must stop at that time even if
+//!    your loop hangs. The example's service checks it in its own thread. A board can use a
+//!    hardware timer or a watchdog.
+//! 5. **Wait** for a frame or the [`deadline`](Cluster::deadline). Pass received frames to
+//!    [`handle`](Cluster::handle) first, then [`Input::Tick`](io::Input::Tick).
 //!
-//! # Example
+//! ## Beyond the example
 //!
-//! Two nodes with one link between them. They find each other, and the first one takes the group.
+//! * **Time.** `now` must never go back, and must keep counting while the machine is suspended.
+//!   Inputs that arrive together may share one value.
+//! * **Serial lines.** [`framing`] splits a byte stream into frames.
+//! * **Restarts.** If groups keep running while your program restarts, save
+//!   [`memory`](Cluster::memory) on [`Output::Remember`](io::Output::Remember), and pass it to the
+//!   next start in the same boot as [`Identity::memory`]. The core assumes that saving succeeded
+//!   unless the next call brings [`Input::NotRemembered`](io::Input::NotRemembered).
+//! * **Other saved state.** Call [`recall_leases`](Cluster::recall_leases),
+//!   [`recall_wishes`](Cluster::recall_wishes) and [`goes_on`](Cluster::goes_on) before the first
+//!   input. [`Rule::Majority`] needs storage that survives a reboot, for
+//!   [`Output::Note`](io::Output::Note) and [`Output::InForce`](io::Output::InForce).
+//! * **Commands.** Several inputs may be handled before the next `poll`, but only one
+//!   [`Command`](io::Command), because the core stores only one reply.
+//! * **A board that only votes** needs just a [`Witness`]. `boards/witness` has such firmware.
+//!
+//! ## Testing without a network
+//!
+//! A test can pass frames directly and skip to the next deadline. Here two nodes with settings like
+//! the example's find each other, and the first one starts the group.
 //!
 //! ```
-//! use latido_core::id::{GroupSet, Incarnation, LinkId, NodeId, NodeSet};
-//! use latido_core::io::{Input, Outcome, Output, Phase};
-//! use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
-//! use latido_core::seal::Keys;
-//! use latido_core::time::{Duration, Instant};
-//! use latido_core::wire::NameHash;
-//! use latido_core::{Cluster, Config, GroupSettings, Identity, Rule, Settings, StopFailure};
-//!
-//! fn settings(me: NodeId) -> Settings {
-//!     let group = GroupSettings {
-//!         name: NameHash(1),
-//!         prefer: NodeId::all().take(2).collect(),
-//!         failback: false,
-//!         stop_budget: Duration::from_millis(100),
-//!         ask: false,
-//!         reset: false,
-//!     };
-//!     Settings {
-//!         me,
-//!         nodes: 2,
-//!         rule: Rule::AssumeDead,
-//!         interval: Duration::from_millis(100),
-//!         warn: Duration::from_millis(300),
-//!         dead: Duration::from_millis(1000),
-//!         initial_dead: Duration::from_millis(5000),
-//!         groups: [group].into_iter().collect(),
-//!         // One link, which carries every heartbeat.
-//!         every: [1].into_iter().collect(),
-//!         keys: Keys::new(1, &[(1, [7; 32])]).expect("the key that seals is among them"),
-//!         stop_failure: StopFailure::Block,
-//!         // The same on all nodes of a cluster.
-//!         tag: 1,
-//!         digest: 2,
-//!         voters_digest: 3,
-//!         // What this cluster does not have.
-//!         witnesses: Default::default(),
-//!         in_force: false,
-//!         failback_delay: Duration::ZERO,
-//!         blackout: Duration::ZERO,
-//!         fence_delay: Duration::ZERO,
-//!         fence_retry: Duration::ZERO,
-//!         switched: NodeSet::EMPTY,
-//!         off_first: GroupSet::EMPTY,
-//!         reset_takes: None,
-//!         watchdog: None,
-//!         references: 0,
-//!         settle: None,
-//!     }
-//! }
-//!
+//! # use latido_core::id::{GroupSet, Incarnation, LinkId, NodeId, NodeSet};
+//! # use latido_core::io::{Input, Outcome, Output, Phase};
+//! # use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
+//! # use latido_core::seal::Keys;
+//! # use latido_core::time::{Duration, Instant};
+//! # use latido_core::wire::NameHash;
+//! # use latido_core::{Cluster, Config, GroupSettings, Identity, Rule, Settings, StopFailure};
+//! # fn settings(me: NodeId) -> Settings {
+//! #     let group = GroupSettings {
+//! #         name: NameHash(1),
+//! #         prefer: NodeId::all().take(2).collect(),
+//! #         failback: false,
+//! #         stop_budget: Duration::from_millis(100),
+//! #         ask: false,
+//! #         reset: false,
+//! #     };
+//! #     Settings {
+//! #         me,
+//! #         nodes: 2,
+//! #         rule: Rule::AssumeDead,
+//! #         interval: Duration::from_millis(100),
+//! #         warn: Duration::from_millis(300),
+//! #         dead: Duration::from_millis(1000),
+//! #         initial_dead: Duration::from_millis(5000),
+//! #         groups: [group].into_iter().collect(),
+//! #         every: [1].into_iter().collect(),
+//! #         keys: Keys::new(1, &[(1, [7; 32])]).expect("the key that seals is among them"),
+//! #         stop_failure: StopFailure::Block,
+//! #         tag: 1,
+//! #         digest: 2,
+//! #         voters_digest: 3,
+//! #         witnesses: Default::default(),
+//! #         in_force: false,
+//! #         failback_delay: Duration::ZERO,
+//! #         blackout: Duration::ZERO,
+//! #         fence_delay: Duration::ZERO,
+//! #         fence_retry: Duration::ZERO,
+//! #         switched: NodeSet::EMPTY,
+//! #         off_first: GroupSet::EMPTY,
+//! #         reset_takes: None,
+//! #         watchdog: None,
+//! #         references: 0,
+//! #         settle: None,
+//! #     }
+//! # }
 //! let link = LinkId::new(0).expect("the first link");
 //! let mut now = Instant::from_micros(1_000_000);
 //! let mut nodes: Vec<Cluster> = NodeId::all()
 //!     .take(2)
 //!     .map(|me| {
-//!         let config = Config::new(settings(me)).expect("settings that fit each other");
+//!         let config = Config::new(settings(me)).expect("valid settings");
 //!         let identity = Identity {
-//!             // Random bits in a real node, other ones at each start.
+//!             // A real node needs new random bits for each start.
 //!             incarnation: Incarnation(100 + me.index() as u64),
 //!             memory: None,
 //!             held_until: [Instant::default(); GROUPS_MAX],
@@ -116,7 +130,7 @@
 //!         nodes[me].handle(now, Input::Tick);
 //!         while let Some(output) = nodes[me].poll(&mut frame) {
 //!             match output {
-//!                 // The other node hears it at once.
+//!                 // Deliver the frame without delay.
 //!                 Output::Transmit { len, .. } => {
 //!                     let bytes = &frame[..usize::from(len)];
 //!                     nodes[1 - me].handle(now, Input::Frame { link, bytes });
@@ -130,12 +144,12 @@
 //!                     let outcome = Outcome::Stopped;
 //!                     nodes[me].handle(now, Input::Report { group, job, outcome });
 //!                 }
-//!                 // A real node writes its memory, tells people what happens, and more.
+//!                 // A real node also saves its state and logs events.
 //!                 _ => {}
 //!             }
 //!         }
 //!     }
-//!     // A real node sleeps until then, or until something comes.
+//!     // A real node sleeps until then, or until a frame arrives.
 //!     now = nodes.iter().map(|node| node.deadline().at).min().expect("two nodes");
 //! }
 //! assert!(now < Instant::from_micros(2_000_000), "found each other before `initial dead`");
@@ -144,14 +158,13 @@
 //!
 //! # Features
 //!
-//! The crate builds for a machine without an operating system. `small` makes the tables and frames
-//! smaller, `defmt` lets firmware log the public types.
+//! The crate is `no_std`. `small` shrinks the tables and frames, and `defmt` lets firmware log the
+//! public types.
 //!
-//! # Deliberate mistakes
+//! # Mutation tests
 //!
-//! `on(Mutation::…)` asks whether the core is to leave out a rule on purpose: the simulator must
-//! notice each of these mistakes ([`mutation`]). In every other build the answer is `false` at
-//! compile time, and nothing of the question is left.
+//! `on(Mutation::…)` in the source marks a deliberate bug that the simulator must catch
+//! ([`mutation`]). In normal builds it is `false` at compile time.
 #![cfg_attr(not(test), no_std)]
 #![forbid(unsafe_code)]
 
