@@ -1,24 +1,22 @@
-//! Delta encoding of frames against their sender's last one: of a hundred bytes of a heartbeat a
-//! dozen are new, and a second copy, by another link, has none.
+//! Delta encoding of each frame against its sender's previous one. Only about a dozen bytes of a
+//! heartbeat change, and a duplicate from another link has no changes.
 //!
-//! A difference is a list of pieces. Each says how many bytes are as before, and how many new ones
-//! follow; and whether the old frame then goes on a little earlier or later, because a number
-//! takes another count of bytes than it took before.
+//! A delta is a list of chunks. Each has a count of unchanged bytes, some new bytes, and a shift of
+//! the position in the old frame. The shift handles variable-length integers that change size.
 use heapless::Vec;
 use latido_core::limits::{FRAME_MAX, VOTERS_MAX};
 
-/// A slot for each voter, and one for what no key has opened.
+/// One slot per voter, and one for unauthenticated frames.
 pub(super) const SLOTS: usize = VOTERS_MAX + 1;
-/// Most new bytes of one piece.
+/// The maximum number of new bytes in a chunk.
 const NEW_MAX: usize = 31;
-/// Bytes of the longest difference: two for each piece.
+/// The maximum length of a delta. Each chunk has a two-byte header.
 pub(super) const CHANGE_MAX: usize = FRAME_MAX + 2 * FRAME_MAX.div_ceil(NEW_MAX) + 8;
-/// How far the old frame may go on from another place; the position in this list is written.
+/// The possible shifts. A chunk stores an index into this list.
 const SHIFTS: [isize; 5] = [0, 1, -1, 2, -2];
-/// So many equal bytes mean that both go on alike.
-const SURE: usize = 4;
+/// The number of equal bytes that count as a match.
+const MATCH_LEN: usize = 4;
 
-/// A difference.
 pub(super) type FrameDelta = Vec<u8, CHANGE_MAX>;
 
 /// The last frame of each sender.
@@ -29,12 +27,12 @@ impl DeltaCodec {
         DeltaCodec((0..SLOTS).map(|_| Vec::new()).collect())
     }
 
-    /// The next frame of each sender is written as a whole.
+    /// Resets the codec, so that each sender's next frame is stored in full.
     pub(super) fn forget(&mut self) {
         self.0.iter_mut().for_each(Vec::clear);
     }
 
-    /// How `frame` differs from the last one in `slot`, whose place it takes.
+    /// Encodes `frame` against the previous frame in `slot`, and replaces that.
     pub(super) fn write(&mut self, slot: u8, frame: &[u8], change: &mut FrameDelta) {
         change.clear();
         let Some(old) = self.0.get_mut(usize::from(slot)) else { return };
@@ -44,7 +42,7 @@ impl DeltaCodec {
             let same = ours.zip(theirs).take(usize::from(u8::MAX)).take_while(|(a, b)| a == b);
             let same = same.count();
             (at, from) = (at + same, from + same);
-            let (new, shift) = until_alike(old, from, &frame[at..]);
+            let (new, shift) = find_match(old, from, &frame[at..]);
             // Both fit: `same` is at most 255, `new` at most 31, and there are five shifts.
             let head = [same as u8, (new << 3 | shift) as u8];
             // Cannot fail: there is room for the worst case.
@@ -56,14 +54,14 @@ impl DeltaCodec {
         let _ = old.extend_from_slice(frame);
     }
 
-    /// The frame that differs so from the last one in `slot`; `None`: nothing fits it.
+    /// Applies a delta to the previous frame in `slot`. Returns `None` if the delta is invalid.
     pub(super) fn read(&mut self, slot: u8, mut change: &[u8]) -> Option<&[u8]> {
         let old = self.0.get_mut(usize::from(slot))?;
         let mut frame = Vec::new();
         let mut from = 0usize;
         while let [same, code, rest @ ..] = change {
             let (same, new) = (usize::from(*same), usize::from(code >> 3));
-            // Nothing of it is needed any more where it has ended.
+            // `from` may be past the end of the old frame if no bytes are copied.
             let kept = if same > 0 { old.get(from..)?.get(..same)? } else { &[] };
             frame.extend_from_slice(kept).ok()?;
             let (bytes, after) = rest.split_at_checked(new)?;
@@ -76,20 +74,20 @@ impl DeltaCodec {
     }
 }
 
-/// How many bytes of `rest` are new until it goes on like `old`, which is at `from` now; and the
-/// place in [`SHIFTS`].
-fn until_alike(old: &[u8], from: usize, rest: &[u8]) -> (usize, usize) {
+/// Finds where `rest` matches `old[from..]` again. Returns the number of new bytes before that
+/// point, and the index in [`SHIFTS`].
+fn find_match(old: &[u8], from: usize, rest: &[u8]) -> (usize, usize) {
     for new in 0..=NEW_MAX.min(rest.len()) {
         let after = &rest[new..];
-        let sure = &after[..after.len().min(SURE)];
-        let alike = |shift: &isize| {
+        let needle = &after[..after.len().min(MATCH_LEN)];
+        let matches = |shift: &isize| {
             let place = (from + new).checked_add_signed(*shift);
-            place.and_then(|place| old.get(place..)).is_some_and(|old| old.starts_with(sure))
+            place.and_then(|place| old.get(place..)).is_some_and(|old| old.starts_with(needle))
         };
         if after.is_empty() {
             return (new, 0);
         }
-        if let Some(shift) = SHIFTS.iter().position(alike) {
+        if let Some(shift) = SHIFTS.iter().position(matches) {
             return (new, shift);
         }
     }
@@ -101,7 +99,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// A frame, and others that are a little different each.
+    /// A sequence of frames that each differ slightly from the previous one.
     fn frames() -> impl Strategy<Value = std::vec::Vec<std::vec::Vec<u8>>> {
         let edit = (any::<prop::sample::Index>(), 0..4u8, any::<u8>());
         let first = prop::collection::vec(any::<u8>(), 1..FRAME_MAX - 60);
@@ -124,7 +122,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read(frames in frames(), slot in 0..SLOTS as u8) {
+        fn round_trip(frames in frames(), slot in 0..SLOTS as u8) {
             let (mut writer, mut reader) = (DeltaCodec::new(), DeltaCodec::new());
             let mut change = FrameDelta::new();
             for frame in frames {

@@ -5,16 +5,16 @@ use latido_core::observations::Observation;
 use latido_core::time::Duration;
 use serde::{Deserialize, Serialize};
 
-/// What the core was told, so long after the input before, or what it said.
+/// An input, with the time since the previous input, or the result of a poll.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum TapeEntry<'a> {
-    /// It was asked what to do, and there was nothing.
-    Quiet,
-    /// It was asked what to do, and said this.
-    Said(Output),
+    /// `poll` returned `None`.
+    NoOutput,
+    /// `poll` returned this output.
+    Output(Output),
     /// An input that is neither a frame nor keys.
-    Told(Duration, Input<'a>),
-    /// Other keys from now on: their numbers.
+    Input(Duration, Input<'a>),
+    /// A key change. Only the key numbers are stored.
     Keys(Duration, #[serde(borrow)] &'a [u8]),
     /// A frame.
     Frame(Duration, #[serde(borrow)] RecordedFrame<'a>),
@@ -22,15 +22,15 @@ pub(super) enum TapeEntry<'a> {
     Observed(Duration, GroupId, Observation, bool),
 }
 
-/// A frame that came.
+/// A received frame.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) struct RecordedFrame<'a> {
     pub(super) link: LinkId,
-    /// The place of its sender's last one.
+    /// The sender's slot in the delta codec.
     pub(super) slot: u8,
-    /// `Some`: no key has opened it. Only its beginning was kept, and so many bytes it had.
-    pub(super) closed: Option<u16>,
-    /// How it differs from that one: the header, and the body in the clear.
+    /// The original length, if the frame failed authentication. Then only its header is stored.
+    pub(super) rejected_len: Option<u16>,
+    /// The delta of the header and the decrypted body.
     #[serde(borrow)]
     pub(super) change: &'a [u8],
 }

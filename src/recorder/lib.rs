@@ -3,14 +3,13 @@
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! [`RecordedCluster`] is a node whose steps are noted. It keeps them in two halves of a fixed
-//! size, each of which begins with the node's whole state. When one half is full the other begins
-//! anew: so at least one full half is always there. A [`Dump`] is a copy of both for people, as a
-//! file, and [`replay`](Dump::replay) gives a new core the same inputs and compares what it says.
+//! [`RecordedCluster`] wraps a node and records its steps in two fixed-size buffers. Each starts
+//! with a snapshot of the node. When one is full the other is overwritten, so a full buffer of
+//! history remains. A [`Dump`] is a file with both. [`replay`](Dump::replay) feeds its inputs to a
+//! new core and compares the outputs.
 //!
-//! No key is ever among them. Of each frame that a key has opened stands what was in it; a replay
-//! seals it anew, with keys that everybody knows. Of other frames only the beginning is kept, for
-//! the core has not looked at more.
+//! Keys are never recorded. Authentic frames are stored decrypted, and a replay seals them with
+//! well-known keys. Of other frames, only the header and the length are stored.
 mod delta;
 mod entry;
 mod record;

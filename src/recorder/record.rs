@@ -58,7 +58,7 @@ pub struct DumpReason {
 }
 
 impl DumpHeader {
-    /// On the wall clock, in µs since 1970, UTC.
+    /// Converts `at` to wall-clock time, in µs since 1970, UTC.
     pub fn wall_at(&self, at: Instant) -> u64 {
         let (later, earlier) = (at.since(self.at), self.at.since(at));
         self.wall.saturating_add(later.micros()).saturating_sub(earlier.micros())
@@ -110,7 +110,7 @@ impl Dump {
     /// A record of what was [copied](super::Tape::copy). `text_len` is
     /// [`Cluster::text_len`](latido_core::Cluster::text_len).
     pub fn new(head: DumpHeader, text_len: usize, parts: Vec<TapeSegment>) -> Dump {
-        let parts = parts.into_iter().map(redaction::without).collect();
+        let parts = parts.into_iter().map(redaction::redact).collect();
         let text_len = u16::try_from(text_len).unwrap_or(u16::MAX);
         Dump { head: DumpHeader { version: VERSION.to_owned(), ..head }, text_len, parts }
     }

@@ -1,14 +1,14 @@
-//! The records that a node keeps: `flight` in its state directory, each called by its number.
+//! The numbered flight records in the `flight` subdirectory of a node's state directory.
 use super::record::{Dump, DumpHeader, Unreadable};
 use latido_core::time::Instant;
 use std::fs;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
-/// No record is longer.
-const LONGEST: u64 = 4 << 20;
+/// The maximum size of a record, in bytes.
+const SIZE_MAX: u64 = 4 << 20;
 
-/// Where the records stand.
+/// The directory of the records.
 pub fn dir(state_dir: &Path) -> PathBuf {
     state_dir.join("flight")
 }
@@ -25,7 +25,7 @@ pub fn all(dir: &Path) -> Vec<(u32, PathBuf)> {
     all
 }
 
-/// The name of the next one.
+/// The path for the next record.
 ///
 /// # Errors
 /// The directory cannot be read.
@@ -35,7 +35,7 @@ pub fn next(dir: &Path) -> io::Result<PathBuf> {
     Ok(dir.join(last.saturating_add(1).to_string()))
 }
 
-/// Removes the oldest but `kept`. What cannot be removed now is removed later.
+/// Removes all but the newest `kept` records. Errors are ignored, because the next call retries.
 pub fn thin_out(dir: &Path, kept: usize) {
     let all = all(dir);
     for (_, path) in all.iter().take(all.len().saturating_sub(kept)) {
@@ -46,22 +46,23 @@ pub fn thin_out(dir: &Path, kept: usize) {
 /// Reads a record.
 ///
 /// # Errors
-/// The file cannot be read, or is none: the inner error is [`Unreadable`].
+/// An I/O error. If the file is not a valid record, the error wraps [`Unreadable`].
 pub fn read(path: &Path) -> io::Result<Dump> {
     let mut bytes = Vec::new();
-    fs::File::open(path)?.take(LONGEST).read_to_end(&mut bytes)?;
-    let none = |why: Unreadable| io::Error::new(io::ErrorKind::InvalidData, why);
-    Dump::decode(&bytes).map_err(none)
+    fs::File::open(path)?.take(SIZE_MAX).read_to_end(&mut bytes)?;
+    let invalid = |why: Unreadable| io::Error::new(io::ErrorKind::InvalidData, why);
+    Dump::decode(&bytes).map_err(invalid)
 }
 
-/// The latest record that tells of what happened at `at` in that `boot` of this machine, which may
-/// be named by the first digits of its id.
+/// Finds the newest record that covers the time `at`. `boot` is a boot id or a prefix of one.
 pub fn find(dir: &Path, boot: &str, at: Instant) -> Option<(u32, PathBuf)> {
-    let tells = |(_, path): &(u32, PathBuf)| {
+    let covers = |(_, path): &(u32, PathBuf)| {
         read(path).is_ok_and(|record| {
-            let DumpHeader { boot: its, at: end, .. } = &record.head;
-            !boot.is_empty() && its.starts_with(boot) && (record.began()..=*end).contains(&at)
+            let DumpHeader { boot: recorded_boot, at: end, .. } = &record.head;
+            !boot.is_empty()
+                && recorded_boot.starts_with(boot)
+                && (record.began()..=*end).contains(&at)
         })
     };
-    all(dir).into_iter().rev().find(tells)
+    all(dir).into_iter().rev().find(covers)
 }

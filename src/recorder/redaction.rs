@@ -1,38 +1,39 @@
-//! Redaction of configuration text in records. Where files differ, nodes send each other their own
-//! as text. That does not belong in a record, which may be sent to somebody else: a command may
-//! contain a password. Nothing is decided by this text, so blanks replace it.
+//! Redaction of configuration text in records.
+//!
+//! Nodes with different configurations send them to each other as text, which may contain
+//! passwords. Records get shared, and the text affects no decision, so it is replaced by spaces.
 use super::delta::{DeltaCodec, FrameDelta};
 use super::entry::{RecordedFrame, TapeEntry};
 use super::tape::TapeSegment;
 use latido_core::outline::Tail;
 use latido_core::wire::{Body, HEADER_LEN};
 
-/// The same part without words from other nodes' files.
-pub(super) fn without(part: TapeSegment) -> TapeSegment {
+/// Blanks the configuration text in all frames of a segment.
+pub(super) fn redact(part: TapeSegment) -> TapeSegment {
     let (mut old, mut new) = (DeltaCodec::new(), DeltaCodec::new());
     let (mut change, mut steps) = (FrameDelta::new(), Vec::with_capacity(part.steps.len()));
     let mut rest = &part.steps[..];
     while let Ok((entry, after)) = postcard::take_from_bytes::<TapeEntry<'_>>(rest) {
         rest = after;
         let entry = match entry {
-            TapeEntry::Frame(at, came) => {
-                let Some(frame) = old.read(came.slot, came.change) else { break };
+            TapeEntry::Frame(at, recorded) => {
+                let Some(frame) = old.read(recorded.slot, recorded.change) else { break };
                 let mut frame = frame.to_vec();
-                if came.closed.is_none() {
+                if recorded.rejected_len.is_none() {
                     blank(&mut frame);
                 }
-                new.write(came.slot, &frame, &mut change);
-                TapeEntry::Frame(at, RecordedFrame { change: &change, ..came })
+                new.write(recorded.slot, &frame, &mut change);
+                TapeEntry::Frame(at, RecordedFrame { change: &change, ..recorded })
             }
             entry => entry,
         };
-        // Cannot fail: memory takes everything.
+        // Cannot fail: it writes to a `Vec`.
         steps = postcard::to_extend(&entry, steps).unwrap_or_default();
     }
     TapeSegment { steps, ..part }
 }
 
-/// Puts blanks where a frame has a piece of its sender's file.
+/// Blanks the configuration text in one frame.
 fn blank(frame: &mut [u8]) {
     let place = || {
         let (_, rest) = Body::with_rest(frame.get(HEADER_LEN..)?).ok()?;

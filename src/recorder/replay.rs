@@ -10,65 +10,65 @@ use latido_core::wire::{FrameBuf, HEADER_LEN, Header, SEAL_LEN};
 use latido_core::{Cluster, seal_for_replay};
 use std::sync::OnceLock;
 
-/// Bytes of the stack on which a node is read.
+/// The stack size of the thread that deserialises a node.
 const STACK: usize = 32 << 20;
 
-/// One step, as the replay comes to it.
+/// One step of a replay.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplayStep<'a> {
-    /// When.
+    /// The node's time.
     pub at: Instant,
-    /// What.
+    /// The input or output.
     pub what: StepKind<'a>,
 }
 
 /// What happened in a step.
 #[derive(Clone, Copy, Debug)]
 pub enum StepKind<'a> {
-    /// The core was told this.
+    /// The core received this input.
     Told(Input<'a>),
-    /// The core said this.
+    /// The core produced this output.
     Said(Output),
 }
 
-/// What a replay came to.
+/// The result of a replay.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Replayed {
-    /// Inputs that the core was given.
+    /// The number of inputs replayed.
     pub inputs: u64,
-    /// What it said, and had said before.
+    /// The number of outputs that matched the record.
     pub outputs: u64,
-    /// Where the two part; nothing after that was replayed.
+    /// The first mismatch, at which the replay stopped.
     pub difference: Option<ReplayMismatch>,
 }
 
-/// Where a replay parts from what was recorded.
+/// A difference between the replay and the record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplayMismatch {
-    /// The core says something else (`None`: nothing).
+    /// The outputs differ. `None` means that there was no output.
     Said {
-        /// When.
+        /// The node's time.
         at: Instant,
-        /// What was recorded.
+        /// The recorded output.
         recorded: Option<Output>,
-        /// What the replay says.
+        /// The replay's output.
         replayed: Option<Output>,
     },
-    /// It says the same, but would go on from another state.
+    /// The outputs match, but the state differs from the next snapshot.
     State {
-        /// When.
+        /// The node's time.
         at: Instant,
     },
 }
 
 impl Dump {
-    /// Replays it. `look` is shown each step when the core has taken it or said it.
+    /// Replays the record, and calls `on_step` after each input and output.
     ///
     /// # Errors
-    /// [`Unreadable`]: another version has written it, or not all of it can be read.
+    /// [`Unreadable`] if the record is damaged or from an incompatible version.
     pub fn replay(
         &self,
-        mut look: impl FnMut(&ReplayStep<'_>, &mut Cluster),
+        mut on_step: impl FnMut(&ReplayStep<'_>, &mut Cluster),
     ) -> Result<Replayed, Unreadable> {
         if !self.is_ours() {
             return Err(Unreadable::Version(self.head.version.clone()));
@@ -78,18 +78,18 @@ impl Dump {
         for part in &self.parts {
             let cluster = match &mut node {
                 None => node.insert(restore(&part.state, self.text_len).ok_or_else(|| {
-                    // Its checksum is right.
+                    // The checksum was valid, so the snapshot format must differ.
                     Unreadable::Version(self.head.version.clone())
                 })?),
                 Some(cluster) => {
-                    if !is_at(cluster, &part.state) {
+                    if !matches_snapshot(cluster, &part.state) {
                         done.difference = Some(ReplayMismatch::State { at: cluster.time() });
                         return Ok(done);
                     }
                     cluster
                 }
             };
-            play(&part.steps, cluster, &mut done, &mut look)?;
+            play(&part.steps, cluster, &mut done, &mut on_step)?;
             if done.difference.is_some() {
                 break;
             }
@@ -98,21 +98,21 @@ impl Dump {
     }
 }
 
-/// The node whose state was saved, if this version would save it so, too.
+/// Restores a snapshot, provided that this version saves the result as the same bytes.
 fn restore(state: &[u8], text_len: u16) -> Option<Box<Cluster>> {
     static BLANKS: OnceLock<String> = OnceLock::new();
     let blanks = BLANKS.get_or_init(|| " ".repeat(usize::from(u16::MAX)));
     let blanks = blanks.get(..usize::from(text_len))?;
-    // A node that is read field by field stands on the stack many times over.
+    // Deserialisation puts many copies of the large `Cluster` on the stack.
     std::thread::scope(|scope| {
         let read = || Cluster::restore(state, blanks).map(Box::new);
         let reader = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, read);
         reader.ok()?.join().ok()?
     })
-    .filter(|cluster| is_at(cluster, state))
+    .filter(|cluster| matches_snapshot(cluster, state))
 }
 
-fn is_at(cluster: &Cluster, state: &[u8]) -> bool {
+fn matches_snapshot(cluster: &Cluster, state: &[u8]) -> bool {
     let mut now = vec![0; state.len()];
     cluster.save(&mut now) == Some(state.len()) && now == state
 }
@@ -122,7 +122,7 @@ fn play(
     mut steps: &[u8],
     cluster: &mut Cluster,
     done: &mut Replayed,
-    look: &mut impl FnMut(&ReplayStep<'_>, &mut Cluster),
+    on_step: &mut impl FnMut(&ReplayStep<'_>, &mut Cluster),
 ) -> Result<(), Unreadable> {
     let (mut changes, mut frame) = (DeltaCodec::new(), [0; FRAME_MAX]);
     while !steps.is_empty() {
@@ -130,10 +130,10 @@ fn play(
         let (entry, after) = read.map_err(|_| Unreadable::Damaged)?;
         steps = after;
         let recorded = match entry {
-            TapeEntry::Quiet => None,
-            TapeEntry::Said(output) => Some(output),
+            TapeEntry::NoOutput => None,
+            TapeEntry::Output(output) => Some(output),
             input => {
-                tell(input, cluster, &mut changes, look).ok_or(Unreadable::Damaged)?;
+                replay_input(input, cluster, &mut changes, on_step).ok_or(Unreadable::Damaged)?;
                 done.inputs += 1;
                 continue;
             }
@@ -146,54 +146,54 @@ fn play(
         }
         if let Some(output) = replayed {
             done.outputs += 1;
-            look(&ReplayStep { at, what: StepKind::Said(output) }, cluster);
+            on_step(&ReplayStep { at, what: StepKind::Said(output) }, cluster);
         }
     }
     Ok(())
 }
 
-/// Gives the core an input; `None`: it cannot be read.
-fn tell(
+/// Passes a recorded input to the core. Returns `None` if it cannot be decoded.
+fn replay_input(
     entry: TapeEntry<'_>,
     cluster: &mut Cluster,
     changes: &mut DeltaCodec,
-    look: &mut impl FnMut(&ReplayStep<'_>, &mut Cluster),
+    on_step: &mut impl FnMut(&ReplayStep<'_>, &mut Cluster),
 ) -> Option<()> {
     let mut give = |after: Duration, input: Input<'_>| {
         let at = cluster.time() + after;
         cluster.handle(at, input);
-        look(&ReplayStep { at, what: StepKind::Told(input) }, cluster);
+        on_step(&ReplayStep { at, what: StepKind::Told(input) }, cluster);
     };
     match entry {
-        TapeEntry::Told(after, input) => give(after, input),
+        TapeEntry::Input(after, input) => give(after, input),
         TapeEntry::Keys(after, numbers) => {
             let keys: Keys = postcard::from_bytes(numbers).ok()?;
             give(after, Input::Keys { keys: &keys });
         }
-        TapeEntry::Frame(after, came) => {
-            let bytes = frame(changes, came)?;
-            give(after, Input::Frame { link: came.link, bytes: &bytes });
+        TapeEntry::Frame(after, recorded) => {
+            let bytes = frame(changes, recorded)?;
+            give(after, Input::Frame { link: recorded.link, bytes: &bytes });
         }
         TapeEntry::Observed(after, group, what, holds) => {
             let at = cluster.time() + after;
             cluster.observe(at, group, what, holds);
-            look(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
+            on_step(&ReplayStep { at, what: StepKind::Told(Input::Tick) }, cluster);
         }
-        TapeEntry::Quiet | TapeEntry::Said(_) => {}
+        TapeEntry::NoOutput | TapeEntry::Output(_) => {}
     }
     Some(())
 }
 
-/// A frame as it came, but sealed with a key that everybody knows. What no key had opened no key
-/// opens now, either.
-fn frame(changes: &mut DeltaCodec, came: RecordedFrame<'_>) -> Option<Vec<u8>> {
-    let mut kept = changes.read(came.slot, came.change)?.to_vec();
-    if let Some(len) = came.closed {
+/// Rebuilds a received frame. An authentic one is sealed with a well-known key, and any other fails
+/// authentication again.
+fn frame(changes: &mut DeltaCodec, recorded: RecordedFrame<'_>) -> Option<Vec<u8>> {
+    let mut kept = changes.read(recorded.slot, recorded.change)?.to_vec();
+    if let Some(len) = recorded.rejected_len {
         kept.resize(usize::from(len), 0);
         return Some(kept);
     }
     let (head, text) = kept.split_at_checked(HEADER_LEN)?;
-    // A header is read only where a seal follows.
+    // `Header::decode` requires room for a seal.
     let whole = [head, text, &[0; SEAL_LEN]].concat();
     let mut sealed: FrameBuf = [0; FRAME_MAX];
     let len = seal_for_replay(&Header::decode(&whole).ok()?, text, &mut sealed)?;

@@ -1,7 +1,7 @@
 //! A node whose steps are recorded, and the buffer that holds them.
 //!
-//! The engine's thread writes them, and never waits: a step goes to a small buffer of its own, and
-//! from there to the [`Tape`] as soon as nobody reads that. Nothing is allocated after the start.
+//! The engine's thread must never block. It writes steps to a small private buffer, and moves them
+//! to the [`Tape`] when no reader holds the lock. Nothing is allocated after the start.
 use super::delta::{CHANGE_MAX, DeltaCodec, FrameDelta, SLOTS};
 use super::entry::{RecordedFrame, TapeEntry};
 use heapless::Vec as Bounded;
@@ -18,17 +18,17 @@ use serde::{Deserialize, Serialize};
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 
-/// Bytes of each half.
+/// The size of each half of the tape, in bytes.
 const HALF: usize = 120 << 10;
-/// Bytes that wait while somebody reads.
-const WAITING: usize = 8 << 10;
-/// Bytes of the largest step.
+/// The size of the buffer for steps that are not on the tape yet.
+const PENDING_MAX: usize = 8 << 10;
+/// The maximum size of an encoded step.
 const STEP_MAX: usize = CHANGE_MAX + 64;
 
-/// A node, and the recorder that notes all that it is told and says.
+/// A node whose inputs and outputs are recorded.
 ///
-/// It is driven as a [`Cluster`] is; whatever only looks at a node looks through it. At the end of
-/// each turn [`keep`](Self::keep) is called.
+/// Drive it like a [`Cluster`], whose read-only methods are available through `Deref`. Call
+/// [`keep`](Self::keep) at the end of each iteration of the event loop.
 pub struct RecordedCluster {
     cluster: Cluster,
     recorder: TapeWriter,
@@ -49,7 +49,7 @@ impl RecordedCluster {
         RecordedCluster { cluster, recorder }
     }
 
-    /// What is recorded, for another thread.
+    /// A handle with which another thread can read the recording.
     pub fn tape(&self) -> Tape {
         self.recorder.tape.clone()
     }
@@ -75,9 +75,9 @@ impl RecordedCluster {
             Input::Keys { keys } => {
                 let mut numbers = [0; 64];
                 let numbers = postcard::to_slice(keys, &mut numbers).map(|written| &*written);
-                recorder.waiting.note(&TapeEntry::Keys(after, numbers.unwrap_or_default()));
+                recorder.pending.push(&TapeEntry::Keys(after, numbers.unwrap_or_default()));
             }
-            input => recorder.waiting.note(&TapeEntry::Told(after, input)),
+            input => recorder.pending.push(&TapeEntry::Input(after, input)),
         }
         cluster.handle(now, input);
     }
@@ -86,7 +86,7 @@ impl RecordedCluster {
     pub fn observe(&mut self, now: Instant, group: GroupId, what: Observation, holds: bool) {
         self.recorder.make_room(&self.cluster);
         let after = now.since(self.cluster.time());
-        self.recorder.waiting.note(&TapeEntry::Observed(after, group, what, holds));
+        self.recorder.pending.push(&TapeEntry::Observed(after, group, what, holds));
         self.cluster.observe(now, group, what, holds);
     }
 
@@ -95,7 +95,7 @@ impl RecordedCluster {
     pub fn poll(&mut self, frame: &mut FrameBuf) -> Option<Output> {
         self.recorder.make_room(&self.cluster);
         let output = self.cluster.poll(frame);
-        self.recorder.waiting.note(&output.map_or(TapeEntry::Quiet, TapeEntry::Said));
+        self.recorder.pending.push(&output.map_or(TapeEntry::NoOutput, TapeEntry::Output));
         output
     }
 
@@ -104,18 +104,17 @@ impl RecordedCluster {
         self.cluster.received()
     }
 
-    /// Brings what was noted to the tape, unless somebody reads that just now.
+    /// Flushes the pending steps to the tape, unless a reader holds the lock.
     pub fn keep(&mut self) {
         self.recorder.keep(&self.cluster);
     }
 }
 
-/// Writes the steps.
 struct TapeWriter {
     tape: Tape,
-    waiting: PendingSteps,
+    pending: PendingSteps,
     changes: DeltaCodec,
-    /// What stands in the present frame, and how it differs from its sender's last one.
+    /// Scratch space for the current frame's plaintext and its delta.
     text: Box<Bounded<u8, FRAME_MAX>>,
     change: Box<FrameDelta>,
 }
@@ -124,12 +123,12 @@ struct TapeWriter {
 struct PendingSteps {
     bytes: Box<[u8]>,
     len: usize,
-    /// A step found no place: what was noted before it leads nowhere.
+    /// A step was dropped, so the tape must restart from a new snapshot.
     lost: bool,
 }
 
 impl PendingSteps {
-    fn note(&mut self, entry: &TapeEntry<'_>) {
+    fn push(&mut self, entry: &TapeEntry<'_>) {
         match self.bytes.get_mut(self.len..).map(|place| postcard::to_slice(entry, place)) {
             Some(Ok(written)) => self.len += written.len(),
             _ => self.lost = true,
@@ -141,8 +140,8 @@ impl TapeWriter {
     fn new() -> TapeWriter {
         TapeWriter {
             tape: Tape::default(),
-            // The first step begins the tape.
-            waiting: PendingSteps { bytes: filled(WAITING), len: 0, lost: true },
+            // `lost` makes the first flush write a snapshot.
+            pending: PendingSteps { bytes: prefaulted(PENDING_MAX), len: 0, lost: true },
             changes: DeltaCodec::new(),
             text: Box::default(),
             change: Box::default(),
@@ -154,38 +153,42 @@ impl TapeWriter {
         let slot = header.map_or(SLOTS as u8 - 1, |header| header.node.into());
         let short = &bytes[..bytes.len().min(HEADER_LEN)];
         self.changes.write(slot, if opened { &self.text } else { short }, &mut self.change);
-        // Whatever is longer than a frame is as good as one byte longer.
+        // The core treats all oversized frames alike.
         let len = bytes.len().min(FRAME_MAX + 1) as u16;
-        let came =
-            RecordedFrame { link, slot, closed: (!opened).then_some(len), change: &self.change };
-        self.waiting.note(&TapeEntry::Frame(after, came));
+        let recorded = RecordedFrame {
+            link,
+            slot,
+            rejected_len: (!opened).then_some(len),
+            change: &self.change,
+        };
+        self.pending.push(&TapeEntry::Frame(after, recorded));
     }
 
-    /// To be called while all that `cluster` has done is noted.
+    /// Flushes if the next step might not fit. Call it only between steps, as it may snapshot.
     fn make_room(&mut self, cluster: &Cluster) {
-        if self.waiting.bytes.len() - self.waiting.len < STEP_MAX {
+        if self.pending.bytes.len() - self.pending.len < STEP_MAX {
             self.keep(cluster);
         }
     }
 
     fn keep(&mut self, cluster: &Cluster) {
         let Some(mut tape) = self.tape.try_lock() else { return };
-        let PendingSteps { bytes, len, lost } = &mut self.waiting;
+        let PendingSteps { bytes, len, lost } = &mut self.pending;
         if *lost {
             tape.halves.iter_mut().for_each(|half| half.len = 0);
         } else {
             tape.append(&bytes[..*len]);
         }
         *len = 0;
-        if *lost || !tape.is_roomy() {
-            *lost = !tape.begin(cluster);
+        if *lost || !tape.has_room() {
+            *lost = !tape.switch_half(cluster);
             self.changes.forget();
         }
     }
 }
 
-/// Memory that is there, not only promised: the engine's thread is not to wait for it.
-fn filled(len: usize) -> Box<[u8]> {
+/// Allocates a buffer and touches its pages, so that the engine's thread has no page faults later.
+fn prefaulted(len: usize) -> Box<[u8]> {
     vec![0xff; len].into_boxed_slice()
 }
 
@@ -195,37 +198,37 @@ pub struct Tape(Arc<Mutex<TapeHalves>>);
 
 struct TapeHalves {
     halves: [TapeHalf; 2],
-    /// Which of them is written; the other one is older.
-    present: usize,
+    /// The index of the half being written.
+    current: usize,
 }
 
-/// A state, and what followed.
+/// A snapshot and the steps after it.
 struct TapeHalf {
     began: Instant,
-    /// Bytes of the state; the steps follow.
+    /// The length of the snapshot at the start of `bytes`.
     state: usize,
     len: usize,
     bytes: Box<[u8]>,
 }
 
-/// A state, and what followed: what a replay needs.
+/// A snapshot and the steps after it, which can be replayed on their own.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TapeSegment {
-    /// When it began.
+    /// The time of the snapshot.
     pub began: Instant,
-    /// The node's state then: [`Cluster::save`].
+    /// The snapshot, from [`Cluster::save`].
     #[serde(with = "super::record::bytes")]
     pub state: Vec<u8>,
-    /// What followed.
+    /// The encoded steps.
     #[serde(with = "super::record::bytes")]
     pub steps: Vec<u8>,
 }
 
 impl Default for Tape {
-    /// An empty one.
     fn default() -> Tape {
-        let half = || TapeHalf { began: Instant::default(), state: 0, len: 0, bytes: filled(HALF) };
-        Tape(Arc::new(Mutex::new(TapeHalves { halves: [half(), half()], present: 0 })))
+        let half =
+            || TapeHalf { began: Instant::default(), state: 0, len: 0, bytes: prefaulted(HALF) };
+        Tape(Arc::new(Mutex::new(TapeHalves { halves: [half(), half()], current: 0 })))
     }
 }
 
@@ -238,7 +241,7 @@ impl Tape {
         }
     }
 
-    /// Does this while somebody reads.
+    /// Runs `work` while holding the lock, like a slow reader.
     #[cfg(test)]
     pub(super) fn while_read(&self, work: impl FnOnce()) {
         let _reads = self.0.lock();
@@ -247,10 +250,10 @@ impl Tape {
 
     /// A copy of what is recorded, the older part first. Not for the engine's thread.
     pub fn copy(&self) -> Vec<TapeSegment> {
-        // The engine's thread cannot write meanwhile: memory is looked for before.
+        // Allocate first, because the engine's thread cannot flush while the lock is held.
         let mut copies = [(); 2].map(|()| (Vec::with_capacity(HALF), 0, Instant::default()));
         let halves = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let order = [1 - halves.present, halves.present];
+        let order = [1 - halves.current, halves.current];
         for (copy, index) in copies.iter_mut().zip(order) {
             let half = &halves.halves[index];
             copy.0.extend_from_slice(&half.bytes[..half.len]);
@@ -267,8 +270,8 @@ impl Tape {
 
 impl TapeHalves {
     fn append(&mut self, steps: &[u8]) {
-        let half = &mut self.halves[self.present];
-        // There is room: see `is_roomy`.
+        let half = &mut self.halves[self.current];
+        // There is room: see `has_room`.
         if let Some(place) = half.bytes.get_mut(half.len..).and_then(|it| it.get_mut(..steps.len()))
         {
             place.copy_from_slice(steps);
@@ -276,17 +279,17 @@ impl TapeHalves {
         }
     }
 
-    /// Whether all that may wait finds a place.
-    fn is_roomy(&self) -> bool {
-        let half = &self.halves[self.present];
-        half.bytes.len() - half.len >= WAITING
+    /// Whether a full buffer of pending steps still fits.
+    fn has_room(&self) -> bool {
+        let half = &self.halves[self.current];
+        half.bytes.len() - half.len >= PENDING_MAX
     }
 
-    /// Whether the other half has begun with the state of `cluster`.
-    fn begin(&mut self, cluster: &Cluster) -> bool {
-        self.present = 1 - self.present;
-        let half = &mut self.halves[self.present];
-        let room = half.bytes.len() - WAITING;
+    /// Switches to the other half and writes a snapshot there. Returns false if that does not fit.
+    fn switch_half(&mut self, cluster: &Cluster) -> bool {
+        self.current = 1 - self.current;
+        let half = &mut self.halves[self.current];
+        let room = half.bytes.len() - PENDING_MAX;
         let state = cluster.save(&mut half.bytes[..room]).unwrap_or_default();
         (half.began, half.state, half.len) = (cluster.time(), state, state);
         state > 0

@@ -1,4 +1,4 @@
-//! A pair that is recorded for many minutes, one of which then dies.
+//! Tests that record and replay a pair of nodes.
 use super::{Dump, DumpHeader, RecordedCluster, StepKind, TapeSegment};
 use latido_core::id::{Incarnation, LinkId, NodeId};
 use latido_core::io::{Event, Input, Outcome, Output, Reason};
@@ -10,11 +10,11 @@ use latido_sim::Setup;
 
 const LINKS: usize = 2;
 
-/// Two nodes, each frame of which reaches the other one on both links at once.
+/// Two nodes connected by two links without delay.
 struct Pair {
     nodes: [Option<RecordedCluster>; 2],
     now: Instant,
-    /// Every so many frames one is lost on the first link.
+    /// Counts frames. Every 97th is lost on the first link.
     frames: u64,
 }
 
@@ -27,7 +27,7 @@ impl Pair {
         Pair::with(|_, config| config)
     }
 
-    /// Each node's configuration may be changed before it is born.
+    /// Creates a pair, applying `change` to each node's configuration.
     fn with(change: impl Fn(usize, Config) -> Config) -> Pair {
         let now = Instant::from_micros(5_000_000);
         let (interval, warn, dead) = (100_000, 300_000, 1_000_000);
@@ -76,12 +76,12 @@ impl Pair {
         }
     }
 
-    /// Both nodes' loops, until so much time has passed.
+    /// Runs both nodes for `span`.
     fn run(&mut self, span: Duration) {
         let end = self.now + span;
         while self.now < end {
             let due = self.nodes.iter().flatten().map(|node| node.deadline().at).min();
-            // No two clocks and no two ways are quite the same.
+            // Add jitter, as real timers and links have.
             self.now = due.unwrap_or(end) + Duration::from_micros(40 + self.frames % 300);
             for me in 0..2 {
                 self.turn(me, Input::Tick);
@@ -152,12 +152,12 @@ fn sizes(record: &Dump) -> Vec<(usize, usize)> {
 }
 
 #[test]
-fn another_decision_is_noticed() {
+fn a_changed_step_or_another_version_is_detected() {
     let mut pair = Pair::new();
     pair.run(Duration::from_millis(3_000));
     let mut record = pair.record(1);
     assert_eq!(record.replay(|_, _| {}).map(|done| done.difference), Ok(None));
-    // The last thing that the core said is another one now.
+    // Corrupt the last recorded step.
     let steps = &mut record.parts[0].steps;
     let last = steps.iter().rposition(|byte| *byte != 0).expect("there are some");
     steps[last] ^= 1;
@@ -169,7 +169,7 @@ fn another_decision_is_noticed() {
 }
 
 #[test]
-fn neither_other_keys_nor_a_reader_who_takes_long_end_the_record() {
+fn recording_survives_a_key_change_and_a_slow_reader() {
     let mut pair = Pair::new();
     pair.run(Duration::from_millis(2_000));
     let keys = Keys::new(1, &[(1, [42; 32]), (9, [99; 32])]).expect("two keys");
@@ -183,7 +183,7 @@ fn neither_other_keys_nor_a_reader_who_takes_long_end_the_record() {
     assert_eq!(record.parts.len(), 1);
     assert!(record.span() >= Duration::from_millis(4_000), "{:?}", record.span());
     assert_eq!(record.replay(|_, _| {}).map(|done| done.difference), Ok(None));
-    // Longer than there is room: it begins anew, and is sound again.
+    // The pending buffer overflows, so the recording restarts from a new snapshot.
     let begun = pair.now;
     tape.while_read(|| pair.run(Duration::from_millis(60_000)));
     pair.run(Duration::from_millis(1_000));
@@ -195,7 +195,7 @@ fn neither_other_keys_nor_a_reader_who_takes_long_end_the_record() {
 }
 
 #[test]
-fn a_damaged_state_is_refused_or_replayed_and_stops_nobody() {
+fn a_damaged_snapshot_causes_no_panic() {
     let mut pair = Pair::new();
     pair.run(Duration::from_millis(1_000));
     let record = pair.record(1);
@@ -209,7 +209,7 @@ fn a_damaged_state_is_refused_or_replayed_and_stops_nobody() {
 }
 
 #[test]
-fn what_nodes_tell_of_their_files_in_words_is_in_no_record() {
+fn configuration_text_is_redacted() {
     const SECRET: &[u8] = b"swordfish";
     let text = "script backup --password=swordfish swordfish swordfish swordfish swordfish\n";
     let mut pair = Pair::with(|me, config| {

@@ -13,24 +13,24 @@ use latido_core::io::{Event, Phase, Status, StopReason};
 use latido_core::tracking::Tracking;
 use std::collections::BTreeMap;
 
-/// What the invariants remember.
+/// The state of the availability invariants.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AvailabilityWatch {
-    /// For a group and a node: since when that node would have served the group, and nobody has.
-    wasted_since: BTreeMap<(usize, usize), u64>,
-    /// For a group and a node: when the group failed there, and the life of the node's memory.
+    /// By (group, node): since when the group has been unserved although that node could serve it.
+    unserved_since: BTreeMap<(usize, usize), u64>,
+    /// By (group, node): when the group failed there, and the machine's `life` at that time.
     failed: BTreeMap<(usize, usize), (u64, u64)>,
-    /// Since when the machines that run have been connected and undisturbed.
+    /// Since when all running machines have been connected and free of faults.
     connected_since: Option<u64>,
     /// Frames are replayed or forged, which may delay a start.
     pub(super) is_attacked: bool,
-    /// No fault changes a configuration or damages a memory, so failures must be remembered.
+    /// No fault changes a configuration or loses saved state, so nodes must remember failures.
     pub(super) keeps_failures: bool,
 }
 
 impl World {
-    /// Something has happened to the machines or the cables.
-    pub(super) fn judge_connections(&mut self) {
+    /// Updates `connected_since` after a change to the machines or links.
+    pub(super) fn update_connections(&mut self) {
         let running: Vec<usize> = (0..self.machines.len()).filter(|it| self.is_up(*it)).collect();
         let is_sound = |machine: &SimMachine| {
             let is_there = machine.engine.is_some() || machine.voter.is_some();
@@ -63,9 +63,9 @@ impl World {
         machine.runs() && (machine.engine.is_some() || machine.voter.is_some())
     }
 
-    /// A machine or a daemon has started or ended, or an order was given: the bound begins anew.
+    /// Restarts the time limit, after an order or after a machine or daemon started or ended.
     pub(super) fn restart_bound(&mut self) {
-        self.checker.availability.wasted_since.clear();
+        self.checker.availability.unserved_since.clear();
     }
 
     /// An administrator has ordered a move, which may go to a node where the group has failed.
@@ -77,20 +77,20 @@ impl World {
         let nodes = 0..self.setup.nodes;
         let is_served = nodes.clone().any(|node| self.serves_well(node, group));
         if is_served || self.checker.availability.connected_since.is_none() {
-            self.checker.availability.wasted_since.retain(|key, _| key.0 != group);
+            self.checker.availability.unserved_since.retain(|key, _| key.0 != group);
             return Ok(());
         }
         for node in nodes {
             let would_serve = self.would_serve(node, group) && !self.is_held(group);
-            let wasted = &mut self.checker.availability.wasted_since;
+            let unserved = &mut self.checker.availability.unserved_since;
             if !would_serve {
-                wasted.remove(&(group, node));
+                unserved.remove(&(group, node));
                 continue;
             }
-            let lasts = self.now - *wasted.entry((group, node)).or_insert(self.now);
-            // The bound counts from the end of an explanation. A status is slow to compute.
+            let lasts = self.now - *unserved.entry((group, node)).or_insert(self.now);
+            // Time does not count while the status shows a reason. Computing that is slow.
             if lasts > self.setup.dead && self.is_explained(node, group) {
-                self.checker.availability.wasted_since.remove(&(group, node));
+                self.checker.availability.unserved_since.remove(&(group, node));
             } else if lasts > self.availability_bound(group) {
                 return Err(self.violation(format!(
                     "g{group} has not been served for {lasts} µs, although n{node} would serve it"
@@ -100,14 +100,14 @@ impl World {
         Ok(())
     }
 
-    /// Each node may try in turn: it waits for its place in line, starts, fails and stops.
+    /// The longest acceptable outage. Each node may in turn wait, start, fail and stop.
     fn availability_bound(&self, group: usize) -> u64 {
         let setup = &self.setup;
         let limit = self.machines.iter().map(|it| it.services[group].limit).max().unwrap_or(0);
         let mut turn = 3 * (setup.dead + 2 * setup.interval) + 2 * limit + 6 * setup.dead;
         let mut start = setup.initial_dead + setup.settle.unwrap_or(0);
         if setup.rule == Rule::Majority {
-            // Votes expire, claims collide, and a voter without memory waits.
+            // Votes expire, claims collide, and a voter without saved state waits.
             turn += 3 * setup.longest_lease();
             let witness = if setup.witnesses > 0 { 10_000_000 } else { 0 };
             start += setup.blackout.max(setup.longest_lease()).max(witness);
@@ -118,7 +118,7 @@ impl World {
     /// Whether nothing is wrong with a group's service on a node, whether it runs there or not.
     fn is_healthy(&self, node: usize, group: usize) -> bool {
         let (machine, service) = (&self.machines[node], &self.machines[node].services[group]);
-        let is_mute = service.mute && self.tells_health(node);
+        let is_mute = service.mute && self.reports_health(node);
         let is_isolated = self.setup.settle.is_some() && machine.references == 0;
         let passes = matches!(service.tracking, Tracking::Passing | Tracking::Pending);
         service.able && service.suits && passes && !service.breaks && !is_mute && !is_isolated
@@ -149,8 +149,8 @@ impl World {
         })
     }
 
-    /// Whether the status of `node` shows what keeps the group from it: an order, a remembered
-    /// failure, or a doubt that the owner is dead.
+    /// Whether the status of `node` explains why it does not run the group: an order, a remembered
+    /// failure, a blocked stop, or a doubt that the owner is dead.
     fn is_explained(&self, node: usize, group: usize) -> bool {
         let Some(status) = self.status(node) else { return true };
         let known = &status.groups[group];
@@ -188,7 +188,7 @@ impl World {
         Ok(())
     }
 
-    /// `owner` stops a group that it serves.
+    /// Checks that `owner` does not move a working group to a node where it has just failed.
     fn check_planned_move(
         &self,
         owner: usize,
@@ -198,10 +198,10 @@ impl World {
         let availability = &self.checker.availability;
         let has_just_failed = |node: usize| {
             availability.failed.get(&(group, node)).is_some_and(|(at, life)| {
-                // By a clock that is fast.
-                let lately = self.now < at + self.setup.failure_timeout * 98 / 100;
+                // Allow for a fast clock.
+                let is_recent = self.now < at + self.setup.failure_timeout * 98 / 100;
                 let is_known = availability.connected_since.is_some_and(|since| since < self.now);
-                lately && is_known && *life == self.machines[node].life
+                is_recent && is_known && *life == self.machines[node].life
             })
         };
         let mut others = (0..self.setup.nodes).filter(|node| *node != owner);

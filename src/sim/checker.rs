@@ -1,4 +1,4 @@
-//! The invariants, looked at after every event.
+//! The safety invariants, which are checked after every event.
 use super::availability::AvailabilityWatch;
 use super::machine::{RunState, SimMachine};
 use super::world::{Violation, World};
@@ -8,41 +8,42 @@ use latido_core::io::{Event, Phase, StopReason};
 use latido_core::wire::Header;
 use std::collections::BTreeMap;
 
-/// What was seen so far.
+/// The state of the invariants.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Checker {
-    /// Every ownership ever started: group and term, node and boot.
+    /// Every ownership so far, as a map from (group, term) to the node and its `life`.
     terms: BTreeMap<(usize, Term), (usize, u64)>,
-    /// Since when two nodes serve a group.
-    two_since: Vec<Option<u64>>,
+    /// For each group, since when two nodes have been serving it.
+    two_owners_since: Vec<Option<u64>>,
     pub(super) availability: AvailabilityWatch,
-    /// When the nodes must agree on the health of each group, unless there is news before.
+    /// When the nodes must agree on the health of each group, unless something changes first.
     pub(super) agreed_at: Option<u64>,
     /// Since when the cables and machines have been good without a break.
     pub(super) good_since: Option<u64>,
-    /// The longest time that two nodes served one group, and its part in good conditions.
+    /// The longest time for which two nodes served one group.
     pub(super) longest_two: u64,
     pub(super) longest_two_good: u64,
 }
 
 impl World {
-    /// Notes whether some link passes every frame both ways between all, and all of them run.
-    pub(super) fn judge_conditions(&mut self) {
+    /// Updates `good_since`. Conditions are good if all nodes run and a lossless link connects
+    /// them.
+    pub(super) fn update_conditions(&mut self) {
         let now = self.now;
-        // Who cannot write down who it is has no successor that takes over its lease.
+        // A node that cannot save its state cannot pass its lease on to a restarted engine.
         let run = |machine: &SimMachine| {
             machine.on && !machine.frozen && machine.disk && machine.engine.is_some()
         };
         let nodes = &self.machines[..self.setup.nodes];
         let copied = self.machines[self.setup.copies()].iter().any(|copy| copy.on);
-        // With two lists of voters about, neither may have its majority.
+        // With two different voter lists, it is possible that neither has a majority.
         let list = |machine: &SimMachine| machine.version >= super::Setup::SHORTER;
         let one_list = nodes.iter().all(|machine| list(machine) == list(&nodes[0]));
         let machines_run = nodes.iter().all(run) && !copied && one_list;
         let all = Vec::from_iter(0..self.setup.nodes);
         let good =
             machines_run && (0..self.network.links()).any(|link| self.link_connects(link, &all));
-        self.judge_connections();
+        self.update_connections();
         if !good {
             self.checker.good_since = None;
         } else if self.checker.good_since.is_none() {
@@ -62,7 +63,7 @@ impl World {
     }
 
     pub(super) fn check(&mut self) -> Result<(), Violation> {
-        self.checker.two_since.resize(self.setup.groups, None);
+        self.checker.two_owners_since.resize(self.setup.groups, None);
         for group in 0..self.setup.groups {
             self.check_owners(group)?;
             self.check_availability(group)?;
@@ -71,25 +72,25 @@ impl World {
             self.check_votes(node)?;
         }
         if self.setup.rule == Rule::Majority {
-            self.check_promises()?;
+            self.check_grants()?;
         }
         self.check_health()?;
         self.check_files()
     }
 
-    /// No voter is free, or bound to somebody else, as long as an owner counts on its vote.
-    fn check_promises(&self) -> Result<(), Violation> {
+    /// While an owner counts a vote, the voter must still be bound to that owner.
+    fn check_grants(&self) -> Result<(), Violation> {
         for (node, owner) in self.machines.iter().enumerate() {
             let Some(claimant) = owner.engine.as_ref().map(|engine| &engine.cluster) else {
                 continue;
             };
-            // A clock that stood still breaks every promise that was made to it.
+            // An owner whose clock was paused may rely on an expired lease.
             let excused = self.now < owner.excused_until || owner.suspended.is_some();
             let here = owner.clock.local(self.now);
             for group in (0..self.setup.groups).filter(|_| !excused).map(super::Setup::group) {
                 for (voter, machine) in self.machines.iter().take(self.setup.nodes).enumerate() {
                     let id = NodeId::new(voter).expect("nodes are few");
-                    // A copied voter is two: which of them promised is not known here.
+                    // For a cloned voter, it is unknown which copy gave the vote.
                     let copied = voter < self.setup.clones || voter == node;
                     let Some(engine) = machine.engine.as_ref().filter(|_| !copied) else {
                         continue;
@@ -98,7 +99,7 @@ impl World {
                     let there = machine.clock.local(self.now);
                     let holder = (claimant.me(), claimant.incarnation());
                     let before = claimant.predecessor().map(|before| (holder.0, before));
-                    // What could not be written down may still name the owner's predecessor.
+                    // If saving failed, the grant may still name the owner's predecessor.
                     let is_true = |holder| engine.cluster.is_true_to(group, holder, there);
                     if counted && !is_true(holder) && !before.is_some_and(is_true) {
                         let grant = engine.cluster.inspect(group).grant;
@@ -113,11 +114,11 @@ impl World {
         Ok(())
     }
 
-    /// Under `assume-dead` two may serve only as long as they cannot hear each other.
+    /// Checks for two owners, which only `assume-dead` allows, and only during a partition.
     fn check_owners(&mut self, group: usize) -> Result<(), Violation> {
         let now = self.now;
         if self.setup.rule != Rule::AssumeDead {
-            // A copied voter votes twice: nothing keeps both from having a majority.
+            // A cloned voter votes twice, so two majorities are possible.
             let doubled = self.machines[self.setup.copies()].iter().any(|copy| {
                 copy.on
                     || copy.off_since > 0 && now < copy.off_since + 3 * self.setup.longest_lease()
@@ -129,13 +130,13 @@ impl World {
             machine.runs() && service.serves(now) && !service.stuck
         };
         if self.machines.iter().filter(serves).count() < 2 {
-            self.checker.two_since[group] = None;
+            self.checker.two_owners_since[group] = None;
             return Ok(());
         }
-        let since = *self.checker.two_since[group].get_or_insert(now);
+        let since = *self.checker.two_owners_since[group].get_or_insert(now);
         self.checker.longest_two = self.checker.longest_two.max(now - since);
         let Some(good) = self.checker.good_since else { return Ok(()) };
-        // Who has heard each other for a while never begins to own the same.
+        // No second owner may appear once the nodes have been connected for a while.
         let known = good + 2 * self.setup.dead + 2 * self.setup.interval;
         if since > known {
             return Err(self.violation(format!(
@@ -146,16 +147,16 @@ impl World {
         self.checker.longest_two_good = self.checker.longest_two_good.max(seen);
         let stop = self.machines.iter().map(|machine| {
             let service = &machine.services[group];
-            // A stop that began when stops hung ends at its limit, though they work again since.
+            // A stop that began while stops were hanging still runs until its time limit.
             let stopping =
                 service.work.is_some_and(|(work, ..)| work == super::machine::ScriptJob::Stop);
             let works = service.stop == super::machine::ScriptBehaviour::Works && !stopping;
             service.probe_takes + if works { service.stop_takes } else { service.limit }
         });
         let stop = stop.max().unwrap_or(0);
-        // A frame each way to find each other again, one to be told, and the stop.
+        // One frame each way to reconnect, one to learn of the other owner, and the stop.
         let bound = 2 * self.setup.interval + 3 * self.longest_delay() + stop;
-        // Started under way: the interval of a clock that is slow, and the engine's latency.
+        // Add margins for a slow clock and for the engine's latency.
         let bound = bound + bound / 50 + 10 * self.setup.latency;
         if seen > bound {
             return Err(self.violation(format!(
@@ -165,13 +166,13 @@ impl World {
         Ok(())
     }
 
-    /// Under `majority` never two, not even for a moment; what is being stopped counts.
+    /// Checks that at most one node uses the group. A group that is being stopped is still in use.
     fn check_one_owner(&self, group: usize) -> Result<(), Violation> {
         let in_use = |node: &usize| {
             let machine = &self.machines[*node];
             let excused = self.now < machine.excused_until;
             let service = &machine.services[group];
-            // What a watchdog or a fence ends counts until the machine is off.
+            // Without a lease gate, a resource is in use until it stops or the machine is off.
             let in_use =
                 if self.setup.is_strict() { service.is_there() } else { service.in_use(self.now) };
             machine.runs() && !excused && in_use
@@ -183,15 +184,15 @@ impl World {
         Err(self.violation(format!("g{group} is in use on more than one node: {owners:?}")))
     }
 
-    /// No lease is lost as long as a link is good both ways between all.
+    /// A lease must not expire while conditions are good.
     fn check_lease_over(&self, node: usize, group: usize) -> Result<(), Violation> {
         let Some(good) = self.checker.good_since else { return Ok(()) };
-        // Voters that forgot may have been silent for so long.
+        // Voters that lost their state may be blind for this long.
         let longest = self.setup.longest_lease();
         let known = good + 2 * longest.max(self.setup.blackout);
         // A blocked stop is tried again for the same reason.
         let blocked = self.machines[node].services[group].stuck;
-        // Started twice at once, it names a predecessor that nobody has heard.
+        // After two quick restarts, the engine names a predecessor that no peer knows.
         let [before, last] = self.machines[node].starts;
         let twice = last - before < 2 * self.setup.dead && self.now < last + 2 * longest;
         if self.setup.rule != Rule::Majority || self.now < known || blocked || twice {
@@ -222,7 +223,7 @@ impl World {
         Ok(())
     }
 
-    /// A frame was read: when was it sent?
+    /// Records in `heard` that `node` has read a recently sent frame.
     pub(super) fn note_heard(&mut self, node: usize, bytes: &[u8]) {
         let Ok(header) = Header::decode(bytes) else { return };
         let (from, now, dead) = (header.node.index(), self.now, self.setup.dead);
@@ -236,10 +237,10 @@ impl World {
         *last = (*last).max(now - age);
     }
 
-    /// Who hears its peer takes nothing from it, whether that one hears anything or not.
+    /// A node must not take a group from a peer that it hears, even over a one-way link.
     fn check_heard(&self, node: usize, group: usize) -> Result<(), Violation> {
         let (now, dead) = (self.now, self.setup.dead);
-        // Long enough for both to have made up their minds.
+        // Long enough for both nodes to reach a stable state.
         let long = |since: u64| now - since > 3 * dead;
         let taken = |other: &usize| {
             let (machine, (since, last)) =
@@ -258,7 +259,7 @@ impl World {
         }
     }
 
-    /// A term names one ownership, for ever.
+    /// Checks lease expiries and starts. In particular, a term must never be reused.
     pub(super) fn check_event(&mut self, node: usize, event: Event) -> Result<(), Violation> {
         if let Event::Stopping(group, StopReason::LeaseOver) = event {
             return self.check_lease_over(node, group.index());
@@ -269,7 +270,7 @@ impl World {
         let (group, boot) = (group.index(), self.machines[node].life);
         let nodes = self.setup.nodes;
         match self.checker.terms.insert((group, term), (node, boot)) {
-            // Who forgot everything and heard nobody begins at one again; so does a copy.
+            // An isolated node that lost its state may reuse its own terms, and so may a clone.
             Some((owner, then))
                 if (owner, then) == (node, boot) || owner % nodes != node % nodes =>
             {
@@ -279,20 +280,24 @@ impl World {
         }
     }
 
-    /// How long after its end nobody takes a node for alive who gives it `dead`.
-    pub(super) fn burial(&self, dead: u64) -> u64 {
+    /// The time within which every peer must notice a power failure, given its `dead`.
+    pub(super) fn detection_bound(&self, dead: u64) -> u64 {
         2 * dead * 104 / 100 + 2 * self.setup.interval + 10 * self.setup.latency
     }
 
-    /// Whoever has been off for so long is alive to nobody, whatever still comes in its name.
-    pub(super) fn check_buried(&mut self, node: usize, since: u64) -> Result<(), Violation> {
+    /// Checks that no peer still considers `node` alive, despite delayed or replayed frames.
+    pub(super) fn check_death_detected(
+        &mut self,
+        node: usize,
+        since: u64,
+    ) -> Result<(), Violation> {
         let dead = &self.machines[node];
         if self.is_witness(node) || dead.on || dead.off_since != since || self.setup.clones > 0 {
             return Ok(());
         }
         let id = NodeId::new(node).expect("nodes are few");
-        // Who died before it had told the times of another file is given longer.
-        let patient = self.now < since + self.burial(self.setup.patience());
+        // Peers wait longer for a node with another configuration whose timeouts they do not know.
+        let patient = self.now < since + self.detection_bound(self.setup.assumed_dead());
         let misled = |machine: &SimMachine| {
             let watched = machine.runs() && !machine.frozen && machine.awake_since <= since;
             let engine = machine.engine.as_ref().filter(|_| watched);
@@ -308,7 +313,7 @@ impl World {
         }
     }
 
-    /// The engine slept, and woke at its deadline: how often in this second?
+    /// Detects a busy loop by limiting the timer wake-ups per second.
     pub(super) fn check_ticks(&mut self, node: usize) -> Result<(), Violation> {
         let second = self.now / 1_000_000;
         let bound = 8 * (1_000_000 / self.setup.interval) + 200;
@@ -323,11 +328,11 @@ impl World {
         Ok(())
     }
 
-    /// Every group is served by exactly one node, and nothing else of it runs.
+    /// Whether exactly one node serves `group`, and no part of it runs elsewhere.
     pub(super) fn settled(&self, group: usize) -> bool {
         let runs = |machine: &&SimMachine| {
             let service = &machine.services[group];
-            // What a failed stop left after a release is the operator's to clean.
+            // Leftovers of a failed stop do not count; the administrator must remove them.
             machine.on && service.runs != RunState::Nothing && !service.stuck
         };
         let serving = self.machines.iter().filter(|machine| {

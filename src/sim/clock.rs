@@ -1,4 +1,4 @@
-//! Each machine's own clock: it starts anew at each boot and runs up to 1 % fast or slow.
+//! A machine's clock, which restarts at each boot and runs up to 1 % fast or slow.
 use latido_core::time::Instant;
 
 const PPM: u128 = 1_000_000;
@@ -9,7 +9,7 @@ pub struct Clock {
     /// True time at which it showed `start`.
     booted: u64,
     start: u64,
-    /// Its microseconds in a true second.
+    /// Local microseconds per true second.
     rate: u64,
 }
 
@@ -19,12 +19,12 @@ impl Clock {
         Clock { booted, start, rate: 1_000_000_u64.saturating_add_signed(drift) }
     }
 
-    /// It stood still for `span`.
+    /// Accounts for a pause of the clock that lasted `span` µs.
     pub fn stood_still(&mut self, span: u64) {
         self.booted = self.booted.saturating_add(span);
     }
 
-    /// What it shows at true time `at`.
+    /// The reading at true time `at`.
     pub fn local(&self, at: u64) -> Instant {
         let span = u128::from(at.saturating_sub(self.booted)) * u128::from(self.rate) / PPM;
         Instant::from_micros(self.start.saturating_add(u64::try_from(span).unwrap_or(u64::MAX)))

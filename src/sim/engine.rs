@@ -1,5 +1,5 @@
-//! The engine's contract with the core: one clock reading for each turn, inputs, the timers, and
-//! everything that the core says carried out in its order.
+//! The simulated engine. Each iteration reads the clock once, passes inputs and timers to the core,
+//! and performs its outputs in order.
 use super::fault::Fault;
 use super::machine::{ADDRESS_LIFETIME, PendingInput, RunState, ScriptJob, SimEngine, SimService};
 use super::setup::Setup;
@@ -16,11 +16,11 @@ use std::rc::Rc;
 
 /// More outputs than this after one input is an endless loop.
 const OUTPUTS_MAX: usize = 512;
-/// An engine that is started so soon after its predecessor's death is the supervisor's doing.
-const AT_ONCE: u64 = 1_000_000;
+/// A start within this many µs after the previous engine died is a restart by the supervisor.
+const SUPERVISOR_RESTART_WITHIN: u64 = 1_000_000;
 
 impl World {
-    /// The engine's turn: reads its clock once, drains what waits, then lets the timers decide.
+    /// Runs one iteration of the event loop: queued inputs first, then timers.
     pub(super) fn wake(&mut self, node: usize, ticket: u64) -> Result<(), Violation> {
         let machine = &mut self.machines[node];
         let Some(engine) = &mut machine.engine else { return Ok(()) };
@@ -54,7 +54,7 @@ impl World {
         Ok(())
     }
 
-    /// The end of a turn: vouches for what runs, and sleeps until the core's deadline.
+    /// Renews the deadlines of the running groups, and sleeps until the core's deadline.
     fn sleep(&mut self, node: usize, now: Instant) {
         let (true_now, kills) = (self.now, self.kills());
         let machine = &mut self.machines[node];
@@ -62,18 +62,18 @@ impl World {
         for (index, service) in machine.services.iter_mut().enumerate() {
             let held = engine.cluster.vouched_until(Setup::group(index));
             machine.held_until[index] = held.unwrap_or_default();
-            // Until the probe has ended, what is there is kept; what has vanished is not put back.
+            // During the initial probe, existing addresses are renewed but expired ones are not.
             let phase = engine.cluster.inspect(Setup::group(index)).phase;
             let there = phase != Phase::Unknown || service.serves(true_now);
             if kills && let Some(until) = engine.cluster.stopped_until(Setup::group(index)) {
                 service.stopped_until = machine.clock.when(until);
             }
             if self.setup.rule == Rule::Majority {
-                // The gate: open until the lease ends, not a moment longer. A lease that becomes
-                // shorter, for a new configuration wants that, shortens what was stored before.
+                // The lease gate closes exactly when the lease ends. A new configuration can
+                // shorten the lease, so the deadline may also move backwards.
                 if let Some(held) = held {
                     let until = machine.clock.when(held);
-                    // What a predecessor vouched for is nothing new.
+                    // Repeating the predecessor's deadline is not a renewal.
                     service.orphan &= until <= service.address_until.max(true_now);
                     service.address_until = until;
                 }
@@ -166,7 +166,7 @@ impl World {
         }
     }
 
-    /// Tells the checker and the trace of a command.
+    /// Records a command in the checker and the trace.
     fn expect_command(&mut self, node: usize, command: Command) {
         self.note_command(node, command);
         self.restart_bound();
@@ -194,7 +194,7 @@ impl World {
         self.drain(node)
     }
 
-    /// Polls to the end and carries out what comes.
+    /// Performs all pending outputs.
     fn drain(&mut self, node: usize) -> Result<(), Violation> {
         let mut frame = [0; FRAME_MAX];
         for _ in 0..OUTPUTS_MAX {
@@ -218,13 +218,13 @@ impl World {
                 Output::Note { number } => self.note_leases(node, number),
                 Output::Fence { node: target, request } => self.fence(node, target, request),
                 Output::Watchdog(told) => self.watchdog(node, told),
-                // Its devices stand for the witness's relays.
+                // Fence devices model the witness's relays.
                 Output::Power { .. } => {}
                 Output::Ask { on: true, .. } if self.setup.settle.is_some() => {
                     let references = self.machines[node].references;
                     self.enqueue(node, PendingInput::Confirmed { references });
                 }
-                // No LAN to be asked yet.
+                // Address probes are not simulated.
                 Output::Ask { .. } => {}
                 Output::Announce { group } => {
                     self.trace.push(self.now, node, TraceLine::Ordered("announce", group.index()));
@@ -253,11 +253,11 @@ impl World {
                 }
                 Output::Exit => {
                     self.trace.push(self.now, node, TraceLine::Note("ends"));
-                    // The runtime directory stays as long as the machine runs: it has the terms.
+                    // The runtime directory, and with it the terms, survives until a reboot.
                     self.machines[node].exited = true;
-                    // Closed in order, a watchdog sleeps; but not with something left.
+                    // A clean exit disarms the watchdog, unless a resource is still running.
                     if !self.machines[node].services.iter().any(SimService::is_there) {
-                        self.machines[node].bites_at = None;
+                        self.machines[node].watchdog_expiry = None;
                     }
                     self.apply(Fault::Kill(node));
                 }
@@ -272,7 +272,7 @@ impl World {
         machine.config = self.setup.version(node, machine.version, true);
     }
 
-    /// Notes the longest leases on the disk, which outlives the power.
+    /// Saves the longest leases on the disk, which survives a power failure.
     fn note_leases(&mut self, node: usize, number: JobId) {
         let digest = self.machines[node].config.digest;
         let machine = &mut self.machines[node];
@@ -292,7 +292,7 @@ impl World {
         let machine = &mut self.machines[node];
         let Some(engine) = &mut machine.engine else { return };
         if !machine.disk {
-            // Before anything else is asked of the core.
+            // The core must learn of the failure before the next poll.
             engine.cluster.handle(machine.clock.local(self.now), Input::NotRemembered);
             return;
         }
@@ -329,7 +329,7 @@ impl World {
             return self.revive_witness(node);
         }
         let identity = (Incarnation(self.random.bits()), self.random.bits());
-        let tells_health = self.tells_health(node);
+        let reports_health = self.reports_health(node);
         let machine = &mut self.machines[node];
         if machine.engine.is_some() || !machine.on {
             return;
@@ -345,10 +345,10 @@ impl World {
         };
         let now = machine.clock.local(self.now);
         let mut cluster = Cluster::new(machine.config.clone(), &identity, now);
-        if self.now - machine.ended < AT_ONCE {
+        if self.now - machine.ended < SUPERVISOR_RESTART_WITHIN {
             cluster.goes_on(machine.memory.as_deref().unwrap_or_default());
         }
-        // Its own leases are noted before it begins.
+        // The engine saves its own leases before it starts.
         let settled = [0, machine.config.digest].contains(&machine.leases.1);
         cluster.recall_leases(&machine.leases.0, settled);
         let longest = |index| {
@@ -359,7 +359,7 @@ impl World {
         if settled {
             machine.leases.1 = machine.config.digest;
         }
-        if tells_health {
+        if reports_health {
             let (group, health) = Default::default();
             cluster.handle(now, Input::Health { group, health });
         }
@@ -395,6 +395,6 @@ impl World {
         self.wake_at(node, self.now + 1);
         self.data_revive(node, first);
         self.restart_bound();
-        self.judge_conditions();
+        self.update_conditions();
     }
 }

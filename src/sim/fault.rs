@@ -12,7 +12,8 @@ use latido_core::id::{LinkId, NodeId};
 use latido_core::io::Command;
 use latido_core::time::Instant;
 
-/// One thing done to the cluster. Times in µs, chances in parts per million.
+/// A fault, repair or command. Leading numbers are a machine and then a group or link, unless
+/// stated otherwise. Times are in µs, and probabilities in parts per million.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Fault {
     /// The machine boots, its daemon starts.
@@ -21,30 +22,30 @@ pub enum Fault {
     PowerOff(usize),
     /// The engine is killed; its supervisor too, unless a stop has failed there.
     Kill(usize),
-    /// Both are killed at once, whatever has failed there.
+    /// The engine and its supervisor are killed, even if a stop has failed.
     KillAll(usize),
-    /// It is started again, with what the runtime directory has.
+    /// The engine restarts with the state from the runtime directory.
     Revive(usize),
     /// The runtime directory is lost; the machine runs on.
     Forget(usize),
-    /// All processes of the machine stand still; the kernel goes on.
+    /// All processes freeze, while the kernel keeps running.
     Freeze(usize),
-    /// They go on.
+    /// Ends a [`Fault::Freeze`].
     Thaw(usize),
-    /// The machine stands still as a whole, its services too; true: its clock as well, as when a
-    /// hypervisor pauses it. Without that a laptop sleeps: its clock steps when it wakes up.
+    /// The whole machine pauses. With `true` its clock pauses too, as under a hypervisor. With
+    /// `false` the clock jumps ahead on resume, as after a suspend to RAM.
     Suspend(usize, bool),
-    /// It goes on.
+    /// Ends a [`Fault::Suspend`].
     Resume(usize),
     /// A node's engine is started again with this version of the configuration.
     Configure(usize, u32),
-    /// How the device behaves that switches a machine.
+    /// Sets the behaviour of the device that fences a machine.
     Device(usize, SimFenceDevice),
     /// Whether the runtime directory can be written to.
     Disk(usize, bool),
-    /// The operator vouches on a node that another machine runs nothing, if that is so.
+    /// Runs `confirm-dead` on the first node for the second, if that really runs nothing.
     Word(usize, usize),
-    /// One direction of one link: cut or mended.
+    /// Cuts or repairs one direction of a link.
     Cut {
         /// Which link.
         link: usize,
@@ -52,10 +53,10 @@ pub enum Fault {
         from: usize,
         /// Receiver.
         to: usize,
-        /// Cut, or mended.
+        /// True to cut, false to repair.
         cut: bool,
     },
-    /// One direction of one link is like this from now on (a cut stays as it is).
+    /// Sets the quality of one direction of a link, without repairing a cut.
     Wire {
         /// Which link.
         link: usize,
@@ -63,14 +64,14 @@ pub enum Fault {
         from: usize,
         /// Receiver.
         to: usize,
-        /// How it is.
+        /// The new quality.
         wire: SimWire,
     },
-    /// Every wire of a link is like this from now on (cuts stay as they are).
+    /// Sets the quality of all directions of the given link, without repairing cuts.
     Quality(usize, SimWire),
     /// A machine's link loses or regains its carrier.
     Carrier(usize, usize, bool),
-    /// The same of a cable from machine to machine.
+    /// Like [`Fault::Carrier`], for a direct cable between two machines.
     Cable(usize, usize, bool),
     /// The modem lines of a machine's link drop, or come up again.
     Lines(usize, usize, bool),
@@ -82,31 +83,30 @@ pub enum Fault {
     Stops(usize, usize, ScriptBehaviour),
     /// Whether the kernel can kill a group's processes on a machine.
     Kills(usize, usize, ScriptBehaviour),
-    /// A group's service ends by itself again and again on a machine, or does not any more.
+    /// Whether a group's service crashes repeatedly on a machine.
     Breaks(usize, usize, bool),
-    /// A group's service runs and gives no good answer on a machine, or does again. Only a worker
-    /// that [tells its health](Setup::health) notices.
+    /// Whether a running service fails its checks. Only nodes in [`Setup::health`] notice.
     Mute(usize, usize, bool),
     /// Whether every condition that a group needs is good on a machine.
     Suits(usize, usize, bool),
     /// The result of a group's tracked checks on a machine.
     Tracked(usize, usize, latido_core::tracking::Tracking),
-    /// People begin or end their work on a machine.
+    /// Turns maintenance mode on or off.
     Maintain(usize, bool),
     /// A machine gets or loses a warning, such as a weak power supply.
     Warning(usize, bool),
-    /// A machine reaches so many [reference hosts](Setup::settle).
+    /// Sets how many [reference hosts](Setup::settle) a machine reaches.
     References(usize, u8),
     /// An operator's command.
     Command(usize, Command),
     /// Something happens to the files of group 0.
     Data(DataFault),
-    /// Everything is mended: cables, scripts, power; what stood still goes on.
+    /// Repairs links and scripts, and starts or resumes all machines except clones.
     Mend,
 }
 
 impl World {
-    /// Does it now.
+    /// Applies the fault now.
     pub fn apply(&mut self, fault: Fault) {
         self.trace.push(self.now, 0, TraceLine::Fault(fault));
         *self.faults.entry(fault.kind()).or_default() += 1;
@@ -130,7 +130,7 @@ impl World {
                 machine.services.iter_mut().for_each(|service| service.orphan = true);
             }
             Fault::Thaw(node) => self.thaw(node),
-            Fault::Suspend(node, stands) => self.suspend(node, stands),
+            Fault::Suspend(node, clock_paused) => self.suspend(node, clock_paused),
             Fault::Resume(node) => self.resume(node),
             Fault::Configure(node, version) => self.reload(node, version),
             Fault::Device(node, device) => self.devices[node] = device,
@@ -154,16 +154,22 @@ impl World {
                 self.machines[node].services[group].able = able;
                 self.enqueue(node, PendingInput::Able { group: Setup::group(group), able });
             }
-            Fault::Starts(node, group, fate) => self.machines[node].services[group].start = fate,
-            Fault::Stops(node, group, fate) => self.machines[node].services[group].stop = fate,
-            Fault::Kills(node, group, fate) => self.machines[node].services[group].kill = fate,
+            Fault::Starts(node, group, behaviour) => {
+                self.machines[node].services[group].start = behaviour
+            }
+            Fault::Stops(node, group, behaviour) => {
+                self.machines[node].services[group].stop = behaviour
+            }
+            Fault::Kills(node, group, behaviour) => {
+                self.machines[node].services[group].kill = behaviour
+            }
             Fault::Breaks(node, group, breaks) => {
                 self.machines[node].services[group].breaks = breaks;
-                self.look_after(node, group);
+                self.supervise(node, group);
             }
             Fault::Mute(node, group, mute) => {
                 self.machines[node].services[group].mute = mute;
-                self.look_after(node, group);
+                self.supervise(node, group);
             }
             Fault::Suits(node, group, suits) => {
                 self.machines[node].services[group].suits = suits;
@@ -184,7 +190,7 @@ impl World {
             Fault::Data(fault) => self.apply_to_data(fault),
             Fault::Mend => self.mend(),
         }
-        self.judge_conditions();
+        self.update_conditions();
         self.expect_agreement();
     }
 
@@ -226,9 +232,9 @@ impl World {
         let machine = &mut self.machines[node];
         if machine.on {
             machine.off_since = self.now;
-            for dead in [self.setup.dead, self.setup.patience()] {
-                let at = self.now + self.burial(dead);
-                self.schedule(at, SimEvent::Buried { node, since: self.now });
+            for dead in [self.setup.dead, self.setup.assumed_dead()] {
+                let at = self.now + self.detection_bound(dead);
+                self.schedule(at, SimEvent::DetectionDue { node, since: self.now });
             }
         }
         let machine = &mut self.machines[node];
@@ -237,7 +243,7 @@ impl World {
         machine.suspended = None;
         machine.maintained = false;
         machine.memory = None;
-        machine.bites_at = None;
+        machine.watchdog_expiry = None;
         machine.disk = true;
         machine.held_until = [Instant::default(); latido_core::limits::GROUPS_MAX];
         for service in &mut machine.services {
@@ -249,8 +255,8 @@ impl World {
     }
 
     fn kill(&mut self, node: usize) {
-        // The supervisor keeps the watchdog open: an engine that dies alone pets nothing. That both
-        // die where a stop has failed, too, is beyond what is proven (docs/proof.md).
+        // The supervisor keeps the watchdog open, so killing only the engine does not pet it. The
+        // death of both after a failed stop is outside the guarantee (docs/proof.md).
         if !self.machines[node].services.iter().any(|service| service.stuck) {
             self.close_watchdog(node);
         }
@@ -262,7 +268,7 @@ impl World {
         machine.process += 1;
         machine.postponed.clear();
         for service in &mut machine.services {
-            // What was half started or half stopped stays so.
+            // An interrupted start or stop leaves the group partly running.
             service.work = None;
             service.recovery = Recovery::default();
             service.stopped_until = u64::MAX;
@@ -270,12 +276,12 @@ impl World {
         }
     }
 
-    /// The kernel pets a watchdog that is closed without a magic `V`. A daemon that hung before it
-    /// was killed, or dies again and again, is beyond what is proven.
+    /// The kernel pets a watchdog that is closed without the magic `V`. Daemons that hang before
+    /// they are killed, or that die repeatedly, are outside the guarantee and not modelled.
     fn close_watchdog(&mut self, node: usize) {
         let (now, timeout) = (self.now, self.setup.watchdog);
         let machine = &mut self.machines[node];
-        if let (Some(at), Some(timeout)) = (&mut machine.bites_at, timeout)
+        if let (Some(at), Some(timeout)) = (&mut machine.watchdog_expiry, timeout)
             && machine.engine.is_some()
             && !machine.frozen
             && !std::mem::replace(&mut machine.closed, true)
@@ -292,11 +298,11 @@ impl World {
         if was {
             self.machines[node].awake_since = self.now;
             self.wake_at(node, self.now);
-            self.listen_at(node, self.now + 1);
+            self.wake_witness_at(node, self.now + 1);
         }
     }
 
-    /// A running machine's copy goes on beside it, processes and all, as after a snapshot.
+    /// Clones a running machine with its processes, like a restored snapshot.
     pub fn copy_running(&mut self, node: usize, copy: usize) {
         let original = &self.machines[node];
         let engine = original.engine.clone().map(|engine| SimEngine { wake: None, ..engine });
@@ -305,18 +311,18 @@ impl World {
         let machine = &mut self.machines[copy];
         (machine.clock, machine.memory, machine.services) = (clock, memory, services);
         machine.engine = engine;
-        // No two machines wake in the same microsecond for ever.
+        // Real machines would not keep waking in the same microsecond.
         machine.late = 35;
         machine.on = true;
         machine.awake_since = self.now;
         self.wake_at(copy, self.now + 1);
     }
 
-    fn suspend(&mut self, node: usize, stands: bool) {
+    fn suspend(&mut self, node: usize, clock_paused: bool) {
         let machine = &mut self.machines[node];
         if machine.on && machine.suspended.is_none() {
             machine.frozen = true;
-            machine.suspended = Some((self.now, stands));
+            machine.suspended = Some((self.now, clock_paused));
             machine.services.iter_mut().for_each(|service| service.orphan = true);
         }
     }
@@ -325,16 +331,16 @@ impl World {
         let (rule, lease, strict) =
             (self.setup.rule, self.setup.longest_lease(), self.setup.is_strict());
         let machine = &mut self.machines[node];
-        let Some((since, stands)) = machine.suspended.take() else { return };
-        if stands {
+        let Some((since, clock_paused)) = machine.suspended.take() else { return };
+        if clock_paused {
             let span = self.now - since;
             machine.clock.stood_still(span);
             machine.services.iter_mut().for_each(|service| service.address_until += span);
-            machine.bites_at = machine.bites_at.map(|at| at + span);
+            machine.watchdog_expiry = machine.watchdog_expiry.map(|at| at + span);
         }
-        // A lease is believed in by a clock that stood still; and where only a watchdog would end
-        // what runs, it slept too: what wakes up is stopped as soon as the engine turns.
-        if rule == Rule::Majority && (stands || strict) {
+        // A paused clock makes an expired lease look valid, and a watchdog pauses with its machine.
+        // In both cases the group runs on until the engine stops it.
+        if rule == Rule::Majority && (clock_paused || strict) {
             machine.excused_until = self.now + lease * 102 / 100;
         }
         for (group, ticket) in std::mem::take(&mut machine.postponed) {
@@ -393,7 +399,7 @@ impl World {
                 if !self.machines[node].services[group].able {
                     self.apply(Fault::Able(node, group, true));
                 }
-                self.mend_service(node, group);
+                self.repair_service(node, group);
             }
             if self.machines[node].maintained {
                 self.apply(Fault::Maintain(node, false));

@@ -1,4 +1,4 @@
-//! Two nodes with two configuration files: the differences in the second one.
+//! Configuration differences between two nodes.
 use super::setup::Setup;
 use latido_core::outline::{GroupOutline, Parts};
 use latido_core::time::Duration;
@@ -8,30 +8,30 @@ use latido_core::{Config, GroupSettings, Outline, Rule, Settings};
 /// How the file of node 1 differs from the others'.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ConfigSkew {
-    /// Its times are so many times shorter; 0: they are the same.
+    /// Its timeouts are divided by this factor; 0 leaves them unchanged.
     pub faster: u64,
     /// It lacks the last group.
     pub lacks: bool,
-    /// It calls the first group otherwise.
+    /// Its first group has another name.
     pub renamed: bool,
     /// Its first group has one more resource.
     pub more: bool,
     /// It prefers the nodes in the opposite order.
     pub reversed: bool,
-    /// It calls the other node otherwise, so that its list of voters is another.
+    /// It has another name for its peer, and thus another voter list.
     pub voters: bool,
 }
 
-/// A name of its own for the first group, in the second file.
+/// The name hash of the renamed group.
 const RENAMED: u32 = 700;
 
 impl Setup {
-    /// The settings of `node` by its own file.
-    pub(super) fn by_its_file(&self, node: usize, settings: Settings) -> Config {
+    /// Applies the differences for `node` to `settings`, and adds the outline.
+    pub(super) fn with_skew(&self, node: usize, settings: Settings) -> Config {
         let mut settings = settings;
-        let odd = node % self.nodes == 1 && self.files != ConfigSkew::default();
-        let files = if odd { self.files } else { ConfigSkew::default() };
-        if odd {
+        let differs = node % self.nodes == 1 && self.files != ConfigSkew::default();
+        let files = if differs { self.files } else { ConfigSkew::default() };
+        if differs {
             settings.digest += 1000;
             settings.voters_digest += u32::from(files.voters);
         }
@@ -72,7 +72,7 @@ impl Setup {
         Config::new(settings).expect("valid settings").with_outline(outline)
     }
 
-    /// Whether its nodes have one list of voters.
+    /// False if the voter lists differ under `majority`.
     pub fn has_one_list(&self) -> bool {
         !self.files.voters || self.rule != Rule::Majority
     }

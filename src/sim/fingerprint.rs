@@ -1,16 +1,15 @@
-//! A fingerprint to compare two versions of the core: one number for all outputs of a run's nodes.
+//! A hash of all outputs of a run, for checking that a change does not alter the core's behaviour.
 //!
-//! It covers every output with its time, the bytes of every frame and of every memory, and when
-//! each node wants to be woken. What the events say is a number of its own, for their texts may
-//! change where nothing else does.
+//! It covers each output with its time, all frames and saved states, and all deadlines. Events have
+//! a separate hash, because their text can change without affecting behaviour.
 use std::fmt::{self, Debug, Write};
 
-/// The numbers of one run, or of several, one after the other.
+/// The hashes of one run, or of a sequence of runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Fingerprint {
-    /// What was done.
+    /// The hash of everything but events.
     pub done: u64,
-    /// What was told to people.
+    /// The hash of the events.
     pub told: u64,
 }
 
@@ -26,7 +25,7 @@ impl Debug for Fingerprint {
     }
 }
 
-/// FNV-1a, of eight bytes at a time: the same on every machine, and with every compiler.
+/// FNV-1a on eight bytes at a time. Unlike `DefaultHasher`, it is the same for every compiler.
 const BASIS: u64 = 0xcbf2_9ce4_8422_2325;
 const PRIME: u64 = 0x0000_0100_0000_01b3;
 
@@ -55,26 +54,26 @@ fn bytes(hash: &mut u64, bytes: &[u8]) {
 }
 
 impl Fingerprint {
-    /// A node did this at a true time.
+    /// Adds an output or a deadline.
     pub(super) fn act(&mut self, now: u64, node: usize, what: &impl Debug) {
         number(&mut self.done, now);
         number(&mut self.done, node as u64);
         let _ = write!(HashWriter(&mut self.done), "{what:?}");
     }
 
-    /// These bytes belong to it.
+    /// Adds a frame or a saved state.
     pub(super) fn bytes(&mut self, written: &[u8]) {
         bytes(&mut self.done, written);
     }
 
-    /// A node told this at a true time.
+    /// Adds an event.
     pub(super) fn tell(&mut self, now: u64, node: usize, what: &impl Debug) {
         number(&mut self.told, now);
         number(&mut self.told, node as u64);
         let _ = write!(HashWriter(&mut self.told), "{what:?}");
     }
 
-    /// Another run follows.
+    /// Appends the fingerprint of another run.
     pub fn and(self, next: Fingerprint) -> Fingerprint {
         let mut both = self;
         number(&mut both.done, next.done);

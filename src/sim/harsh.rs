@@ -1,7 +1,7 @@
-//! The harshest scenarios: short runs where partitions, frames that come much too late, restarted
-//! voters, claims in quick succession, copied machines, pauses, late fences and resets meet.
+//! The harsh swarm: short runs with many overlapping faults, such as partitions, delayed frames,
+//! restarts, clones, pauses and late fences.
 //!
-//! Each step draws what it does and to whom when its time has come, the owner more often than not.
+//! Each step chooses its target when it runs, so it can usually hit the current owner.
 use super::fault::Fault;
 use super::files::ConfigSkew;
 use super::machine::ScriptBehaviour;
@@ -15,11 +15,11 @@ use latido_core::id::{GroupSet, NodeId};
 use latido_core::io::Command;
 use latido_core::{Rule, StopFailure};
 
-/// Kinds of steps.
+/// The number of kinds of steps.
 const KINDS: usize = 18;
-const SCRIPTS: usize = 15;
+const FAILING_STOP: usize = 15;
 
-/// The settings that follow from `seed`.
+/// The settings for `seed`.
 pub fn setup(seed: u64) -> Setup {
     let mut random = Random::new(seed ^ 0x4a25);
     let interval = [5_000, 10_000, 20_000, 50_000][random.index(4)];
@@ -62,7 +62,7 @@ pub fn setup(seed: u64) -> Setup {
     }
 }
 
-/// The same with watchdogs of whole seconds: what runs counts until it is stopped or reset.
+/// Like [`setup`], with watchdogs instead of a lease gate.
 pub fn setup_watchdog(seed: u64) -> Setup {
     let mut random = Random::new(seed ^ 0xd06);
     let timeout = 1_000_000 * random.between(1, 3);
@@ -84,13 +84,12 @@ pub fn setup_witness(seed: u64) -> Setup {
     Setup { nodes, clones: 0, witnesses, drift, ..setup(seed) }
 }
 
-/// The same with relays: whoever holds a lease switches off what is silent, before it starts what
-/// may still run there.
+/// Like [`setup_witness`], but the lease holder fences silent nodes before it starts their groups.
 pub fn setup_relays(seed: u64) -> Setup {
     Setup { relays: true, ..setup_witness(seed) }
 }
 
-/// The settings of a pair under `fencing` that follow from `seed`.
+/// The settings of a pair under `fencing` for `seed`.
 pub fn setup_fencing(seed: u64) -> Setup {
     let mut random = Random::new(seed ^ 0xfe2c);
     let setup = setup(seed);
@@ -101,7 +100,7 @@ pub fn setup_fencing(seed: u64) -> Setup {
         groups: 1 + random.index(2),
         rule: Rule::Fencing,
         stop_failure,
-        // Longer than a fence takes, and two intervals.
+        // Longer than a fence plus two intervals.
         fence_delay: 2 * setup.interval + 50_000,
         blackout: 0,
         ..setup
@@ -111,7 +110,7 @@ pub fn setup_fencing(seed: u64) -> Setup {
 /// Runs one seed to its end.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`]. A panic in the core counts as one.
 pub fn run(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup(seed), |world| play(world, seed))
 }
@@ -119,7 +118,7 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
 /// Runs one seed with watchdogs to its end.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`]. A panic in the core counts as one.
 pub fn run_watchdog(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup_watchdog(seed), |world| play(world, seed))
 }
@@ -127,7 +126,7 @@ pub fn run_watchdog(seed: u64) -> Result<Summary, Violation> {
 /// Runs one seed with witnesses to its end.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`]. A panic in the core counts as one.
 pub fn run_witness(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup_witness(seed), |world| play(world, seed))
 }
@@ -135,7 +134,7 @@ pub fn run_witness(seed: u64) -> Result<Summary, Violation> {
 /// Runs one seed with witnesses and relays to its end.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`]. A panic in the core counts as one.
 pub fn run_relays(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup_relays(seed), |world| play(world, seed))
 }
@@ -143,12 +142,12 @@ pub fn run_relays(seed: u64) -> Result<Summary, Violation> {
 /// Runs one seed of a pair under `fencing` to its end.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`]. A panic in the core counts as one.
 pub fn run_fencing(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup_fencing(seed), |world| play(world, seed))
 }
 
-/// What a seed has drawn.
+/// The random parameters of a run.
 struct HarshRun {
     random: Random,
     /// How often each kind of step is taken.
@@ -156,7 +155,7 @@ struct HarshRun {
     /// How long a script may take.
     limit: u64,
     lease: u64,
-    /// Draws services that fail while they run, bad conditions and maintenance, if there are any.
+    /// The generator for service failures, bad conditions and maintenance, if this run has them.
     troubles: Option<Random>,
 }
 
@@ -184,24 +183,24 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     weights.fill_with(|| if random.chance(500_000) { random.between(1, 4) } else { 0 });
     weights[0] += 1;
     if world.setup.rule == Rule::Majority && !world.setup.is_strict() {
-        // What a failed stop leaves behind is nobody's to end.
-        weights[SCRIPTS] = 0;
+        // Without a watchdog or a fence, nothing would clean up after a failed stop.
+        weights[FAILING_STOP] = 0;
     }
     let mut troubles = Random::new(seed ^ 0x7206_b1e5);
     let troubles = troubles.chance(500_000).then_some(troubles);
-    let mut day = HarshRun { random, weights, limit, lease, troubles };
+    let mut run = HarshRun { random, weights, limit, lease, troubles };
     world.run_until(world.setup.initial_dead + world.setup.blackout + 3 * lease)?;
-    let pause = day.random.between(lease / 8, lease);
-    for _ in 0..day.random.between(10, 40) {
-        day.step(world);
-        world.run_until(world.now + day.random.between(1, 2 * pause))?;
+    let pause = run.random.between(lease / 8, lease);
+    for _ in 0..run.random.between(10, 40) {
+        run.step(world);
+        world.run_until(world.now + run.random.between(1, 2 * pause))?;
     }
     for node in 0..world.setup.nodes {
         world.apply(Fault::Device(node, SimFenceDevice::GOOD));
     }
-    // What was begun ends first; then the last change of the configuration reaches everybody.
+    // Let the pending faults finish, then give all nodes the same configuration.
     world.run_until(world.now + 8 * lease + 30 * world.setup.dead)?;
-    while !world.is_peaceful() {
+    while !world.no_fence_pending() {
         world.run_until(world.now + lease)?;
     }
     for node in 0..world.setup.nodes {
@@ -230,13 +229,13 @@ impl HarshRun {
             drawn = drawn.saturating_sub(*weight);
             here
         });
-        let one = self.somebody(world);
+        let one = self.pick_target(world);
         let other = self.other(world, one);
         let span = self.random.between(self.lease / 8, 3 * self.lease);
         match chosen.unwrap_or(0) {
             0 => {
                 let other = self.voter(world, one);
-                self.part(world, [one, other], span);
+                self.cut_pair(world, [one, other], span);
             }
             1 => self.isolate(world, one, span),
             2 => self.restart(world, one),
@@ -246,7 +245,7 @@ impl HarshRun {
             }
             4 => self.flap(world, one),
             5 => self.slow(world, one, span),
-            6 => self.ask(world, [one, other]),
+            6 => self.send_commands(world, [one, other]),
             7 => {
                 let one = if self.random.chance(700_000) { one } else { self.voter(world, one) };
                 world.apply(Fault::Freeze(one));
@@ -260,7 +259,7 @@ impl HarshRun {
             10 => self.configure(world, one, span),
             11 => self.device(world, one, span),
             12 if world.setup.rule == Rule::Fencing && self.random.chance(400_000) => {
-                self.alternate(world, one, other);
+                self.alternate_owners(world, one, other);
             }
             12 => {
                 world.apply(Fault::PowerOff(one));
@@ -278,27 +277,27 @@ impl HarshRun {
                 let at = world.now + self.random.between(0, span);
                 self.plan_restart(world, one, at);
             }
-            SCRIPTS => {
-                let fate = if self.random.chance(500_000) {
+            FAILING_STOP => {
+                let behaviour = if self.random.chance(500_000) {
                     ScriptBehaviour::Fails
                 } else {
                     ScriptBehaviour::Hangs
                 };
                 let group = self.random.index(world.setup.groups);
-                world.apply(Fault::Stops(one, group, fate));
+                world.apply(Fault::Stops(one, group, behaviour));
                 world.plan(world.now + span, Fault::Stops(one, group, ScriptBehaviour::Works));
                 if world.kills() && self.random.chance(700_000) {
-                    world.apply(Fault::Kills(one, group, fate));
+                    world.apply(Fault::Kills(one, group, behaviour));
                     world.plan(world.now + span, Fault::Kills(one, group, ScriptBehaviour::Works));
                 }
                 self.flap(world, one);
             }
-            16 => self.relive(world, one),
+            16 => self.restart_isolated(world, one),
             _ => self.lag(world, one, span),
         }
     }
 
-    /// Another version of the configuration, here or, rolling, on one node after the other.
+    /// Reloads one node with another configuration, sometimes followed by all the others.
     fn configure(&mut self, world: &mut World, one: usize, span: u64) {
         let other = u32::from(self.random.chance(500_000));
         let voters = world.setup.nodes + world.setup.witnesses;
@@ -315,8 +314,8 @@ impl HarshRun {
         world.apply(Fault::Configure(one, version));
     }
 
-    /// The node that serves the group, or any.
-    fn somebody(&mut self, world: &World) -> usize {
+    /// A random node, biased towards the owner.
+    fn pick_target(&mut self, world: &World) -> usize {
         let owner = world.serving(0).first().copied();
         let any = self.random.index(world.setup.nodes);
         owner.filter(|_| self.random.chance(600_000)).unwrap_or(any) % world.setup.nodes
@@ -342,8 +341,8 @@ impl HarshRun {
         }
     }
 
-    /// Two do not hear each other, or one does not hear the other; a third may restart meanwhile.
-    fn part(&mut self, world: &mut World, [one, other]: [usize; 2], span: u64) {
+    /// Cuts one or both directions between two machines. Another voter may restart meanwhile.
+    fn cut_pair(&mut self, world: &mut World, [one, other]: [usize; 2], span: u64) {
         self.cut(world, [one, other], span);
         if self.random.chance(800_000) {
             self.cut(world, [other, one], span);
@@ -355,7 +354,7 @@ impl HarshRun {
         }
     }
 
-    /// One side is cut off from the other.
+    /// Splits the cluster into two sides.
     fn isolate(&mut self, world: &mut World, one: usize, span: u64) {
         let machines = world.setup.machines();
         let sides =
@@ -376,7 +375,7 @@ impl HarshRun {
         self.plan_restart(world, node, world.now);
     }
 
-    /// The daemon or the machine, with or without its memory, soon or later.
+    /// Restarts the daemon or the machine after a random delay, with or without its saved state.
     fn plan_restart(&mut self, world: &mut World, node: usize, at: u64) {
         let soon = self.random.between(100, world.setup.dead / 2);
         let late = self.random.between(world.setup.dead, 2 * self.lease);
@@ -396,7 +395,7 @@ impl HarshRun {
         }
     }
 
-    /// Unable for moments: claims are given up and renewed in quick succession.
+    /// Makes a node briefly unable to serve several times, so that claims change quickly.
     fn flap(&mut self, world: &mut World, node: usize) {
         let mut at = world.now;
         for _ in 0..self.random.between(1, 5) {
@@ -407,7 +406,7 @@ impl HarshRun {
         }
     }
 
-    /// Frames into or out of a machine, or of a link, come late, twice, out of order.
+    /// Delays, drops, duplicates and reorders frames on one link.
     fn slow(&mut self, world: &mut World, node: usize, span: u64) {
         let dead = world.setup.dead;
         let longest = if self.random.chance(250_000) { 6 * dead } else { dead };
@@ -422,12 +421,12 @@ impl HarshRun {
         let machines = world.setup.machines();
         let which = self.random.below(3);
         for (from, to) in (0..machines).flat_map(|from| (0..machines).map(move |to| (from, to))) {
-            let meant = match which {
+            let affected = match which {
                 0 => from == node,
                 1 => to == node,
                 _ => true,
             };
-            if meant && from != to {
+            if affected && from != to {
                 world.apply(Fault::Wire { link, from, to, wire });
                 let good = Fault::Wire { link, from, to, wire: SimWire::GOOD };
                 world.plan(world.now + 2 * span, good);
@@ -435,7 +434,7 @@ impl HarshRun {
         }
     }
 
-    /// The device of a machine is broken, slow or late for a while; and somebody may need it.
+    /// Breaks or slows down a machine's fence device, and sometimes restarts that machine.
     fn device(&mut self, world: &mut World, node: usize, span: u64) {
         let late = if self.random.chance(500_000) { self.lease } else { 20 * self.lease };
         let slowest = if self.random.chance(500_000) { late } else { 20_000 };
@@ -455,9 +454,10 @@ impl HarshRun {
         }
     }
 
-    /// One dies and the other takes over; that one is stopped, and comes back, unheard, when the
-    /// first has taken over from it. No device helps: an operator looks, each time.
-    fn alternate(&mut self, world: &mut World, one: usize, other: usize) {
+    /// Creates an outdated proof. `one` dies, and `other` takes over and shuts down. `one` returns
+    /// and takes over. Then `other` returns during a partition. Fencing is broken, so both
+    /// takeovers use `confirm-dead`.
+    fn alternate_owners(&mut self, world: &mut World, one: usize, other: usize) {
         let broken = SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD };
         world.apply(Fault::Device(one, broken));
         world.apply(Fault::Device(other, broken));
@@ -475,21 +475,21 @@ impl HarshRun {
         }
         let cut = at + self.random.between(pause[0], pause[1]);
         let back = cut + self.random.between(0, world.setup.dead);
-        let mended = back + 2 * self.lease;
+        let repaired = back + 2 * self.lease;
         for (from, to) in [(one, other), (other, one)] {
             for link in 0..world.setup.links {
                 world.plan(cut, Fault::Cut { link, from, to, cut: true });
-                world.plan(mended, Fault::Cut { link, from, to, cut: false });
+                world.plan(repaired, Fault::Cut { link, from, to, cut: false });
             }
         }
         world.plan(back, Fault::Revive(other));
         for node in [one, other] {
-            world.plan(mended, Fault::Device(node, SimFenceDevice::GOOD));
+            world.plan(repaired, Fault::Device(node, SimFenceDevice::GOOD));
         }
     }
 
-    /// An isolated owner's engine is killed and started again before it would have let go.
-    fn relive(&mut self, world: &mut World, node: usize) {
+    /// Isolates a node, and restarts its engine before its lease expires.
+    fn restart_isolated(&mut self, world: &mut World, node: usize) {
         for other in (0..world.setup.machines()).filter(|other| *other != node) {
             self.cut(world, [node, other], 2 * self.lease);
             self.cut(world, [other, node], 2 * self.lease);
@@ -500,7 +500,7 @@ impl HarshRun {
         world.plan(back, Fault::Revive(node));
     }
 
-    /// A machine's frames take longer than `dead`, on all links; then it is gone.
+    /// Delays all of a machine's frames by more than `dead`, then powers it off.
     fn lag(&mut self, world: &mut World, node: usize, span: u64) {
         let dead = world.setup.dead;
         let wire = SimWire { delay: self.random.between(dead, 8 * dead), ..SimWire::GOOD };
@@ -516,7 +516,7 @@ impl HarshRun {
         world.plan(at + 6 * dead, Fault::PowerOn(node));
     }
 
-    fn ask(&mut self, world: &mut World, nodes: [usize; 2]) {
+    fn send_commands(&mut self, world: &mut World, nodes: [usize; 2]) {
         let groups = GroupSet::first(world.setup.groups);
         let mut at = world.now;
         for _ in 0..self.random.between(1, 4) {
@@ -539,13 +539,13 @@ impl HarshRun {
         }
     }
 
-    /// A copy of a machine is switched on somewhere.
+    /// Boots a clone of node 0.
     fn copy(&mut self, world: &mut World, span: u64) {
         if world.setup.clones == 0 {
             return;
         }
         let copy = world.setup.nodes;
-        // Out of the original's sight more often than not, or even in its place.
+        // Usually hide the clone from the original, and sometimes the original from a peer.
         if self.random.chance(700_000) {
             self.cut(world, [copy, 0], 2 * span);
             self.cut(world, [0, copy], 2 * span);

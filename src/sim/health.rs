@@ -1,5 +1,4 @@
-//! The model of what a worker says of a service's answers (`resource::serving`), and the invariant
-//! that the nodes agree on each group's health.
+//! The model of a worker's health reports, and the invariant that all nodes agree on them.
 use super::machine::{PendingInput, RunState};
 use super::setup::Setup;
 use super::world::{SimEvent, Violation, World};
@@ -7,45 +6,45 @@ use latido_core::cluster_orders::ClusterOrder;
 use latido_core::health::{GroupHealth, HealthReason, HealthState, LocalHealth};
 use latido_core::id::NodeId;
 
-/// A start or restart may take so many times `dead` for its first good answer.
-const PATIENCE: u64 = 2;
-/// After so many times `dead` without news, all nodes know the same.
+/// The time allowed until the first successful check, in multiples of `dead`.
+const ANSWER_TIMEOUT: u64 = 2;
+/// The time without changes after which all nodes must agree, in multiples of `dead`.
 const QUIET: u64 = 4;
 
-/// What a service has answered since its group was started.
+/// The state of a service's health checks since its group started.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct SimAnswers {
-    /// What the core was told; `None` until the start has ended.
-    told: Option<LocalHealth>,
-    /// The ticket of the end of the patience.
-    waits: Option<u64>,
-    /// No good answer has come until then.
+    /// The last health reported to the core; `None` until the start has ended.
+    reported: Option<LocalHealth>,
+    /// The ticket of the pending timeout for a successful check.
+    timeout: Option<u64>,
+    /// Whether that timeout has expired.
     pub(super) given_up: bool,
 }
 
 impl World {
-    /// Whether a machine's workers say how their services answer.
-    pub(super) fn tells_health(&self, node: usize) -> bool {
+    /// Whether a machine's workers report health.
+    pub(super) fn reports_health(&self, node: usize) -> bool {
         NodeId::new(node % self.setup.nodes).is_some_and(|id| self.setup.health.contains(id))
     }
 
-    /// A start has ended well.
+    /// Begins health reporting after a successful start.
     pub(super) fn begin_answers(&mut self, node: usize, group: usize) {
-        if self.tells_health(node) {
+        if self.reports_health(node) {
             let (fault, since) =
                 (Some(HealthReason::Starting), self.machines[node].clock.local(self.now));
-            let told = LocalHealth { fault, since, restart_failed: false };
-            self.machines[node].services[group].recovery.answers.told = Some(told);
-            self.judge_answers(node, group);
+            let reported = LocalHealth { fault, since, restart_failed: false };
+            self.machines[node].services[group].recovery.answers.reported = Some(reported);
+            self.report_health(node, group);
         }
     }
 
-    /// Tells the core how a service answers, if that is news.
-    pub(super) fn judge_answers(&mut self, node: usize, group: usize) {
+    /// Reports a service's health to the core if it has changed.
+    pub(super) fn report_health(&mut self, node: usize, group: usize) {
         let (ticket, machine) = (self.tickets + 1, &mut self.machines[node]);
         let service = &mut machine.services[group];
         let answers = &mut service.recovery.answers;
-        let Some(before) = answers.told else { return };
+        let Some(before) = answers.reported else { return };
         let is_new =
             matches!(before.fault, Some(HealthReason::Starting | HealthReason::NoAnswerYet(_)));
         let fault = match service.runs {
@@ -55,15 +54,15 @@ impl World {
             RunState::All => Some(HealthReason::Check(0)),
         };
         if fault.is_none() {
-            (answers.waits, answers.given_up) = (None, false);
+            (answers.timeout, answers.given_up) = (None, false);
         }
-        let goes_on = fault.is_some() == before.fault.is_some();
-        let since = if goes_on { before.since } else { machine.clock.local(self.now) };
+        let continues = fault.is_some() == before.fault.is_some();
+        let since = if continues { before.since } else { machine.clock.local(self.now) };
         let health = LocalHealth { fault, since, restart_failed: answers.given_up };
-        answers.told = Some(health);
-        if service.mute && answers.waits.is_none() && !answers.given_up && !machine.maintained {
-            answers.waits = Some(ticket);
-            let at = self.now + PATIENCE * self.setup.dead;
+        answers.reported = Some(health);
+        if service.mute && answers.timeout.is_none() && !answers.given_up && !machine.maintained {
+            answers.timeout = Some(ticket);
+            let at = self.now + ANSWER_TIMEOUT * self.setup.dead;
             self.schedule(at, SimEvent::Unanswered { node, group, ticket });
         }
         if health != before {
@@ -71,18 +70,18 @@ impl World {
         }
     }
 
-    /// The time for a good answer is over.
+    /// Handles the timeout for a successful check.
     pub(super) fn give_up(&mut self, node: usize, group: usize, ticket: u64) {
         let machine = &mut self.machines[node];
         let service = &mut machine.services[group];
         let answers = &mut service.recovery.answers;
-        if answers.waits.take_if(|waits| *waits == ticket).is_some() {
+        if answers.timeout.take_if(|timeout| *timeout == ticket).is_some() {
             answers.given_up = service.mute && !machine.maintained;
-            self.look_after(node, group);
+            self.supervise(node, group);
         }
     }
 
-    /// Carries out an order for all nodes. Maintenance lasts until it is ended.
+    /// Applies a cluster-wide order. Simulated maintenance never expires.
     pub(super) fn obey(&mut self, node: usize, order: ClusterOrder) {
         self.machines[node].obeyed.push(order);
         match order {
@@ -91,12 +90,12 @@ impl World {
         }
     }
 
-    /// The orders for all nodes that a node has carried out.
+    /// The cluster-wide orders that a node has applied.
     pub fn obeyed(&self, node: usize) -> &[ClusterOrder] {
         &self.machines[node].obeyed
     }
 
-    /// Something has happened that may change a group's health.
+    /// Reschedules the agreement check, because a group's health may have changed.
     pub(super) fn expect_agreement(&mut self) {
         // Lost reference hosts change it only after the settle time.
         let is_isolated = self.machines[..self.setup.nodes].iter().any(|it| it.references == 0);
@@ -104,8 +103,8 @@ impl World {
         self.checker.agreed_at = Some(changed_at + QUIET * self.setup.dead);
     }
 
-    /// Once it is quiet, nodes that hear each other give each group the same state for the same
-    /// reason, and "serving" is true.
+    /// After a quiet period, connected nodes must report the same state and reason for each group.
+    /// A group reported as serving must really be served.
     pub(super) fn check_health(&mut self) -> Result<(), Violation> {
         let Some(due) = self.checker.agreed_at.take_if(|due| self.now >= *due) else {
             return Ok(());
@@ -113,7 +112,7 @@ impl World {
         let nodes = 0..self.setup.nodes;
         let good = |since: u64| since + QUIET * self.setup.dead <= due;
         let alike = self.setup.files == Default::default() && self.setup.clones == 0;
-        let all_tell = nodes.clone().all(|node| self.tells_health(node));
+        let all_report = nodes.clone().all(|node| self.reports_health(node));
         let is_current = |node: usize| {
             self.machines[node].engine.as_ref().is_some_and(|engine| {
                 let others = nodes.clone().filter(|other| *other != node);
@@ -122,7 +121,7 @@ impl World {
             })
         };
         let quiet = self.checker.good_since.is_some_and(good) && nodes.clone().all(is_current);
-        if !alike || !all_tell || !quiet {
+        if !alike || !all_report || !quiet {
             return Ok(());
         }
         let seen: Vec<_> = nodes.clone().filter_map(|node| self.status(node)).collect();

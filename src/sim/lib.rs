@@ -1,10 +1,10 @@
 //! The simulator: real [`Cluster`](latido_core::Cluster)s, simulated machines, clocks and cables.
 //!
-//! Everything follows from one seed. Virtual time jumps to the next event; after each one the
-//! invariants of `checker` are looked at, and a violation comes with the trace that led to it.
+//! A seed determines the whole run. Virtual time jumps from event to event, and the invariants are
+//! checked after each. A violation includes the trace that led to it.
 //!
-//! * [`world`]: the machines, what happens next, the engine's contract with the core;
-//! * [`fault`]: what can go wrong, and how it is put right;
+//! * [`world`]: the simulated cluster and its event queue;
+//! * [`fault`]: the faults and their repair;
 //! * [`network`], [`clock`], [`machine`]: the parts;
 //! * [`swarm`]: each seed draws its own settings and its own mix of faults;
 //! * [`data_swarm`]: the same for a group with files;

@@ -13,12 +13,12 @@ use latido_core::{Cluster, Config};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// Frames that a link's socket buffer holds for a process that does not read.
+/// The capacity of a link's socket buffer, in frames.
 pub(super) const SOCKET_BUFFER: usize = 256;
-/// An address outlives the last sign of life of its engine by so long, in µs.
+/// How long an address remains after the engine last renewed it, in µs.
 pub(super) const ADDRESS_LIFETIME: u64 = 1_000_000;
 
-/// What waits for the engine.
+/// An input in the engine's queue.
 #[derive(Clone, Debug)]
 pub(super) enum PendingInput {
     Frame { link: LinkId, bytes: Rc<[u8]> },
@@ -47,15 +47,15 @@ pub(super) enum PendingInput {
 /// How a script behaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScriptBehaviour {
-    /// It does what it should.
+    /// It succeeds.
     Works,
     /// It ends with an error.
     Fails,
-    /// It never ends: its time limit ends it.
+    /// It runs until its time limit.
     Hangs,
 }
 
-/// What really runs of a group.
+/// How much of a group is really running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RunState {
     /// Nothing.
@@ -79,14 +79,14 @@ pub(super) enum ScriptJob {
 pub struct SimService {
     /// What runs.
     pub runs: RunState,
-    /// Until when (true time) the kernel keeps the address without a sign of the engine.
+    /// The true time at which the address expires unless the engine renews it.
     pub address_until: u64,
-    /// Since when all of it runs.
+    /// Since when the whole group has been running.
     pub(super) since: u64,
-    /// Its engine was killed or stood still, and its lease was not renewed since: when that ends,
-    /// the gate and the watchdog see to it that nothing of it is in use.
+    /// The engine died or froze, and has not renewed the lease since. The lease gate cuts the
+    /// service off when the lease ends.
     pub orphan: bool,
-    /// A stop failed: what is left is not the core's fault.
+    /// A stop failed, so the invariants do not blame the core for the leftovers.
     pub stuck: bool,
     /// Whether it could serve its clients.
     pub able: bool,
@@ -104,11 +104,11 @@ pub struct SimService {
     pub stop: ScriptBehaviour,
     /// How long it takes to kill what runs, in µs.
     pub kill_takes: u64,
-    /// How that ends.
+    /// How a kill ends.
     pub kill: ScriptBehaviour,
-    /// It ends by itself again and again.
+    /// The service crashes repeatedly.
     pub(super) breaks: bool,
-    /// It runs, and gives no good answer.
+    /// The service runs but fails its checks.
     pub(super) mute: bool,
     /// Its engine was last told that a restart has not helped.
     pub(super) restart_failed: bool,
@@ -116,9 +116,9 @@ pub struct SimService {
     pub(super) suits: bool,
     pub(super) tracking: Tracking,
     pub(super) recovery: Recovery,
-    /// Until when (true time) a stop may take before this machine's reset or watchdog ends it.
+    /// The true time by which a stop must finish to avoid a reset.
     pub(super) stopped_until: u64,
-    /// Its stop was broken off: it is being killed.
+    /// Its stop was aborted, and it is being killed.
     pub(super) killed: bool,
     pub(super) work: Option<(ScriptJob, JobId, u64)>,
 }
@@ -152,13 +152,13 @@ impl SimService {
         }
     }
 
-    /// Whether anything of it is in use at true time `now`, while a lease stands for it.
+    /// Whether the service counts as an owner at true time `now`, given the lease gate.
     pub(super) fn in_use(&self, now: u64) -> bool {
         let cut_off = self.orphan && now >= self.address_until;
         self.runs != RunState::Nothing && !self.stuck && !cut_off
     }
 
-    /// Whether anything of it is there, gate or no gate.
+    /// Whether any part is running, regardless of the lease gate.
     pub(super) fn is_there(&self) -> bool {
         self.runs != RunState::Nothing
     }
@@ -175,7 +175,7 @@ pub(super) struct SimEngine {
     pub(super) cluster: Cluster,
     pub(super) queue: VecDeque<PendingInput>,
     pub(super) queued_frames: [usize; latido_core::limits::LINKS_MAX],
-    /// Due wake: true time and ticket; an older ticket is void.
+    /// The true time and ticket of the next wake-up. Events with other tickets are ignored.
     pub(super) wake: Option<(u64, u64)>,
 }
 
@@ -190,23 +190,23 @@ pub struct SimMachine {
     /// Counts the boots and the losses of its runtime directory.
     pub(super) life: u64,
     pub(super) engine: Option<SimEngine>,
-    /// In its place on a witness.
+    /// The process that a witness runs instead of an engine.
     pub(super) voter: Option<super::witness::SimWitness>,
-    /// Counts the processes.
+    /// Changes whenever the engine starts or ends.
     pub(super) process: u64,
     /// When its engine was started the last two times.
     pub(super) starts: [u64; 2],
     /// When its engine was killed.
     pub(super) ended: u64,
-    /// Every process stands still.
+    /// All processes are frozen.
     pub(super) frozen: bool,
-    /// People are at work on it.
+    /// It is in maintenance.
     pub(super) maintained: bool,
     /// The reference hosts that it reaches.
     pub(super) references: u8,
     /// It has a warning, such as a weak power supply.
     pub(super) warning: bool,
-    /// The runtime directory; gone with the power.
+    /// The state saved in the runtime directory, which a power failure erases.
     pub(super) memory: Option<Vec<u8>>,
     pub(super) held_until: [Instant; GROUPS_MAX],
     pub(super) carrier: Vec<bool>,
@@ -216,39 +216,38 @@ pub struct SimMachine {
     pub(super) obeyed: Vec<ClusterOrder>,
     pub(super) announced: u64,
     pub(super) exited: bool,
-    /// Ticks in the present simulated second.
+    /// A simulated second, and the number of ticks in it.
     pub(super) ticks: (u64, u64),
-    /// Its timers ring so late, in µs.
+    /// The delay of its timers, in µs.
     pub(super) late: u64,
-    /// It does not run at all, since then; true: and its clock stands still.
+    /// While suspended: since when, and whether the clock is paused too.
     pub(super) suspended: Option<(u64, bool)>,
-    /// Its clock stood still: until then it may believe in a lease that is over.
+    /// Until this time after a suspend, it may rely on an expired lease without a violation.
     pub(super) excused_until: u64,
-    /// Since when its engine has run without standing still.
+    /// Since when its engine has run without a pause.
     pub(super) awake_since: u64,
-    /// Since when it is off.
+    /// When it was powered off.
     pub(super) off_since: u64,
-    /// Its watchdog resets it then; `None`: it was never petted.
-    pub(super) bites_at: Option<u64>,
-    /// The kernel has petted it for a daemon that was killed, and nobody has since.
+    /// When the watchdog expires, or `None` if it is not armed.
+    pub(super) watchdog_expiry: Option<u64>,
+    /// The watchdog was last petted by the kernel, when it closed a killed daemon's device.
     pub(super) closed: bool,
     /// The version of its configuration.
     pub(super) version: u32,
-    /// On its disk: the list of voters that is in force, the shorter one or not.
+    /// On disk: whether the voter list in force is the shorter one.
     pub(super) in_force: bool,
-    /// On its disk: the longest leases, and the configuration they were noted under.
+    /// On disk: the longest leases, and the digest of the configuration that saved them.
     pub(super) leases: ([Duration; GROUPS_MAX], u32),
     /// The runtime directory can be written to.
     pub(super) disk: bool,
-    /// Of each machine: since when its frames have come to the engine without a break, and the
-    /// last.
+    /// For each sender: since when its frames have arrived without a gap, and its last send time.
     pub(super) heard: Vec<(u64, u64)>,
-    /// Scripts that would have ended while it did not run.
+    /// The (group, ticket) of scripts that were due to end during a suspend.
     pub(super) postponed: Vec<(usize, u64)>,
 }
 
 impl SimMachine {
-    /// Whether anything happens on it.
+    /// Whether it is powered on and not suspended.
     pub(super) fn runs(&self) -> bool {
         self.on && self.suspended.is_none()
     }

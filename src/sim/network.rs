@@ -1,4 +1,4 @@
-//! The links between the machines, each direction for itself.
+//! The links between the machines. Each direction is modelled separately.
 use super::random::Random;
 
 /// One direction of one link. Times in µs, chances in parts per million.
@@ -6,19 +6,19 @@ use super::random::Random;
 pub struct SimWire {
     /// Nothing passes.
     pub cut: bool,
-    /// The least time a frame takes.
+    /// The minimum transit time.
     pub delay: u64,
-    /// Up to so much more: frames overtake one another.
+    /// The maximum additional delay, which can reorder frames.
     pub jitter: u64,
-    /// Frames that are lost.
+    /// The probability that a frame is lost.
     pub loss: u64,
-    /// Frames that arrive twice.
+    /// The probability that a frame is duplicated.
     pub doubled: u64,
-    /// Frames that begin a burst in which all are lost …
+    /// The probability that a frame starts a burst of losses.
     pub bursts: u64,
-    /// … for so long.
+    /// The length of a burst.
     pub burst: u64,
-    /// The present burst ends then (true time).
+    /// The true time at which the current burst ends.
     pub bad_until: u64,
 }
 
@@ -66,7 +66,7 @@ impl SimNetwork {
         &mut self.wires[(link * self.nodes + from) * self.nodes + to]
     }
 
-    /// All of them.
+    /// All directions of all links.
     pub fn wires(&mut self) -> impl Iterator<Item = &mut SimWire> {
         self.wires.iter_mut()
     }

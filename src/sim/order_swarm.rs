@@ -11,7 +11,7 @@ use latido_core::id::{GroupSet, NodeSet};
 use latido_core::io::Command;
 use latido_core::tracking::Tracking;
 
-/// The settings that follow from `seed`: a pair, a pair with a witness, or three nodes.
+/// The settings for `seed`: a pair, a pair with a witness, or three nodes.
 pub fn setup(seed: u64) -> Setup {
     let mut random = Random::new(seed ^ 0x02de);
     let (nodes, witnesses) = [(2, 0), (2, 0), (2, 1), (3, 0)][random.index(4)];
@@ -38,7 +38,7 @@ pub fn setup(seed: u64) -> Setup {
 /// Runs one seed to its end.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`]. A panic in the core counts as one.
 pub fn run(seed: u64) -> Result<Summary, Violation> {
     swarm::run_with(setup(seed), |world| play(world, &mut Random::new(seed ^ 0x0002_de25)))
 }
@@ -47,7 +47,7 @@ fn play(world: &mut World, random: &mut Random) -> Result<(), Violation> {
     world.trace.quiet = true;
     world.checker.availability.keeps_failures = true;
     (0..world.setup.machines()).for_each(|machine| world.apply(Fault::PowerOn(machine)));
-    // Long enough for the bound to end, and short enough for faults to overlap.
+    // Longer than the availability bound, but short enough for faults to overlap.
     let long = if world.setup.rule == Rule::Majority { 30_000_000 } else { 10_000_000 };
     for _ in 0..random.between(5, 25) {
         let pause = if random.chance(500_000) { long } else { long / 10 };

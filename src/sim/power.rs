@@ -10,22 +10,22 @@ use latido_core::time::Duration;
 /// The device that switches one machine. It may be slow, late or broken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SimFenceDevice {
-    /// Whether it switches at all; if not, it reports a failure.
+    /// Whether it cuts the power. If not, it reports a failure.
     pub strikes: bool,
-    /// Whether it can tell that it has; if not, it reports a failure all the same.
+    /// Whether it can confirm the cut. If not, it reports a failure.
     pub knows: bool,
-    /// Whether it says that it has although it has not.
+    /// Whether it reports success even after a failure.
     pub lies: bool,
-    /// From the request to the power's end, in µs.
+    /// The delay from the request to the cut, in µs.
     pub off_after: u64,
     /// How long the power is off, in µs.
     pub dark: u64,
-    /// From the power's end to the report, in µs: it may be long back by then.
+    /// The delay from the cut to the report, in µs. It may exceed the time without power.
     pub report_after: u64,
 }
 
 impl SimFenceDevice {
-    /// A relay nearby.
+    /// A fast and reliable relay.
     pub const GOOD: SimFenceDevice = SimFenceDevice {
         strikes: true,
         knows: true,
@@ -37,38 +37,38 @@ impl SimFenceDevice {
 }
 
 impl World {
-    /// `node` asks the device of `target`.
+    /// Starts a fence of `target` on behalf of `node`.
     pub(super) fn fence(&mut self, node: usize, target: NodeId, request: JobId) {
         self.trace.push(self.now, node, TraceLine::Ordered("fence n", target.index()));
         let device = self.devices[target.index()];
         let off = self.now + device.off_after;
         if device.strikes {
-            self.striking += 1;
-            self.schedule(off, SimEvent::Strike { target: target.index(), dark: device.dark });
+            self.pending_fences += 1;
+            self.schedule(off, SimEvent::FenceCut { target: target.index(), dark: device.dark });
         }
-        let told = device.strikes && device.knows && !self.is_twice(target.index());
-        let outcome = match told || device.lies {
+        let confirmed = device.strikes && device.knows && !self.has_running_clone(target.index());
+        let outcome = match confirmed || device.lies {
             true => Fenced::Confirmed,
             false => Fenced::Failed,
         };
         let process = self.machines[node].process;
-        let verdict = SimEvent::Verdict { node, process, target, request, outcome };
-        self.schedule(off + device.report_after, verdict);
+        let report_fence = SimEvent::FenceReport { node, process, target, request, outcome };
+        self.schedule(off + device.report_after, report_fence);
     }
 
-    /// A copy of the machine runs: no device switches both, and what switches one confirms nothing.
-    fn is_twice(&self, target: usize) -> bool {
+    /// Whether a clone of `target` is running. Then a fence cannot be confirmed.
+    fn has_running_clone(&self, target: usize) -> bool {
         target < self.setup.clones && self.machines[self.setup.nodes + target].on
     }
 
-    pub(super) fn strike(&mut self, target: usize, dark: u64) {
-        self.striking -= 1;
+    pub(super) fn cut_power(&mut self, target: usize, dark: u64) {
+        self.pending_fences -= 1;
         self.apply(Fault::PowerOff(target));
         self.plan(self.now + dark, Fault::PowerOn(target));
     }
 
-    /// The device has answered; if the engine that asked is gone, to nobody.
-    pub(super) fn verdict(
+    /// Delivers the device's report, unless the requesting engine has ended.
+    pub(super) fn report_fence(
         &mut self,
         (node, process): (usize, u64),
         target: NodeId,
@@ -76,31 +76,31 @@ impl World {
         outcome: Fenced,
     ) {
         let lies = self.devices[target.index()].lies;
-        let outcome = if self.is_twice(target.index()) && !lies { Fenced::Failed } else { outcome };
+        let outcome =
+            if self.has_running_clone(target.index()) && !lies { Fenced::Failed } else { outcome };
         if self.machines[node].process == process {
             self.enqueue(node, PendingInput::Fenced { node: target, request, outcome });
         }
     }
 
-    /// No fence is on its way.
-    pub(super) fn is_peaceful(&self) -> bool {
-        self.striking == 0
+    pub(super) fn no_fence_pending(&self) -> bool {
+        self.pending_fences == 0
     }
 
-    pub(super) fn watchdog(&mut self, node: usize, told: Watchdog) {
-        match told {
+    pub(super) fn watchdog(&mut self, node: usize, action: Watchdog) {
+        match action {
             Watchdog::Pet => {
                 let Some(timeout) = self.setup.watchdog else { return };
                 let machine = &mut self.machines[node];
-                // It runs by the machine's own crystal.
+                // The watchdog drifts with the machine's clock.
                 let local = machine.clock.local(self.now) + Duration::from_micros(timeout);
                 let at = machine.clock.when(local);
-                let sleeps = machine.bites_at.is_none();
-                machine.bites_at = Some(at);
+                let was_disarmed = machine.watchdog_expiry.is_none();
+                machine.watchdog_expiry = Some(at);
                 machine.closed = false;
                 let boot = machine.boot;
-                if sleeps {
-                    self.schedule(at, SimEvent::Bite { node, boot });
+                if was_disarmed {
+                    self.schedule(at, SimEvent::WatchdogDue { node, boot });
                 }
             }
             Watchdog::Reset(group) => {
@@ -112,21 +112,22 @@ impl World {
         }
     }
 
-    /// The watchdog's time may be over.
-    pub(super) fn bite(&mut self, node: usize, boot: u64) {
+    /// Resets the machine if its watchdog has expired, and otherwise schedules another check.
+    pub(super) fn check_watchdog(&mut self, node: usize, boot: u64) {
         let machine = &mut self.machines[node];
-        let Some(at) = machine.bites_at.filter(|_| machine.on && machine.boot == boot) else {
+        let Some(at) = machine.watchdog_expiry.filter(|_| machine.on && machine.boot == boot)
+        else {
             return;
         };
         if machine.suspended.is_some() {
-            // It stands still with its machine.
+            // The watchdog pauses with its machine.
             let at = self.now + self.setup.dead;
-            self.schedule(at, SimEvent::Bite { node, boot });
+            self.schedule(at, SimEvent::WatchdogDue { node, boot });
         } else if self.now >= at {
             self.trace.push(self.now, node, TraceLine::Note("is reset by its watchdog"));
             self.reset(node, boot);
         } else {
-            self.schedule(at, SimEvent::Bite { node, boot });
+            self.schedule(at, SimEvent::WatchdogDue { node, boot });
         }
     }
 

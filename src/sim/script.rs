@@ -1,4 +1,4 @@
-//! The scripts of a group: they take their time, and end as they are told to.
+//! The simulated start, stop and probe scripts, with configurable durations and results.
 use super::machine::{ADDRESS_LIFETIME, PendingInput, RunState, ScriptBehaviour, ScriptJob};
 use super::setup::Setup;
 use super::trace::TraceLine;
@@ -18,7 +18,7 @@ impl World {
         self.trace.push(self.now, node, TraceLine::Ordered(name, group.index()));
         let now = self.now;
         let service = &mut self.machines[node].services[group.index()];
-        let (fate, takes) = match work {
+        let (behaviour, takes) = match work {
             ScriptJob::Probe => (ScriptBehaviour::Works, service.probe_takes),
             ScriptJob::Start => (service.start, service.start_takes),
             ScriptJob::Stop => (service.stop, service.stop_takes),
@@ -26,7 +26,7 @@ impl World {
         match work {
             ScriptJob::Probe => {}
             ScriptJob::Start => {
-                // What runs is not started again: its keeper takes it over as it is.
+                // A service that is already running is adopted without a restart.
                 if service.runs == RunState::Nothing {
                     service.runs = RunState::Some;
                 }
@@ -38,8 +38,11 @@ impl World {
             ScriptJob::Stop if service.runs != RunState::Nothing => service.runs = RunState::Some,
             ScriptJob::Stop => {}
         }
-        let takes =
-            if fate == ScriptBehaviour::Hangs { service.limit } else { takes.min(service.limit) };
+        let takes = if behaviour == ScriptBehaviour::Hangs {
+            service.limit
+        } else {
+            takes.min(service.limit)
+        };
         let ticket = self.tickets + 1;
         (service.recovery, service.killed) = (Recovery::default(), false);
         service.work = Some((work, job, ticket));
@@ -96,6 +99,6 @@ impl World {
             self.begin_answers(node, group);
         }
         self.enqueue(node, PendingInput::Report { group: Setup::group(group), job, outcome });
-        self.look_after(node, group);
+        self.supervise(node, group);
     }
 }

@@ -1,8 +1,8 @@
 //! The seat protocol (rule 18): real [`Seat`]s and [`SeatGate`]s with a simulated etcd.
 //!
-//! Every running witness with an open gate answers a node in every step. Between its start and any
-//! of its answers, no other witness may have answered. Then the candidates look like one witness
-//! that restarts, which the other swarms cover. One that inherits votes must get those of the
+//! Every running witness with an open gate answers in every step. The invariant is that no other
+//! witness has answered since this one started. To the nodes, the candidates then look like a
+//! single witness that restarts, which the other swarms cover. Inherited votes must come from the
 //! witness that answered last.
 use crate::Violation;
 use crate::clock::Clock;
@@ -43,15 +43,15 @@ pub enum SeatFault {
     StaleReads(usize),
     /// It takes the seat from a living holder.
     Displace(usize),
-    /// Each request and reply takes up to so many µs.
+    /// Each request and reply takes up to this many µs.
     Slow(u64),
-    /// etcd executes requests only afterwards.
+    /// etcd delays all requests until the fault ends.
     NoLeader,
-    /// etcd is off, and then has the value of so many writes ago, or none.
+    /// etcd stops, and is restored to its state of this many writes ago.
     Restore(usize),
 }
 
-/// The times are those at which faults end.
+/// A candidate. Each `u64` field is the true time at which that fault ends.
 struct SeatCandidate {
     clock: Clock,
     seat: Seat,
@@ -60,7 +60,7 @@ struct SeatCandidate {
     /// A result that the witness has not read yet.
     unread: Option<Option<SeatPermit>>,
     gate: SeatGate,
-    /// The tenure of the last permit, and whether the gate has been open ever since its first one.
+    /// The tenure of the last permit.
     tenure: Option<SeatValue>,
     inherits: bool,
     companion_stopped: u64,
@@ -80,12 +80,12 @@ pub struct SeatWorld {
     candidates: Vec<SeatCandidate>,
     /// Every value that the key has had.
     values: Vec<Option<SeatValue>>,
-    /// Each with its arrival, its number and its sender.
+    /// Requests in transit: arrival time, number, sender and content.
     requests: Vec<(u64, u64, usize, SeatRequest)>,
     replies: Vec<(u64, u64, SeatReply)>,
     slow: (u64, u64),
     leaderless: u64,
-    /// The place in `values` of the last restore.
+    /// The index in `values` of the last restore.
     restored: usize,
     /// The witness that answered last: its candidate, its start, and when.
     answered: Option<(usize, u64, u64)>,
@@ -95,7 +95,7 @@ pub struct SeatWorld {
 }
 
 impl SeatWorld {
-    /// So many candidates that have just started, and a key that does not exist.
+    /// Creates newly started candidates and an empty etcd.
     pub fn new(seed: u64, candidates: usize) -> SeatWorld {
         let mut random = Random::new(seed);
         SeatWorld {
@@ -149,7 +149,7 @@ impl SeatWorld {
             SeatFault::Restore(age) => {
                 self.values.push(self.values.iter().rev().nth(age).copied().flatten());
                 self.requests.clear();
-                // Rule 18 assumes that for a hand-over.
+                // Rule 18 assumes that a restore takes longer than `HAND_OVER`.
                 let shortest =
                     if self.releases.is_empty() { 0 } else { HAND_OVER.ratio(102, 100).micros() };
                 self.leaderless = end.max(self.now + shortest);
@@ -264,7 +264,7 @@ impl SeatWorld {
         let heir_of = self.releases.iter().find(|it| Some(it.0) == released).map(|it| it.1);
         match self.answered.replace((index, since, self.now)) {
             Some((other, began, _)) if (other, began) == (index, since) => return Ok(()),
-            // One that never answered may have inherited from the last one that did.
+            // Votes may also pass through a witness that inherited them but never answered.
             Some((other, began, at))
                 if heir_of.is_some_and(|it| it != (other, began) && at >= it.1) =>
             {
@@ -355,6 +355,6 @@ pub fn run(seed: u64) -> Result<u64, Violation> {
         healed = healed.max(world.now + span + T).max(world.leaderless);
     }
     world.run(healed.saturating_sub(world.now) + REPLACED_WITHIN)?;
-    let dark = || world.violation("no witness votes after the faults".to_owned());
-    world.active().map(|_| world.witnesses).ok_or_else(dark)
+    let no_witness = || world.violation("no witness votes after the faults".to_owned());
+    world.active().map(|_| world.witnesses).ok_or_else(no_witness)
 }

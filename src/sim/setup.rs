@@ -14,21 +14,21 @@ pub(super) const KEY: [u8; 32] = [42; 32];
 /// The settings of a simulated cluster; times in µs.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// Everything random follows from it.
+    /// The seed of all random choices.
     pub seed: u64,
-    /// Machines.
+    /// The number of nodes.
     pub nodes: usize,
-    /// Further machines that are copies of the first ones, names included; off until powered on.
+    /// The number of extra machines that are clones of the first nodes. They start powered off.
     pub clones: usize,
-    /// Machines that vote and own nothing; numbered after the copies.
+    /// The number of witnesses, which are numbered after the clones.
     pub witnesses: usize,
-    /// Links between them.
+    /// The number of links.
     pub links: usize,
     /// The last link carries every n-th heartbeat.
     pub last_link_every: u8,
     /// Groups; group 0 prefers node 0, group 1 prefers node 1, and so on in turn.
     pub groups: usize,
-    /// Between two heartbeats.
+    /// The heartbeat interval.
     pub interval: u64,
     /// Silence after which a node is late.
     pub warn: u64,
@@ -40,40 +40,38 @@ pub struct Setup {
     pub failback_delay: u64,
     /// Whether groups return on their own.
     pub failback: bool,
-    /// What becomes of a group whose stop failed.
+    /// The action after a failed stop.
     pub stop_failure: StopFailure,
-    /// Under `fencing`: how long the node that does not shoot first waits.
+    /// Under `fencing`: how long the node with the lower priority waits before it fences.
     pub fence_delay: u64,
-    /// Under `majority`: every node can switch off every other one, and does so before it starts
-    /// what that one may have run.
+    /// Under `majority`: a node fences the previous owner before it starts a group.
     pub relays: bool,
     /// Timeout of each machine's watchdog, if they have one.
     pub watchdog: Option<u64>,
-    /// How long a machine's reset of itself takes, if it can.
+    /// How long a machine takes to reset itself, or `None` if it cannot.
     pub reset_takes: Option<u64>,
-    /// Who may own a group.
+    /// The quorum rule.
     pub rule: Rule,
-    /// The longest time that a stop takes, as the core is told.
+    /// The configured time limit for a stop.
     pub stop_budget: u64,
-    /// An orderly stop may take so many times longer than that: what is left when the lease ends
-    /// is killed (`majority`); 0: nothing is killed.
+    /// Under `majority`: a clean stop may take this many additional stop budgets, and the service
+    /// is killed before the lease ends. 0 disables killing.
     pub longer_stops: u64,
-    /// A node does not take a group back for so long that has failed there again and again.
+    /// How long a node avoids a group after repeated failures.
     pub failure_timeout: u64,
-    /// The nodes whose workers say how their services answer; the others are like an earlier
-    /// release.
+    /// The nodes that report health. The others behave like an earlier release.
     pub health: NodeSet,
-    /// By odd versions of the configuration it is so many times longer.
+    /// The factor by which odd configuration versions multiply `stop_budget`.
     pub stretch: u64,
-    /// A voter without memory grants nothing for at least so long.
+    /// The minimum time for which a voter without saved state grants nothing.
     pub blackout: u64,
     /// Gain of each node's clock, in µs per second.
     pub drift: Vec<i64>,
-    /// From an input to the engine's wake: at most so long, in µs.
+    /// The maximum delay from an input to the engine's wake-up.
     pub latency: u64,
-    /// With reference hosts: how long a better connected node is waited for.
+    /// Enables reference hosts. A node must be better connected for this long to get the groups.
     pub settle: Option<u64>,
-    /// What node 1's file says otherwise.
+    /// How node 1's configuration differs.
     pub files: ConfigSkew,
 }
 
@@ -122,21 +120,21 @@ impl Setup {
     /// The core's settings for one node.
     ///
     /// # Panics
-    /// If the settings break the core's rules: the caller's mistake.
+    /// If the settings are invalid.
     pub fn config(&self, node: usize) -> Config {
         self.version(node, 0, true)
     }
 
-    /// For how long a node is believed in that has not told its times yet.
-    pub(super) fn patience(&self) -> u64 {
+    /// The `dead` that is assumed for a peer whose timeouts are not known yet.
+    pub(super) fn assumed_dead(&self) -> u64 {
         self.dead.max(self.initial_dead)
     }
 
-    /// Another version of the cluster-wide configuration; a number from [`SHORTER`](Self::SHORTER)
-    /// on lacks the last witness, too. `in_force`: all nodes were heard showing its voters.
+    /// One version of the configuration. Versions from [`SHORTER`](Self::SHORTER) on lack the last
+    /// witness. `in_force` is whether all nodes have confirmed the voter list.
     ///
     /// # Panics
-    /// If the settings break the core's rules: the caller's mistake.
+    /// If the settings are invalid.
     pub fn version(&self, node: usize, version: u32, in_force: bool) -> Config {
         let shorter = version >= Setup::SHORTER;
         let id = |node: usize| NodeId::new(node % self.nodes).expect("nodes are few");
@@ -180,26 +178,26 @@ impl Setup {
             voters_digest: 9 + u32::from(shorter),
             keys: Keys::new(1, &[(1, KEY)]).expect("one key"),
         };
-        self.by_its_file(node, settings)
+        self.with_skew(node, settings)
     }
 
-    /// What a stop may take by this version: odd ones have longer leases.
+    /// The stop budget in this configuration version.
     fn budget(&self, version: u32) -> u64 {
         let longer = version % 2 == 1 && self.rule == Rule::Majority;
         if longer { self.stop_budget * self.stretch } else { self.stop_budget }
     }
 
-    /// All machines.
+    /// The total number of machines.
     pub fn machines(&self) -> usize {
         self.nodes + self.clones + self.witnesses
     }
 
-    /// Those that are copies.
+    /// The machine numbers of the clones.
     pub fn copies(&self) -> std::ops::Range<usize> {
         self.nodes..self.nodes + self.clones
     }
 
-    /// Whether nothing but a stop or a reset ends what runs: no gate closes.
+    /// Whether there is no lease gate, so that only a stop, a reset or a fence ends a service.
     pub fn is_strict(&self) -> bool {
         self.rule == Rule::Fencing || self.watchdog.is_some() || self.relays
     }
@@ -217,7 +215,7 @@ impl Setup {
     /// The group of this index.
     ///
     /// # Panics
-    /// If there are not so many.
+    /// If `index` is out of range.
     pub fn group(index: usize) -> GroupId {
         GroupId::new(index).expect("a group of the table")
     }

@@ -18,7 +18,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 const SECOND: u64 = 1_000_000;
 
-/// What a run came to.
+/// The statistics of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Summary {
     /// Simulated time, in µs.
@@ -27,16 +27,16 @@ pub struct Summary {
     pub handled: u64,
     /// Ownerships begun.
     pub moves: u64,
-    /// The longest time with two owners, in µs, in all and in good conditions.
+    /// The longest time with two owners in µs: overall, and under good conditions.
     pub longest_two: (u64, u64),
     /// Faults by kind.
     pub faults: BTreeMap<&'static str, u64>,
-    /// What all nodes said.
+    /// The hash of all outputs.
     pub fingerprint: Fingerprint,
 }
 
 /// Which kinds of faults a seed has.
-struct Mix {
+struct FaultMix {
     power: bool,
     crash: bool,
     freeze: bool,
@@ -50,9 +50,9 @@ struct Mix {
     troubles: bool,
 }
 
-impl Mix {
-    /// Nothing at all.
-    const CALM: Mix = Mix {
+impl FaultMix {
+    /// No faults.
+    const NONE: FaultMix = FaultMix {
         power: false,
         crash: false,
         freeze: false,
@@ -65,9 +65,9 @@ impl Mix {
         troubles: false,
     };
 
-    fn draw(random: &mut Random, slow: bool) -> Mix {
+    fn draw(random: &mut Random, slow: bool) -> FaultMix {
         let mut half = || random.chance(500_000);
-        Mix {
+        FaultMix {
             power: half(),
             crash: half(),
             freeze: half(),
@@ -75,7 +75,7 @@ impl Mix {
             quality: half(),
             carrier: half(),
             ability: half(),
-            // A failed start is remembered for minutes, which are many heartbeats.
+            // Failed starts are remembered for minutes, too slow to simulate with fast heartbeats.
             scripts: half() && slow,
             commands: half(),
             troubles: false,
@@ -83,7 +83,7 @@ impl Mix {
     }
 }
 
-/// The settings that follow from `seed`.
+/// The settings for `seed`.
 pub fn setup(seed: u64) -> Setup {
     let mut random = Random::new(seed ^ 0x5eed);
     let interval = [10_000, 20_000, 50_000, 100_000][random.index(4)];
@@ -125,13 +125,13 @@ pub fn setup(seed: u64) -> Setup {
     }
 }
 
-/// The settings of three to five nodes under `majority` that follow from `seed`.
+/// The settings of three to five nodes under `majority` for `seed`.
 pub fn setup_majority(seed: u64) -> Setup {
     let mut random = Random::new(seed ^ 0x70b0);
     let pair = setup(seed);
     let nodes = [3, 3, 4, 5][random.index(4)];
     let latency = random.between(1, 300);
-    // What a stop takes at most, by a clock that is slow, and the wake before it.
+    // The longest stop, plus margins for clock drift and wake-up latency.
     let stop_budget = 2 * pair.dead * 51 / 50 + 2 * latency + 100;
     let lease = (pair.dead + 2 * pair.interval + stop_budget) * 98 / 96;
     Setup {
@@ -147,12 +147,12 @@ pub fn setup_majority(seed: u64) -> Setup {
     }
 }
 
-/// Which nodes tell the health of their services: mostly all.
+/// The nodes that report health: all in half of the runs, otherwise one or none.
 pub(super) fn health(seed: u64) -> NodeSet {
     NodeSet::first([0, 1, VOTERS_MAX, VOTERS_MAX][Random::new(seed ^ 0x4ea1).index(4)])
 }
 
-/// Within the bound that the core counts on, and at it more often than not.
+/// A clock drift of up to ±1 %. Half of the clocks are at the limit.
 pub(super) fn drift(random: &mut Random) -> i64 {
     match random.below(4) {
         0 => 10_000,
@@ -164,7 +164,7 @@ pub(super) fn drift(random: &mut Random) -> i64 {
 /// Runs one seed of a pair under `assume-dead` to its end.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`]. A panic in the core counts as one.
 pub fn run(seed: u64) -> Result<Summary, Violation> {
     run_with(setup(seed), |world| play(world, seed))
 }
@@ -172,12 +172,12 @@ pub fn run(seed: u64) -> Result<Summary, Violation> {
 /// Runs one seed of three to five nodes under `majority` to its end.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`]. A panic in the core counts as one.
 pub fn run_majority(seed: u64) -> Result<Summary, Violation> {
     run_with(setup_majority(seed), |world| play(world, seed))
 }
 
-/// The settings of a pair with two different files that follow from `seed`.
+/// The settings of a pair with two different files for `seed`.
 pub fn setup_files(seed: u64) -> Setup {
     let mut random = Random::new(seed ^ 0xf11e);
     let mut third = || random.chance(333_000);
@@ -195,12 +195,12 @@ pub fn setup_files(seed: u64) -> Setup {
 /// Runs one seed of a pair under `assume-dead` whose files differ to its end.
 ///
 /// # Errors
-/// The first [`Violation`], a panic of the core included.
+/// The first [`Violation`]. A panic in the core counts as one.
 pub fn run_files(seed: u64) -> Result<Summary, Violation> {
     run_with(setup_files(seed), |world| play(world, seed))
 }
 
-/// Plays a whole run.
+/// Runs `play` in a new world, and turns a panic into a violation.
 pub(super) fn run_with(
     setup: Setup,
     play: impl Fn(&mut World) -> Result<(), Violation>,
@@ -226,7 +226,7 @@ pub(super) fn run_with(
 
 fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     let mut random = Random::new(seed ^ 0xfa17);
-    let mut mix = Mix::draw(&mut random, world.setup.interval >= 100_000);
+    let mut mix = FaultMix::draw(&mut random, world.setup.interval >= 100_000);
     for node in 0..world.setup.nodes {
         for group in 0..world.setup.groups {
             let dead = world.setup.dead;
@@ -239,25 +239,25 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     }
     let majority = world.setup.rule == Rule::Majority;
     let unit = unit(&world.setup);
-    let storm = unit * random.between(20, 60);
+    let fault_period = unit * random.between(20, 60);
     for _ in 0..random.between(2, if majority { 60 } else { 25 }) {
-        plan_one(world, &mut random, &mix, storm);
+        plan_one(world, &mut random, &mix, fault_period);
     }
     if !majority {
-        plan_deaf(world, &mut Random::new(seed ^ 0xdeaf), storm);
+        plan_one_way_failure(world, &mut Random::new(seed ^ 0xdeaf), fault_period);
     }
     let mut troubles = Random::new(seed ^ 0x7206_b1e5);
     if troubles.chance(500_000) {
         mix.troubles = true;
         for _ in 0..troubles.between(1, 6) {
-            let at = troubles.between(0, storm);
+            let at = troubles.between(0, fault_period);
             plan_trouble(world, &mut troubles, at);
         }
     }
-    world.run_until(storm + 4 * unit)?;
+    world.run_until(fault_period + 4 * unit)?;
     world.apply(Fault::Mend);
     for node in 0..world.setup.nodes {
-        // A standby or a declined group is ended by hand, as an operator does after the storm.
+        // Like an administrator, clear standby and remembered failures after the faults.
         let groups = GroupSet::first(world.setup.groups);
         if mix.commands || mix.scripts {
             let at = world.now
@@ -272,7 +272,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     let moves = world.moves;
     // Long enough for a failback whose delay was doubled six times.
     let failback = if world.setup.failback { 64 * world.setup.failback_delay * 51 / 50 } else { 0 };
-    let watch = 2 * (settle_bound(&world.setup, &Mix { scripts: false, ..mix }) + failback);
+    let watch = 2 * (settle_bound(&world.setup, &FaultMix { scripts: false, ..mix }) + failback);
     world.run_until(world.now + watch)?;
     check_settled(world)?;
     if world.moves != moves {
@@ -281,7 +281,7 @@ fn play(world: &mut World, seed: u64) -> Result<(), Violation> {
     Ok(())
 }
 
-/// Runs for `span`, and longer if the return to a flapping node is still to come.
+/// Runs for `span`, and then until no failback is delayed by flap damping.
 fn run_past_damping(world: &mut World, span: u64) -> Result<(), Violation> {
     let mut end = world.now + span;
     // The wait is doubled six times at most (docs/placement.md).
@@ -293,20 +293,20 @@ fn run_past_damping(world: &mut World, span: u64) -> Result<(), Violation> {
             if world.now > limit {
                 return Err(world.violation("a healthy node still counts as flapping".to_owned()));
             }
-            end = end.max(world.now + SECOND + settle_bound(&world.setup, &Mix::CALM));
+            end = end.max(world.now + SECOND + settle_bound(&world.setup, &FaultMix::NONE));
         }
         world.run_until(end.min(world.now + SECOND))?;
     }
     Ok(())
 }
 
-/// How long it may take until every group has its owner, once everything is mended.
-fn settle_bound(setup: &Setup, mix: &Mix) -> u64 {
-    // Start anew, find each other, wait for a rival claim to run out and back off, stop, start.
-    let patience = setup.dead + 2 * setup.interval;
-    let mut moves = setup.initial_dead + 6 * patience + 6 * 2 * setup.dead;
+/// The time allowed, after all repairs, until every group has one owner.
+fn settle_bound(setup: &Setup, mix: &FaultMix) -> u64 {
+    // Restart, reconnect, wait for a competing claim to expire, back off, stop and start.
+    let claim_timeout = setup.dead + 2 * setup.interval;
+    let mut moves = setup.initial_dead + 6 * claim_timeout + 6 * 2 * setup.dead;
     if setup.rule == Rule::Majority {
-        // Voters that forgot, and claims that run out, twice, before all votes come together.
+        // Allow for a blackout, and for claims that expire twice before one gets a majority.
         moves += setup.blackout.max(setup.lease()) + 8 * setup.lease();
         if setup.stretch > 1 {
             moves += 3 * setup.longest_lease();
@@ -321,9 +321,9 @@ fn settle_bound(setup: &Setup, mix: &Mix) -> u64 {
     (moves + failback + failed + troubles) * 51 / 50
 }
 
-/// Everything was mended: every group finds its one owner within the bound.
+/// Checks that, after all repairs, every group gets exactly one owner in time.
 pub(super) fn settle(world: &mut World) -> Result<(), Violation> {
-    let bound = world.now + settle_bound(&world.setup, &Mix::CALM);
+    let bound = world.now + settle_bound(&world.setup, &FaultMix::NONE);
     let step = world.setup.lease();
     while world.now < bound {
         let settled = (0..world.setup.groups).all(|group| world.settled(group));
@@ -345,7 +345,7 @@ fn check_settled(world: &World) -> Result<(), Violation> {
     Ok(())
 }
 
-/// The time that the length of faults is drawn from.
+/// The time scale for the duration of faults.
 fn unit(setup: &Setup) -> u64 {
     match setup.rule {
         Rule::AssumeDead | Rule::Fencing => setup.dead,
@@ -353,14 +353,14 @@ fn unit(setup: &Setup) -> u64 {
     }
 }
 
-/// Every path to one node is cut, and what runs there is started anew, again and again.
-fn plan_deaf(world: &mut World, random: &mut Random, storm: u64) {
+/// Cuts all traffic towards one node, and restarts that node repeatedly meanwhile.
+fn plan_one_way_failure(world: &mut World, random: &mut Random, fault_period: u64) {
     if random.chance(600_000) {
         return;
     }
     let (links, dead) = (world.setup.links, world.setup.dead);
     let to = random.index(2);
-    let mut at = random.between(0, storm / 2);
+    let mut at = random.between(0, fault_period / 2);
     let end = at + random.between(dead, 20 * dead);
     for link in 0..links {
         world.plan(at, Fault::Cut { link, from: 1 - to, to, cut: true });
@@ -380,8 +380,8 @@ fn plan_deaf(world: &mut World, random: &mut Random, storm: u64) {
     }
 }
 
-/// For a while a service fails again and again or gives no good answer, on one node or on all, or a
-/// condition is bad, or people are at work on a machine.
+/// Plans a period of service crashes, failed checks, a bad condition or maintenance, on one node or
+/// on all.
 pub(super) fn plan_trouble(world: &mut World, random: &mut Random, at: u64) {
     let (nodes, dead) = (world.setup.nodes, world.setup.dead);
     let (node, group) = (random.index(nodes), random.index(world.setup.groups));
@@ -390,7 +390,7 @@ pub(super) fn plan_trouble(world: &mut World, random: &mut Random, at: u64) {
     let chosen = if random.chance(300_000) { 0..nodes } else { node..node + 1 };
     for node in chosen {
         let [begins, ends] = match kind {
-            1 if world.tells_health(node) => [true, false].map(|on| Fault::Mute(node, group, on)),
+            1 if world.reports_health(node) => [true, false].map(|on| Fault::Mute(node, group, on)),
             0 | 1 => [true, false].map(|breaks| Fault::Breaks(node, group, breaks)),
             2 => [false, true].map(|suits| Fault::Suits(node, group, suits)),
             _ => [true, false].map(|on| Fault::Maintain(node, on)),
@@ -432,13 +432,13 @@ fn plan_quality(world: &mut World, random: &mut Random, [at, span]: [u64; 2], li
     world.plan(at + span, Fault::Quality(link, SimWire::GOOD));
 }
 
-fn plan_one(world: &mut World, random: &mut Random, mix: &Mix, storm: u64) {
-    let at = random.between(0, storm);
+fn plan_one(world: &mut World, random: &mut Random, mix: &FaultMix, fault_period: u64) {
+    let at = random.between(0, fault_period);
     let dead = world.setup.dead;
     let majority = world.setup.rule == Rule::Majority;
     let span = random.between(dead / 20, 4 * unit(&world.setup));
     let node = random.index(world.setup.nodes);
-    // The seeds of a pair draw what they always drew.
+    // A pair draws no number here, which keeps its recorded seeds reproducible.
     let step = if majority { 1 + random.index(world.setup.nodes - 1) } else { 1 };
     let other = (node + step) % world.setup.nodes;
     let group = random.index(world.setup.groups);
@@ -466,7 +466,7 @@ fn plan_one(world: &mut World, random: &mut Random, mix: &Mix, storm: u64) {
         }
         6 if mix.ability => {
             pair(world, Fault::Able(node, group, false), Fault::Able(node, group, true));
-            // Both at once: when they can again, each believes the other cannot.
+            // If both nodes recover together, each still believes that the other cannot serve.
             if random.chance(500_000) {
                 pair(world, Fault::Able(other, group, false), Fault::Able(other, group, true));
                 world.plan(at, Fault::Command(node, Command::Shutdown));
@@ -474,7 +474,7 @@ fn plan_one(world: &mut World, random: &mut Random, mix: &Mix, storm: u64) {
             }
         }
         7 if mix.scripts => {
-            let fate = if random.chance(500_000) {
+            let behaviour = if random.chance(500_000) {
                 ScriptBehaviour::Fails
             } else {
                 ScriptBehaviour::Hangs
@@ -482,12 +482,12 @@ fn plan_one(world: &mut World, random: &mut Random, mix: &Mix, storm: u64) {
             if random.chance(500_000) {
                 pair(
                     world,
-                    Fault::Starts(node, group, fate),
+                    Fault::Starts(node, group, behaviour),
                     Fault::Starts(node, group, ScriptBehaviour::Works),
                 );
             } else {
                 let works = Fault::Stops(node, group, ScriptBehaviour::Works);
-                pair(world, Fault::Stops(node, group, fate), works);
+                pair(world, Fault::Stops(node, group, behaviour), works);
             }
         }
         8 if mix.commands => {
@@ -508,7 +508,7 @@ fn plan_one(world: &mut World, random: &mut Random, mix: &Mix, storm: u64) {
     }
 }
 
-/// One link or all of them, one direction or both.
+/// Cuts one or all links between two nodes, in one or both directions.
 fn plan_cuts(
     world: &mut World,
     random: &mut Random,

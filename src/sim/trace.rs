@@ -1,4 +1,4 @@
-//! The last things that happened, written out only when something went wrong.
+//! The most recent steps of a run, which are printed after a violation.
 use super::fault::Fault;
 use latido_core::health::LocalHealth;
 use latido_core::id::LinkSet;
@@ -33,7 +33,7 @@ pub(super) enum TraceLine {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Trace {
     ring: VecDeque<(u64, usize, TraceLine)>,
-    /// Frames are left out: what happens to files takes many heartbeats.
+    /// Omit frames, which would push everything else out of the ring in slow scenarios.
     pub(super) quiet: bool,
 }
 

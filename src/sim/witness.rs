@@ -13,8 +13,8 @@ use std::rc::Rc;
 /// The process on a witness.
 pub(super) struct SimWitness {
     witness: Witness<1>,
-    mail: VecDeque<(LinkId, Rc<[u8]>)>,
-    /// When it listens next.
+    inbox: VecDeque<(LinkId, Rc<[u8]>)>,
+    /// The true time of its next wake-up.
     wakes_at: Option<u64>,
 }
 
@@ -24,9 +24,9 @@ impl World {
         node >= self.setup.nodes + self.setup.clones
     }
 
-    /// The name of the witness of this place.
-    pub(super) fn witness_name(place: usize) -> NameHash {
-        NameHash(1_000 + u32::try_from(place).expect("witnesses are few"))
+    /// The name of the witness with this index.
+    pub(super) fn witness_name(index: usize) -> NameHash {
+        NameHash(1_000 + u32::try_from(index).expect("witnesses are few"))
     }
 
     /// Starts the voter of a witness.
@@ -44,29 +44,29 @@ impl World {
             let link = LinkId::new(index).expect("few links");
             witness.handle(now, WitnessInput::Link { link, up: *up });
         }
-        machine.voter = Some(SimWitness { witness, mail: VecDeque::new(), wakes_at: None });
-        self.listen_at(node, self.now + 1);
+        machine.voter = Some(SimWitness { witness, inbox: VecDeque::new(), wakes_at: None });
+        self.wake_witness_at(node, self.now + 1);
     }
 
-    pub(super) fn mail(&mut self, node: usize, link: LinkId, bytes: Rc<[u8]>) {
+    pub(super) fn deliver_to_witness(&mut self, node: usize, link: LinkId, bytes: Rc<[u8]>) {
         let latency = self.random.between(1, self.setup.latency.max(1));
         let Some(voter) = &mut self.machines[node].voter else { return };
-        if voter.mail.len() < SOCKET_BUFFER {
-            voter.mail.push_back((link, bytes));
-            self.listen_at(node, self.now + latency);
+        if voter.inbox.len() < SOCKET_BUFFER {
+            voter.inbox.push_back((link, bytes));
+            self.wake_witness_at(node, self.now + latency);
         }
     }
 
-    pub(super) fn listen_at(&mut self, node: usize, at: u64) {
+    pub(super) fn wake_witness_at(&mut self, node: usize, at: u64) {
         let Some(voter) = &mut self.machines[node].voter else { return };
         if voter.wakes_at.is_none_or(|due| at < due) {
             voter.wakes_at = Some(at);
-            self.schedule(at, SimEvent::Listen { node });
+            self.schedule(at, SimEvent::WakeWitness { node });
         }
     }
 
-    /// The turn of a witness.
-    pub(super) fn listen(&mut self, node: usize) {
+    /// Runs one iteration of a witness's event loop.
+    pub(super) fn wake_witness(&mut self, node: usize) {
         let machine = &mut self.machines[node];
         let Some(voter) = &mut machine.voter else { return };
         if voter.wakes_at != Some(self.now) {
@@ -77,24 +77,24 @@ impl World {
             return;
         }
         let now = machine.clock.local(self.now);
-        let mail = std::mem::take(&mut voter.mail);
-        for (link, bytes) in mail {
+        let inbox = std::mem::take(&mut voter.inbox);
+        for (link, bytes) in inbox {
             self.handled += 1;
-            self.tell_witness(node, now, WitnessInput::Frame { link, bytes: &bytes });
+            self.drive_witness(node, now, WitnessInput::Frame { link, bytes: &bytes });
         }
         let due = |machine: &super::machine::SimMachine| {
             machine.voter.as_ref().map(|voter| voter.witness.deadline())
         };
         if due(&self.machines[node]).is_some_and(|due| due <= now) {
-            self.tell_witness(node, now, WitnessInput::Tick);
+            self.drive_witness(node, now, WitnessInput::Tick);
         }
         if let Some(due) = due(&self.machines[node]).filter(|due| *due < Instant::NEVER) {
             let at = self.machines[node].clock.when(due).max(self.now + 1);
-            self.listen_at(node, at);
+            self.wake_witness_at(node, at);
         }
     }
 
-    fn tell_witness(&mut self, node: usize, now: Instant, input: WitnessInput<'_>) {
+    fn drive_witness(&mut self, node: usize, now: Instant, input: WitnessInput<'_>) {
         let mut frame = [0; FRAME_MAX];
         if let Some(voter) = &mut self.machines[node].voter {
             voter.witness.handle(now, input);

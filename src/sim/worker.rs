@@ -1,6 +1,5 @@
-//! The model of what a group's worker does by itself (`resource::recover`, `resource::kill`): it
-//! starts again what has failed and says when that happens too often; and when a lease ends before
-//! an orderly stop has, it kills what is left.
+//! The model of a group's worker thread. It restarts crashed services, reports repeated failures,
+//! and kills a service whose stop would outlast the lease.
 use super::fault::Fault;
 use super::health::SimAnswers;
 use super::machine::{PendingInput, RunState, ScriptBehaviour, ScriptJob};
@@ -11,41 +10,41 @@ use latido_core::id::JobId;
 use latido_core::time::Duration;
 use latido_core::tracking::Tracking;
 
-/// What has failed more often in a row is the core's business, too.
+/// More consecutive restarts than this are reported to the core.
 const RESTARTS: u32 = 3;
 
-/// How a service fails and is started again.
+/// The restart state of a service.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Recovery {
     /// The ticket of the next restart.
     next: Option<u64>,
     /// Restarts in a row.
     count: u32,
-    /// The core was told.
-    told: bool,
+    /// Whether the service is reported to the core as failing.
+    reported: bool,
     pub(super) answers: SimAnswers,
 }
 
 impl World {
-    /// The worker looks at a service, and tells the core what is news: its health first.
-    pub(super) fn look_after(&mut self, node: usize, group: usize) {
-        self.judge_answers(node, group);
-        self.notice_end(node, group);
-        self.judge_answers(node, group);
+    /// Checks a service and reports changes to the core, its health first.
+    pub(super) fn supervise(&mut self, node: usize, group: usize) {
+        self.report_health(node, group);
+        self.crash_if_broken(node, group);
+        self.report_health(node, group);
         let recovery = &mut self.machines[node].services[group].recovery;
         let fails = recovery.count > RESTARTS || recovery.answers.given_up;
-        if std::mem::replace(&mut recovery.told, fails) != fails {
+        if std::mem::replace(&mut recovery.reported, fails) != fails {
             let failing = fails.then_some(Duration::from_micros(self.setup.failure_timeout));
             self.enqueue(node, PendingInput::Failing { group: Setup::group(group), failing });
         }
     }
 
-    /// Has a service just ended by itself? Then it is to be started again.
-    fn notice_end(&mut self, node: usize, group: usize) {
+    /// Crashes a service that is set to break, and schedules its restart.
+    fn crash_if_broken(&mut self, node: usize, group: usize) {
         let machine = &mut self.machines[node];
         let service = &mut machine.services[group];
         let watched = machine.engine.is_some() && service.work.is_none();
-        // Where people are at work it is left alone until they are done.
+        // Nothing is restarted during maintenance.
         if !service.breaks || service.runs != RunState::All || !watched || machine.maintained {
             return;
         }
@@ -60,12 +59,12 @@ impl World {
 
     /// The worker starts a service again.
     pub(super) fn restart(&mut self, node: usize, group: usize, ticket: u64) {
-        let stands = self.stands_still(node);
+        let paused = self.is_paused(node);
         let service = &mut self.machines[node].services[group];
         if service.recovery.next != Some(ticket) {
             return;
         }
-        if stands {
+        if paused {
             service.recovery.next = Some(self.tickets + 1);
             let ticket = self.tickets + 1;
             let later = self.now + self.setup.dead;
@@ -76,19 +75,19 @@ impl World {
         if !service.breaks {
             service.recovery.count = 0;
         }
-        self.look_after(node, group);
+        self.supervise(node, group);
     }
 
-    /// People begin or end their work on a machine.
+    /// Turns maintenance mode on or off.
     pub(super) fn maintain(&mut self, node: usize, on: bool) {
         self.machines[node].maintained = on;
         self.enqueue(node, PendingInput::Maintained { on });
         for group in 0..self.setup.groups {
-            self.look_after(node, group);
+            self.supervise(node, group);
         }
     }
 
-    fn stands_still(&self, node: usize) -> bool {
+    fn is_paused(&self, node: usize) -> bool {
         self.machines[node].frozen || self.machines[node].suspended.is_some()
     }
 
@@ -97,7 +96,7 @@ impl World {
         self.setup.rule == Rule::Majority && self.setup.longer_stops > 0
     }
 
-    /// An orderly stop has begun that may take longer than the lease lasts.
+    /// Schedules a kill, in case the stop that has just begun outlasts the lease.
     pub(super) fn limit_stop(&mut self, node: usize, group: usize, ticket: u64) {
         if self.kills() {
             let at = self.kill_due(node, group).clamp(self.now + 1, self.now + self.setup.dead);
@@ -105,14 +104,14 @@ impl World {
         }
     }
 
-    /// When the kill must begin: it is given half of the time for which the lease allows.
+    /// When the kill must begin: half a stop budget before the stop's deadline.
     fn kill_due(&self, node: usize, group: usize) -> u64 {
         let machine = &self.machines[node];
         let budget = machine.config.groups[group].stop_budget.micros();
         machine.services[group].stopped_until.saturating_sub(budget / 2)
     }
 
-    /// Is the stop still under way, and the lease about to end?
+    /// Kills the service if its stop is still running and the lease is about to end.
     pub(super) fn end_stop(&mut self, node: usize, group: usize, ticket: u64) {
         let Some((ScriptJob::Stop, job, due)) = self.machines[node].services[group].work else {
             return;
@@ -120,8 +119,8 @@ impl World {
         if due != ticket {
             return;
         }
-        // Its end may have been put off since.
-        if self.stands_still(node) || self.now < self.kill_due(node, group) {
+        // The lease may have been renewed in the meantime.
+        if self.is_paused(node) || self.now < self.kill_due(node, group) {
             return self.limit_stop(node, group, ticket);
         }
         self.kill_service(node, group, job);
@@ -144,8 +143,8 @@ impl World {
         self.enqueue(node, PendingInput::Tracked { group: Setup::group(group), tracking });
     }
 
-    /// Everything that can go wrong with a service while it runs is over.
-    pub(super) fn mend_service(&mut self, node: usize, group: usize) {
+    /// Repairs all faults of a running service.
+    pub(super) fn repair_service(&mut self, node: usize, group: usize) {
         let service = &mut self.machines[node].services[group];
         (service.breaks, service.kill) = (false, ScriptBehaviour::Works);
         if !service.suits {

@@ -1,4 +1,4 @@
-//! The machines, what happens next, and the engine's contract with the core.
+//! The simulated cluster and its event queue.
 use super::checker::Checker;
 use super::clock::Clock;
 use super::data::SimData;
@@ -34,7 +34,7 @@ impl fmt::Display for Violation {
     }
 }
 
-/// Something that is going to happen.
+/// A scheduled event.
 #[derive(Clone, Debug)]
 pub(super) enum SimEvent {
     Arrive {
@@ -63,7 +63,7 @@ pub(super) enum SimEvent {
         group: usize,
         ticket: u64,
     },
-    /// What is left of a service whose lease ends is to be killed.
+    /// A service must be killed if it has not stopped yet.
     Kill {
         node: usize,
         group: usize,
@@ -71,12 +71,12 @@ pub(super) enum SimEvent {
     },
     Fault(Fault),
     /// A fence device switches a machine off.
-    Strike {
+    FenceCut {
         target: usize,
         dark: u64,
     },
-    /// It answers.
-    Verdict {
+    /// A fence device reports its result.
+    FenceReport {
         node: usize,
         process: u64,
         target: NodeId,
@@ -84,7 +84,7 @@ pub(super) enum SimEvent {
         outcome: Fenced,
     },
     /// The watchdog's time is over, unless it was petted.
-    Bite {
+    WatchdogDue {
         node: usize,
         boot: u64,
     },
@@ -93,12 +93,12 @@ pub(super) enum SimEvent {
         node: usize,
         boot: u64,
     },
-    /// A witness reads its mail.
-    Listen {
+    /// A witness wakes up.
+    WakeWitness {
         node: usize,
     },
-    /// A machine has been off long enough for everybody to know, if it still is.
-    Buried {
+    /// All peers must by now have noticed that a machine is off.
+    DetectionDue {
         node: usize,
         since: u64,
     },
@@ -118,7 +118,7 @@ pub type SentFrame = (usize, u64, Rc<[u8]>);
 
 /// A simulated cluster.
 pub struct World {
-    /// What it is made of.
+    /// The settings.
     pub setup: Setup,
     /// True time, in µs.
     pub now: u64,
@@ -132,26 +132,27 @@ pub struct World {
     pub woken: u64,
     /// Faults by kind.
     pub faults: BTreeMap<&'static str, u64>,
-    /// Frames as they were sent: sender, true time, bytes; kept if wanted.
+    /// Set to `Some` to record all sent frames with their sender and true time.
     pub capture: Option<Vec<SentFrame>>,
-    /// What all nodes said so far.
+    /// The hash of all outputs so far.
     pub fingerprint: Fingerprint,
     pub(super) machines: Vec<SimMachine>,
-    /// What switches each machine.
+    /// Each machine's fence device.
     pub(super) devices: Vec<SimFenceDevice>,
-    /// Fences on their way.
-    pub(super) striking: u64,
+    /// The number of requested fences that have not cut the power yet.
+    pub(super) pending_fences: u64,
     pub(super) random: Random,
     pub(super) trace: Trace,
     pub(super) checker: Checker,
     /// The files of group 0, if it has any.
     pub(super) data: SimData,
-    /// When, the ticket (what was scheduled first happens first), and its place in `happenings`.
-    agenda: BinaryHeap<Reverse<(u64, u64, usize)>>,
-    happenings: Vec<Option<SimEvent>>,
-    /// Places in `happenings` that are free.
+    /// The event queue: time, ticket and index in `scheduled`. Tickets are serial numbers, so
+    /// simultaneous events run in the order in which they were scheduled.
+    timeline: BinaryHeap<Reverse<(u64, u64, usize)>>,
+    scheduled: Vec<Option<SimEvent>>,
+    /// The unused indices of `scheduled`.
     free: Vec<usize>,
-    /// A queue that waits for its next use.
+    /// An empty input queue, kept to reuse its allocation.
     pub(super) spare: VecDeque<super::machine::PendingInput>,
     pub(super) tickets: u64,
     commands: u32,
@@ -192,7 +193,7 @@ impl World {
             off_since: 0,
             heard: vec![(0, 0); setup.machines()],
             postponed: Vec::new(),
-            bites_at: None,
+            watchdog_expiry: None,
             closed: false,
             version: 0,
             in_force: false,
@@ -210,13 +211,13 @@ impl World {
             fingerprint: Fingerprint::default(),
             machines: (0..setup.machines()).map(machine).collect(),
             devices: vec![SimFenceDevice::GOOD; setup.machines()],
-            striking: 0,
+            pending_fences: 0,
             random: Random::new(setup.seed),
             trace: Trace::default(),
             checker: Checker::default(),
             data: SimData::default(),
-            agenda: BinaryHeap::new(),
-            happenings: Vec::new(),
+            timeline: BinaryHeap::new(),
+            scheduled: Vec::new(),
             free: Vec::new(),
             spare: VecDeque::new(),
             tickets: 0,
@@ -225,7 +226,7 @@ impl World {
         }
     }
 
-    /// Lets the fault happen at true time `at`.
+    /// Schedules the fault for true time `at`.
     pub fn plan(&mut self, at: u64, fault: Fault) {
         self.schedule(at, SimEvent::Fault(fault));
     }
@@ -235,33 +236,33 @@ impl World {
     /// # Errors
     /// The first [`Violation`] of an invariant.
     pub fn run_until(&mut self, end: u64) -> Result<(), Violation> {
-        while let Some(Reverse((at, _, place))) = self.agenda.peek().copied() {
+        while let Some(Reverse((at, _, slot))) = self.timeline.peek().copied() {
             if at > end {
                 break;
             }
-            self.agenda.pop();
-            let Some(happening) = self.happenings[place].take() else { continue };
-            self.free.push(place);
+            self.timeline.pop();
+            let Some(event) = self.scheduled[slot].take() else { continue };
+            self.free.push(slot);
             self.now = self.now.max(at);
-            self.happen(happening)?;
+            self.dispatch(event)?;
             self.check()?;
         }
         self.now = self.now.max(end);
         Ok(())
     }
 
-    pub(super) fn schedule(&mut self, at: u64, happening: SimEvent) {
+    pub(super) fn schedule(&mut self, at: u64, event: SimEvent) {
         self.tickets += 1;
-        let place = self.free.pop().unwrap_or_else(|| {
-            self.happenings.push(None);
-            self.happenings.len() - 1
+        let slot = self.free.pop().unwrap_or_else(|| {
+            self.scheduled.push(None);
+            self.scheduled.len() - 1
         });
-        self.happenings[place] = Some(happening);
-        self.agenda.push(Reverse((at, self.tickets, place)));
+        self.scheduled[slot] = Some(event);
+        self.timeline.push(Reverse((at, self.tickets, slot)));
     }
 
-    fn happen(&mut self, happening: SimEvent) -> Result<(), Violation> {
-        match happening {
+    fn dispatch(&mut self, event: SimEvent) -> Result<(), Violation> {
+        match event {
             SimEvent::Arrive { node, link, bytes } => {
                 self.arrive(node, link, bytes);
                 Ok(())
@@ -287,27 +288,27 @@ impl World {
                 self.apply(fault);
                 Ok(())
             }
-            SimEvent::Strike { target, dark } => {
-                self.strike(target, dark);
+            SimEvent::FenceCut { target, dark } => {
+                self.cut_power(target, dark);
                 Ok(())
             }
-            SimEvent::Verdict { node, process, target, request, outcome } => {
-                self.verdict((node, process), target, request, outcome);
+            SimEvent::FenceReport { node, process, target, request, outcome } => {
+                self.report_fence((node, process), target, request, outcome);
                 Ok(())
             }
-            SimEvent::Bite { node, boot } => {
-                self.bite(node, boot);
+            SimEvent::WatchdogDue { node, boot } => {
+                self.check_watchdog(node, boot);
                 Ok(())
             }
             SimEvent::Reset { node, boot } => {
                 self.reset(node, boot);
                 Ok(())
             }
-            SimEvent::Listen { node } => {
-                self.listen(node);
+            SimEvent::WakeWitness { node } => {
+                self.wake_witness(node);
                 Ok(())
             }
-            SimEvent::Buried { node, since } => self.check_buried(node, since),
+            SimEvent::DetectionDue { node, since } => self.check_death_detected(node, since),
             SimEvent::Companions => {
                 self.run_companions();
                 Ok(())
@@ -322,12 +323,14 @@ impl World {
     /// Bytes reach a machine's socket.
     pub(super) fn arrive(&mut self, node: usize, link: LinkId, bytes: Rc<[u8]>) {
         let machine = &mut self.machines[node];
-        // What is asleep receives nothing; what waits for a hypervisor finds it all later.
-        if !machine.carrier[link.index()] || machine.suspended.is_some_and(|(_, stands)| !stands) {
+        // A suspended machine loses frames, but a hypervisor queues them for a paused one.
+        if !machine.carrier[link.index()]
+            || machine.suspended.is_some_and(|(_, clock_paused)| !clock_paused)
+        {
             return;
         }
         if machine.voter.is_some() {
-            return self.mail(node, link, bytes);
+            return self.deliver_to_witness(node, link, bytes);
         }
         let Some(engine) = &mut machine.engine else { return };
         let waiting = &mut engine.queued_frames[link.index()];
@@ -337,12 +340,12 @@ impl World {
         }
     }
 
-    /// Lets `bytes` arrive at a machine at true time `at`, from anybody.
+    /// Delivers arbitrary `bytes` to a machine at true time `at`.
     pub fn inject(&mut self, at: u64, node: usize, link: usize, bytes: &[u8]) {
         let link = LinkId::new(link).expect("links are few");
         self.schedule(at, SimEvent::Arrive { node, link, bytes: bytes.into() });
         self.checker.availability.is_attacked = true;
-        self.judge_connections();
+        self.update_connections();
     }
 
     pub(super) fn enqueue(&mut self, node: usize, pending: PendingInput) {
@@ -364,22 +367,22 @@ impl World {
         self.schedule(at, SimEvent::Wake { node, ticket });
     }
 
-    /// Lets a node see the heartbeat wire of another change.
+    /// Reports to `node` that the heartbeat wire of node `of` toggled.
     pub fn beat(&mut self, node: usize, of: NodeId) {
         self.enqueue(node, PendingInput::Beat { node: of });
     }
 
-    /// A node reaches so many of its references.
+    /// Reports how many reference hosts a node reaches.
     pub fn reach(&mut self, node: usize, reached: u8) {
         self.enqueue(node, PendingInput::References { reached });
     }
 
-    /// Another machine says that it has an address of a group, and comes first.
+    /// Reports that another machine has one of the group's addresses and takes precedence.
     pub fn contest(&mut self, node: usize, group: usize) {
         self.enqueue(node, PendingInput::Contested { group: Setup::group(group) });
     }
 
-    /// Gives an operator's command; its number.
+    /// Sends an administrator's command, and returns its id.
     pub fn command_sent(&mut self, node: usize, command: Command) -> u32 {
         self.commands += 1;
         let id = self.commands;
@@ -392,7 +395,7 @@ impl World {
         self.machines[node].replies.iter().find(|reply| reply.0 == id).map(|reply| reply.1)
     }
 
-    /// Nodes from which clients of `group` are answered now.
+    /// The nodes that are serving `group` now.
     pub fn serving(&self, group: usize) -> Vec<usize> {
         let serves = |node: &usize| {
             let machine = &self.machines[*node];
@@ -401,7 +404,7 @@ impl World {
         (0..self.machines.len()).filter(serves).collect()
     }
 
-    /// What a node knows; `None` while its engine is not there.
+    /// A node's status, or `None` if its engine is not running.
     pub fn status(&self, node: usize) -> Option<Status> {
         self.machines[node].engine.as_ref().map(|engine| engine.cluster.status())
     }
@@ -411,7 +414,7 @@ impl World {
         &mut self.machines[node].services[group]
     }
 
-    /// What a node told, with true times.
+    /// A node's events, with their true times.
     pub fn events(&self, node: usize) -> &[(u64, Event)] {
         &self.machines[node].events
     }
@@ -426,12 +429,12 @@ impl World {
         self.machines[node].exited
     }
 
-    /// Gives a node other settings; they count from its next start.
+    /// Sets the configuration for a node's next start.
     pub fn reconfigure(&mut self, node: usize, config: latido_core::Config) {
         self.machines[node].config = config;
     }
 
-    /// The longest time that two nodes served one group, in all and in good conditions.
+    /// The longest time for which two nodes served one group: overall, and under good conditions.
     pub fn longest_two(&self) -> (u64, u64) {
         (self.checker.longest_two, self.checker.longest_two_good)
     }
