@@ -5,8 +5,8 @@ use crate::setup::{Begin, Faults, INTERVAL, QUICK, Setup};
 fn holds(setup: Setup) {
     let name = setup.name;
     let outcome = search(Search::new(setup), None);
-    if let Some((what, story)) = outcome.broken {
-        panic!("{name}: not \"{what}\":\n{story}");
+    if let Some((what, trace)) = outcome.broken {
+        panic!("{name}: not \"{what}\":\n{trace}");
     }
     assert!(outcome.unique > 1_000, "{name}: {} states are too few", outcome.unique);
 }
@@ -16,7 +16,7 @@ fn number(name: &str) -> Option<u64> {
     Some(text.parse().unwrap_or_else(|_| panic!("{name}={text}: not a number")))
 }
 
-/// One fault of any kind, or as many as the environment asks for; and as far ahead.
+/// Allows one fault of any kind. Environment variables can change that number and the horizon.
 fn any(setup: Setup) -> Setup {
     let faults = number("LATIDO_SEARCH_FAULTS").unwrap_or(1);
     let horizon = number("LATIDO_SEARCH_AHEAD").map_or(setup.horizon, |ahead| ahead * INTERVAL);
@@ -34,7 +34,7 @@ fn majority_boots() {
     holds(any(Setup { name: "3 nodes boot, majority", begin, ..Setup::majority() }));
 }
 
-/// What the rules about memory are for: a voter starts again while the owner is cut off.
+/// A voter restarts while the owner is isolated, which exercises rule 4.
 #[test]
 fn majority_restarts() {
     let faults = Faults { all: 2, kills: 1, cuts: 1, cables: 1, ..Faults::NONE };
@@ -52,15 +52,15 @@ fn fencing() {
     holds(any(Setup::fencing()));
 }
 
-/// Any two faults together, not as far ahead.
+/// Any two faults, with a shorter horizon.
 #[test]
 fn fencing_twice() {
     let (faults, horizon) = (Faults::any(2), 8 * INTERVAL);
     holds(Setup { name: "two faults, fencing", faults, horizon, ..Setup::fencing() });
 }
 
-/// Both daemons are shut down and started again, and meanwhile the cables may be cut: goodbyes that
-/// crossed were once taken for proofs by both.
+/// Both daemons shut down and restart, possibly during a partition. Crossing goodbyes must not
+/// count as proofs (rule 9).
 #[test]
 fn goodbyes_cross() {
     let faults = Faults { all: 3, commands: 2, cables: 1, ..Faults::NONE };

@@ -1,5 +1,5 @@
-//! One machine: its clock, the engine's process, the kernel's gate, the scripts. The contract of
-//! the engine with the core, as `src/sim` has it, made to be copied and compared.
+//! One machine with its clock, engine, lease gate and scripts. It follows the model in `src/sim`,
+//! but is cheap to clone and to hash.
 use crate::setup::{QUICK, Setup};
 use latido_core::id::{Incarnation, JobId, LinkId, NodeId, Term};
 use latido_core::io::{Command, Event, Fenced, Input, Outcome, Output};
@@ -20,10 +20,10 @@ const OUTPUTS_MAX: usize = 512;
 #[derive(Clone, Debug)]
 pub(crate) struct Frame {
     pub(crate) bytes: Arc<[u8]>,
-    /// Stands for all of it but its count, which nobody decides by.
+    /// A hash of the frame without its count, which affects no decision.
     pub(crate) identity: u64,
-    /// What it says, for the story.
-    pub(crate) said: Option<Arc<(Header, Body)>>,
+    /// The decoded frame, if a trace is being recorded.
+    pub(crate) decoded: Option<Arc<(Header, Body)>>,
 }
 
 /// What a script was started for.
@@ -40,7 +40,7 @@ pub(crate) struct SimService {
     pub(crate) runs: RunState,
     /// The gate is closed from then on (true time).
     pub(crate) open_until: u64,
-    /// Its engine was killed or stood still, and its lease was not renewed since.
+    /// The engine died or froze, and has not renewed the lease since.
     pub(crate) orphan: bool,
     /// The script under way, and when it ends (true time).
     pub(crate) work: Option<(ScriptJob, JobId, u64)>,
@@ -61,11 +61,11 @@ pub(crate) struct SimMachine {
     process: u64,
     /// When the engine wakes by itself (true time).
     pub(crate) wake: u64,
-    /// What waits for a process that stands still.
+    /// The inputs queued for a frozen process.
     inbox: Vec<Waiting>,
-    /// The runtime directory; gone with the power.
+    /// The state saved in the runtime directory, which a power failure erases.
     pub(crate) memory: Option<Arc<[u8]>>,
-    /// It cannot be written.
+    /// The runtime directory is not writable.
     pub(crate) full: bool,
     /// The group can be served here: the network of its clients is plugged in.
     pub(crate) able: bool,
@@ -73,11 +73,11 @@ pub(crate) struct SimMachine {
     pub(crate) service: SimService,
     /// The last ownership that began here in this boot.
     term: Option<Term>,
-    /// Stands for all of it.
+    /// A hash of the machine's state, or 0 if it must be recomputed.
     pub(crate) identity: u64,
 }
 
-/// The process that is observed.
+/// The process under test.
 #[derive(Clone)]
 pub(crate) enum SimEngine {
     Node(Box<Cluster>),
@@ -102,35 +102,35 @@ enum Waiting {
 
 /// A fence under way.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Shot {
+pub(crate) struct PendingFence {
     pub(crate) by: usize,
     /// The process that asked for it.
     pub(crate) process: u64,
     pub(crate) target: usize,
     pub(crate) request: JobId,
-    /// When the power goes off; it may have gone, or never do.
-    pub(crate) strikes: Option<u64>,
+    /// When the power is cut, or `None` if that has happened or never will.
+    pub(crate) cuts_at: Option<u64>,
     /// When the report comes.
-    pub(crate) reports: u64,
+    pub(crate) reports_at: u64,
     pub(crate) outcome: Fenced,
 }
 
-/// What one turn of the engine wants of the world.
+/// The outputs of one iteration of the engine.
 #[derive(Debug, Default)]
 pub(crate) struct Turn {
     pub(crate) sent: Vec<Frame>,
     /// Whom to fence, and the number of the request.
     pub(crate) fences: Vec<(NodeId, JobId)>,
-    pub(crate) told: Vec<String>,
+    pub(crate) log_lines: Vec<String>,
     pub(crate) broken: Option<String>,
-    /// Whether `told` and what frames say is wanted.
-    pub(crate) tell: bool,
+    /// Whether a trace is being recorded.
+    pub(crate) tracing: bool,
 }
 
 impl Turn {
-    fn tell(&mut self, text: impl FnOnce() -> String) {
-        if self.tell {
-            self.told.push(text());
+    fn log(&mut self, text: impl FnOnce() -> String) {
+        if self.tracing {
+            self.log_lines.push(text());
         }
     }
 }
@@ -166,7 +166,7 @@ impl SimMachine {
     pub(crate) fn power_on(&mut self, now: u64, setup: &Setup, turn: &mut Turn) {
         self.on = true;
         self.booted = now;
-        // Not the same clock on all, and after a boot it shows what it showed once before.
+        // Clocks differ between machines, and repeat earlier values after a reboot.
         let shown = [1_000_000, 1_370_003, 2_110_007, 2_300_009][self.node];
         self.clock = Clock::new(now, shown, setup.drift[self.node]);
         self.revive(now, setup, turn);
@@ -188,7 +188,7 @@ impl SimMachine {
         self.frozen = false;
         self.inbox.clear();
         self.wake = u64::MAX;
-        // What was half started or half stopped stays so.
+        // An interrupted start or stop leaves the group partly running.
         self.service.work = None;
         self.service.orphan = true;
     }
@@ -272,14 +272,20 @@ impl SimMachine {
         self.give(now, setup, Input::Frame { link, bytes: &frame.bytes }, turn);
     }
 
-    /// The process that asked for a fence hears what became of it, if it is still there.
-    pub(crate) fn fenced(&mut self, now: u64, setup: &Setup, shot: &Shot, turn: &mut Turn) {
-        let Shot { target, request, outcome, process, .. } = *shot;
+    /// Delivers the result of a fence, unless the requesting process has ended.
+    pub(crate) fn fenced(
+        &mut self,
+        now: u64,
+        setup: &Setup,
+        fence: &PendingFence,
+        turn: &mut Turn,
+    ) {
+        let PendingFence { target, request, outcome, process, .. } = *fence;
         let node = NodeId::new(target).expect("nodes are few");
         if self.engine.is_none() || process != self.process {
             return;
         }
-        turn.tell(|| format!("the fence of n{target}: {outcome:?}"));
+        turn.log(|| format!("the fence of n{target}: {outcome:?}"));
         if self.frozen {
             self.inbox.push(Waiting::Fenced(node, request, outcome));
         } else {
@@ -332,7 +338,7 @@ impl SimMachine {
                 Outcome::Stopped
             }
         };
-        turn.tell(|| format!("{work:?} ends: {outcome:?}"));
+        turn.log(|| format!("{work:?} ends: {outcome:?}"));
         if self.frozen {
             self.inbox.push(Waiting::Report(job, outcome));
         } else {
@@ -341,7 +347,7 @@ impl SimMachine {
         }
     }
 
-    /// The end of the engine's turn: the timers decide, it vouches for what runs, and sleeps.
+    /// Ends an iteration: runs the timers, renews the gate and schedules the next wake-up.
     fn sleep(&mut self, now: u64, setup: &Setup, turn: &mut Turn) {
         let local = self.clock.local(now);
         let due = self.engine.as_ref().map(SimEngine::deadline);
@@ -376,10 +382,10 @@ impl SimMachine {
                 },
                 Some(SimEngine::Witness(witness)) => match witness.poll(&mut frame) {
                     Some(witness::WitnessOutput::Transmit { len, .. }) => {
-                        turn.sent.push(frame_of(setup, &frame[..usize::from(len)], turn.tell));
+                        turn.sent.push(frame_of(setup, &frame[..usize::from(len)], turn.tracing));
                     }
                     Some(witness::WitnessOutput::Event(note)) => {
-                        turn.tell(|| format!("{:?}", note.event));
+                        turn.log(|| format!("{:?}", note.event));
                     }
                     Some(witness::WitnessOutput::Restart) => {
                         self.kill();
@@ -407,7 +413,7 @@ impl SimMachine {
             Output::Probe { job, .. } => self.order(now, setup, job, ScriptJob::Probe),
             Output::Start { job, .. } => self.order(now, setup, job, ScriptJob::Start),
             Output::Transmit { len, .. } => {
-                turn.sent.push(frame_of(setup, &frame[..usize::from(len)], turn.tell));
+                turn.sent.push(frame_of(setup, &frame[..usize::from(len)], turn.tracing));
             }
             Output::Announce { .. } | Output::Reply { .. } | Output::InForce => {}
             // No group has files here.
@@ -418,7 +424,7 @@ impl SimMachine {
             Output::Ask { .. } | Output::Watchdog(_) | Output::Power { .. } => {}
             Output::Event(event) => self.event(event, turn),
             Output::Restart => {
-                turn.tell(|| "starts anew: a clone".to_owned());
+                turn.log(|| "starts anew: a clone".to_owned());
                 self.memory = None;
                 self.kill();
                 self.revive(now, setup, turn);
@@ -428,7 +434,7 @@ impl SimMachine {
                 self.revive(now, setup, turn);
             }
             Output::Exit => {
-                turn.tell(|| "the daemon ends".to_owned());
+                turn.log(|| "the daemon ends".to_owned());
                 self.kill();
             }
         }
@@ -438,7 +444,7 @@ impl SimMachine {
         let mut bytes = [0; MEMORY_MAX];
         let Some(SimEngine::Node(cluster)) = &mut self.engine else { return };
         if self.full {
-            turn.tell(|| "cannot write its memory".to_owned());
+            turn.log(|| "cannot write its memory".to_owned());
             cluster.handle(self.clock.local(now), Input::NotRemembered);
             return;
         }
@@ -468,9 +474,9 @@ impl SimMachine {
         service.work = Some((work, job, self.clock.when(end)));
     }
 
-    /// A term names one ownership, for ever.
+    /// Checks that a node starts only under its own, increasing terms.
     fn event(&mut self, event: Event, turn: &mut Turn) {
-        turn.tell(|| format!("{event:?}"));
+        turn.log(|| format!("{event:?}"));
         let Event::Starting(_, term) = event else { return };
         if term.node.index() != self.node {
             turn.broken = Some(format!("n{} starts by another's {term:?}", self.node));
@@ -494,17 +500,17 @@ impl SimMachine {
         self.clock.local(now)
     }
 
-    /// Notes what all of it stands for; to be called when it has changed.
+    /// Recomputes `identity` after a change.
     pub(crate) fn identify(&mut self) {
         let mut hasher = DefaultHasher::new();
         let hash = &mut hasher;
         (self.on, self.frozen, self.full, self.able, self.process).hash(hash);
         (&self.memory, self.held_until, self.term).hash(hash);
-        // Where its clock stands against the true time.
+        // The boot time determines the clock's offset.
         self.on.then_some(self.booted).hash(hash);
         let SimService { runs, open_until, orphan, work } = &self.service;
         (*runs as u8, open_until, orphan).hash(hash); // cast: a name
-        // What is under way is what the core asked for last: its number says no more.
+        // The job id is redundant, because the running job is always the latest.
         work.map(|(work, _, at)| (work, at)).hash(hash);
         for waiting in &self.inbox {
             match waiting {
@@ -525,7 +531,7 @@ impl SimMachine {
     }
 }
 
-/// What a witness takes of what a node takes.
+/// Converts a node's input to a witness's.
 fn for_witness(input: Input<'_>) -> witness::WitnessInput<'_> {
     match input {
         Input::Frame { link, bytes } => witness::WitnessInput::Frame { link, bytes },
@@ -534,7 +540,7 @@ fn for_witness(input: Input<'_>) -> witness::WitnessInput<'_> {
     }
 }
 
-fn frame_of(setup: &Setup, bytes: &[u8], tell: bool) -> Frame {
+fn frame_of(setup: &Setup, bytes: &[u8], tracing: bool) -> Frame {
     let mut clear = [0; FRAME_MAX];
     let header = Header::decode(bytes).expect("our own frame");
     let text = setup.keys.open(&header, bytes, &mut clear).expect("our own key");
@@ -542,6 +548,6 @@ fn frame_of(setup: &Setup, bytes: &[u8], tell: bool) -> Frame {
     let mut hasher = DefaultHasher::new();
     (u8::from(header.node), header.incarnation, header.sequence).hash(&mut hasher);
     identify_body(&body, &mut hasher);
-    let said = tell.then(|| Arc::new((header, body)));
-    Frame { bytes: bytes.into(), identity: hasher.finish(), said }
+    let decoded = tracing.then(|| Arc::new((header, body)));
+    Frame { bytes: bytes.into(), identity: hasher.finish(), decoded }
 }

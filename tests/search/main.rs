@@ -1,6 +1,6 @@
-//! Exhaustive search of small clusters, over the real core: docs/proof.md says what is searched
-//! and how. `LATIDO_SEARCH_FAULTS=2` searches with so many faults of any kind, which takes long.
-// Under a mistake nothing of this holds.
+//! An exhaustive search of small clusters with the real core, as described in docs/proof.md.
+//! `LATIDO_SEARCH_FAULTS=2` allows any two faults, which takes much longer.
+// The properties do not hold while a mutation is active.
 #[cfg(not(feature = "mutate"))]
 mod bounds;
 mod machine;

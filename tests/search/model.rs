@@ -4,7 +4,7 @@ use crate::world::{Action, TWO_HOLDERS, TWO_OWNERS, World};
 use stateright::{Checker, HasDiscoveries, Model, Property};
 use std::time::{Duration, Instant};
 
-/// What is searched.
+/// The model: a setup and its initial state.
 #[derive(Clone)]
 pub(crate) struct Search {
     setup: Setup,
@@ -48,15 +48,15 @@ impl Model for Search {
     }
 }
 
-/// What a search came to.
+/// The result of a search.
 #[derive(Debug)]
 pub(crate) struct Outcome {
     pub(crate) unique: usize,
-    /// The first violation, and how it comes about.
+    /// The first violated property, and its trace.
     pub(crate) broken: Option<(String, String)>,
 }
 
-/// Searches everything; prints how large that was.
+/// Explores all states, and prints the size of the search.
 pub(crate) fn search(model: Search, limit: Option<Duration>) -> Outcome {
     let begun = Instant::now();
     let (setup, begin) = (model.setup.clone(), model.begin.clone());
@@ -70,7 +70,7 @@ pub(crate) fn search(model: Search, limit: Option<Duration>) -> Outcome {
         .discoveries()
         .into_iter()
         .next()
-        .map(|(what, path)| (what.to_owned(), story(&setup, begin, path.into_actions())));
+        .map(|(what, path)| (what.to_owned(), trace(&setup, begin, path.into_actions())));
     let taken = begun.elapsed();
     let end = if broken.is_some() { "a violation" } else { "no violation" };
     println!(
@@ -90,12 +90,12 @@ fn threads() -> usize {
     std::env::var("LATIDO_SEARCH_THREADS").map_or(1, |text| text.parse().expect("a number"))
 }
 
-/// Plays these choices again and tells who did what when.
-fn story(setup: &Setup, begin: World, actions: Vec<Action>) -> String {
+/// Replays `actions` to produce a trace.
+fn trace(setup: &Setup, begin: World, actions: Vec<Action>) -> String {
     let mut world = begin;
-    world.story = Some(Vec::new());
+    world.trace = Some(Vec::new());
     for action in actions {
         world = world.next(setup, action);
     }
-    world.story.unwrap_or_default().join("\n")
+    world.trace.unwrap_or_default().join("\n")
 }

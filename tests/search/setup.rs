@@ -1,4 +1,4 @@
-//! The setup of a search: a cluster, how long, and how much may go wrong. Times in µs.
+//! The parameters of a search: the cluster, the horizon and the fault budget. Times are in µs.
 use latido_core::id::{GroupId, GroupSet, Incarnation, NodeId, NodeSet};
 use latido_core::seal::Keys;
 use latido_core::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use latido_core::wire::NameHash;
 use latido_core::witness::{Key, Witness};
 use latido_core::{Config, GroupSettings, Rule, Settings, StopFailure};
 
-/// Between two heartbeats.
+/// The heartbeat interval.
 pub(crate) const INTERVAL: u64 = 1_000_000;
 /// How long a prompt frame takes.
 pub(crate) const PROMPT: u64 = 10_000;
@@ -21,10 +21,10 @@ const TAG: u32 = 0x5151;
 const KEY: [u8; 32] = [42; 32];
 const WITNESS: NameHash = NameHash(99);
 
-/// How much may go wrong in one run. Ends of faults (mend, revive, thaw, power on) cost nothing.
+/// The fault budget of one run. Repairs are free.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Faults {
-    /// In all.
+    /// The total of all kinds.
     pub(crate) all: u8,
     /// Frames lost, late or doubled.
     pub(crate) frames: u8,
@@ -32,14 +32,14 @@ pub(crate) struct Faults {
     pub(crate) kills: u8,
     /// Power cuts.
     pub(crate) cuts: u8,
-    /// Machines whose processes stand still.
+    /// Frozen machines.
     pub(crate) freezes: u8,
     /// Cables cut, one pair or one machine, one way or both.
     pub(crate) cables: u8,
     /// Commands by the operator.
     pub(crate) commands: u8,
-    /// Fences that fail or take long, or whose confirmation does.
-    pub(crate) shots: u8,
+    /// Fences that fail, are slow, or are confirmed late.
+    pub(crate) fences: u8,
     /// Runtime directories that cannot be written.
     pub(crate) writes: u8,
     /// Nodes that cannot serve the group: the network of its clients is unplugged.
@@ -49,7 +49,7 @@ pub(crate) struct Faults {
 impl Faults {
     pub(crate) const NONE: Faults = Faults::any(0);
 
-    /// Anything, but no more than `all`.
+    /// Up to `all` faults of any kind.
     pub(crate) const fn any(all: u8) -> Faults {
         Faults {
             all,
@@ -59,7 +59,7 @@ impl Faults {
             freezes: all,
             cables: all,
             commands: all,
-            shots: all,
+            fences: all,
             writes: all,
             unable: all,
         }
@@ -75,13 +75,13 @@ pub(crate) enum Begin {
     Boot,
 }
 
-/// A search.
+/// The parameters of one search.
 #[derive(Clone)]
 pub(crate) struct Setup {
     pub(crate) name: &'static str,
     pub(crate) rule: Rule,
     pub(crate) nodes: usize,
-    /// Voters that own nothing, numbered behind the nodes.
+    /// The number of witnesses, which are numbered after the nodes.
     pub(crate) witnesses: usize,
     /// Nodes that may own the group; the others only vote.
     pub(crate) owners: usize,
@@ -89,11 +89,11 @@ pub(crate) struct Setup {
     pub(crate) initial_dead: u64,
     /// Gain of each node's clock, in µs per second.
     pub(crate) drift: Vec<i64>,
-    /// How late a late frame is.
+    /// The possible delays of a late frame.
     pub(crate) late: Vec<u64>,
-    /// A stop takes so long.
+    /// The duration of a stop.
     pub(crate) stop_takes: u64,
-    /// Under `fencing`: how long the node that does not shoot first waits.
+    /// Under `fencing`: how long the node with the lower priority waits before it fences.
     pub(crate) fence_delay: u64,
     pub(crate) begin: Begin,
     /// Faults happen at multiples of this.
@@ -145,7 +145,7 @@ impl Setup {
             nodes: 2,
             owners: 2,
             drift: vec![-10_000, 10_000],
-            // Longer than a prompt fence takes, shorter than a slow one: both may shoot.
+            // Between the durations of a fast and a slow fence, so both nodes may fence.
             fence_delay: 3 * INTERVAL,
             grid: INTERVAL,
             horizon: 20 * INTERVAL,
@@ -195,7 +195,7 @@ impl Setup {
         Config::new(settings).expect("valid settings")
     }
 
-    /// All machines.
+    /// The total number of machines.
     pub(crate) fn machines(&self) -> usize {
         self.nodes + self.witnesses
     }

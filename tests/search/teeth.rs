@@ -1,13 +1,12 @@
-//! Tests that the search finds the core's deliberate mistakes, each within its bound. Alone in its
-//! process, for a mistake holds for all of it (feature `_mutate`). Those of the core's mistakes
-//! that are not here need more faults than a search bears, or voters.
+//! Mutation tests of the search (feature `_mutate`). They run alone, because a mutation affects the
+//! whole process. Mutations that need too many faults or voters are omitted.
 use crate::model::{Search, search};
 use crate::setup::{Faults, Setup};
 use latido_core::mutation::{Mutation, choose};
 
 const CUT: Faults = Faults { all: 1, cables: 1, ..Faults::NONE };
 
-/// What must go wrong for each mistake to show.
+/// Each mutation, with the faults that expose it.
 fn samples() -> Vec<(Mutation, Setup, Faults)> {
     let two = |faults: Faults| Faults { all: 2, ..faults };
     let three = |faults: Faults| Faults { all: 3, ..faults };
@@ -29,13 +28,13 @@ fn samples() -> Vec<(Mutation, Setup, Faults)> {
         // A node that can serve a group takes it as soon as it has a proof. So the proof must come
         // while it cannot, and be kept while the other node comes back and takes the group.
         (Mutation::KeepsProof, fencing(), two(Faults { unable: 1, ..CUT })),
-        (Mutation::LateFence, fencing(), three(Faults { commands: 2, shots: 1, ..Faults::NONE })),
+        (Mutation::LateFence, fencing(), three(Faults { commands: 2, fences: 1, ..Faults::NONE })),
         (Mutation::GrantsBlindly, Setup::witness(), two(Faults { kills: 1, ..CUT })),
     ]
 }
 
 #[test]
-fn mistakes_are_found() {
+fn mutations_are_found() {
     let only = std::env::var("LATIDO_SEARCH_MISTAKE").ok();
     let mut missed = Vec::new();
     for (mutation, setup, faults) in samples() {
@@ -43,17 +42,17 @@ fn mistakes_are_found() {
         if only.as_ref().is_some_and(|only| *only != name) {
             continue;
         }
-        // What it begins with is sound.
+        // Build the initial state without the mutation.
         let model = Search::new(Setup { faults, ..setup });
         choose(Some(mutation));
         print!("{name}, ");
         let outcome = search(model, Some(std::time::Duration::from_secs(120)));
         choose(None::<Mutation>);
         match outcome.broken {
-            Some((what, story)) => {
+            Some((what, trace)) => {
                 println!("  found: not \"{what}\"");
                 if only.is_some() {
-                    println!("{story}");
+                    println!("{trace}");
                 }
             }
             None => missed.push(name),

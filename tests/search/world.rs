@@ -1,5 +1,5 @@
-//! The machines, the cables, true time; and every choice that chance has.
-use crate::machine::{Frame, Shot, SimMachine, Turn};
+//! The state of the search, and the nondeterministic actions that change it.
+use crate::machine::{Frame, PendingFence, SimMachine, Turn};
 use crate::setup::{Begin, Faults, INTERVAL, PROMPT, QUICK, SLOW, Setup};
 use latido_core::Rule;
 use latido_core::id::{GroupSet, NodeId};
@@ -8,16 +8,16 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-/// What chance may do next.
+/// A nondeterministic choice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
     /// The frame arrives at once.
     Pass,
-    /// It arrives so late.
+    /// It arrives after the delay with this index in `Setup::late`.
     Late(usize),
     /// It is lost.
     Lose,
-    /// It arrives at once, and again so late.
+    /// It arrives immediately, and again after that delay.
     Double(usize),
     /// Nothing (more) happens at this moment.
     Wait,
@@ -25,27 +25,27 @@ pub(crate) enum Action {
     Kill(usize),
     /// It is started again.
     Revive(usize),
-    /// The same, but the runtime directory is lost.
+    /// It is started again without its saved state.
     ReviveBlank(usize),
     /// The power is cut.
     PowerOff(usize),
     /// It comes back.
     PowerOn(usize),
-    /// All processes of the machine stand still.
+    /// All processes of the machine freeze.
     Freeze(usize),
-    /// They go on.
+    /// They resume.
     Thaw(usize),
-    /// These directions carry nothing from now on.
+    /// The directions in this bit mask are cut.
     Cut(u16),
-    /// All carry again.
-    Mend,
+    /// All links are repaired.
+    Repair,
     /// The owner is told to hand the group over.
     HandOver(usize),
     /// The daemon is told to end.
     Shutdown(usize),
     /// The runtime directory cannot be written.
     Fill(usize),
-    /// It can again.
+    /// It is writable again.
     Empty(usize),
     /// The network of the group's clients is unplugged from the node.
     Unplug(usize),
@@ -53,18 +53,18 @@ pub(crate) enum Action {
     Plug(usize),
     /// A node is told to fence the other one.
     FenceByHand(usize),
-    /// A node is told that the other one, which is off, is off.
+    /// A node gets `confirm-dead` for its peer, which really is off.
     ConfirmDead(usize),
-    /// The fence does what it should, at once.
-    Strike,
+    /// The fence succeeds immediately.
+    Fence,
     /// The power goes off late.
-    StrikeLate,
-    /// The power goes off at once, and it is told late.
+    FenceLate,
+    /// The power goes off immediately, but the confirmation is late.
     ReportLate,
-    /// Nothing happens, and that is told.
+    /// The fence fails, and reports that.
     Fail,
-    /// The power goes off, but nothing is certain.
-    StrikeUncertain,
+    /// The power goes off, but the fence reports a failure.
+    FenceUnconfirmed,
 }
 
 /// A frame under way.
@@ -76,60 +76,59 @@ struct Flight {
     frame: Frame,
 }
 
-/// All of it at one moment.
+/// One state of the search.
 #[derive(Clone)]
 pub(crate) struct World {
     pub(crate) now: u64,
     pub(crate) machines: Vec<Arc<SimMachine>>,
     flights: Vec<Flight>,
-    /// Sent just now; chance has not said yet what becomes of it.
+    /// Frames that were just sent, and still need an [`Action`].
     undecided: Vec<Flight>,
-    shots: Vec<Shot>,
-    /// Asked for just now.
-    unshot: Vec<Shot>,
-    /// Directions that carry nothing: bit `from * nodes + to`.
+    fences: Vec<PendingFence>,
+    /// Fences that were just requested, and still need an [`Action`].
+    undecided_fences: Vec<PendingFence>,
+    /// The cut directions, as bits `from * nodes + to`.
     cut: u16,
-    left: Faults,
-    /// The next moment at which something may go wrong.
+    budget: Faults,
+    /// The next time at which a fault may be injected.
     grid: u64,
-    /// That moment is now.
+    /// Whether a fault may be injected now.
     at_grid: bool,
     end: u64,
-    /// Whatever has gone wrong by then, has: the same begins anew with every heartbeat.
+    /// A run without a fault ends at this time, because the steady state repeats every heartbeat.
     settled: u64,
     over: bool,
     pub(crate) broken: Option<Arc<str>>,
-    /// Who did what when, if it is wanted.
-    pub(crate) story: Option<Vec<String>>,
+    /// The trace, if one is being recorded.
+    pub(crate) trace: Option<Vec<String>>,
 }
 
 impl World {
-    /// All machines off, nothing goes wrong.
-    fn dark(setup: &Setup) -> World {
+    fn powered_off(setup: &Setup) -> World {
         let machine = |node| Arc::new(SimMachine::off(setup, node));
         World {
             now: 0,
             machines: (0..setup.machines()).map(machine).collect(),
             flights: Vec::new(),
             undecided: Vec::new(),
-            shots: Vec::new(),
-            unshot: Vec::new(),
+            fences: Vec::new(),
+            undecided_fences: Vec::new(),
             cut: 0,
-            left: Faults::NONE,
+            budget: Faults::NONE,
             grid: u64::MAX,
             at_grid: false,
             end: u64::MAX,
             settled: u64::MAX,
             over: false,
             broken: None,
-            story: None,
+            trace: None,
         }
     }
 
     /// Where the search begins.
     pub(crate) fn begin(setup: &Setup) -> World {
-        let mut world = World::dark(setup);
-        // Heartbeats of different nodes fall between the moments at which something goes wrong.
+        let mut world = World::powered_off(setup);
+        // Offset the heartbeats from each other and from the fault grid.
         let phase = |node: usize| INTERVAL / 11 * (1 + 3 * node as u64); // lossless: few
         match setup.begin {
             Begin::Steady => {
@@ -137,7 +136,7 @@ impl World {
                 world.end = 3 * (setup.initial_dead + blind) / INTERVAL * INTERVAL;
                 for node in 0..setup.machines() {
                     world.now = phase(node);
-                    world.touch(setup, node, |machine, now, turn| {
+                    world.update_machine(setup, node, |machine, now, turn| {
                         machine.power_on(now, setup, turn);
                     });
                 }
@@ -153,7 +152,7 @@ impl World {
             Begin::Boot => {
                 for node in 0..setup.machines() {
                     world.now = phase(node);
-                    world.touch(setup, node, |machine, now, turn| {
+                    world.update_machine(setup, node, |machine, now, turn| {
                         machine.power_on(now, setup, turn);
                     });
                 }
@@ -161,31 +160,31 @@ impl World {
                 world.end = 0;
             }
         }
-        world.left = setup.faults;
+        world.budget = setup.faults;
         world.end += setup.horizon;
         world.run(setup);
         world
     }
 
-    /// What chance may do.
+    /// Lists the possible actions.
     pub(crate) fn actions(&self, setup: &Setup, actions: &mut Vec<Action>) {
         if self.over || self.broken.is_some() {
             return;
         }
         if !self.undecided.is_empty() {
             actions.push(Action::Pass);
-            if self.left.all > 0 && self.left.frames > 0 {
+            if self.budget.all > 0 && self.budget.frames > 0 {
                 actions.push(Action::Lose);
                 actions.extend((0..setup.late.len()).map(Action::Late));
                 actions.extend((0..setup.late.len()).map(Action::Double));
             }
             return;
         }
-        if !self.unshot.is_empty() {
-            actions.push(Action::Strike);
-            if self.left.all > 0 && self.left.shots > 0 {
-                actions.extend([Action::StrikeLate, Action::ReportLate]);
-                actions.extend([Action::Fail, Action::StrikeUncertain]);
+        if !self.undecided_fences.is_empty() {
+            actions.push(Action::Fence);
+            if self.budget.all > 0 && self.budget.fences > 0 {
+                actions.extend([Action::FenceLate, Action::ReportLate]);
+                actions.extend([Action::Fail, Action::FenceUnconfirmed]);
             }
             return;
         }
@@ -196,32 +195,32 @@ impl World {
     }
 
     fn faults(&self, setup: &Setup, actions: &mut Vec<Action>) {
-        let left = if self.left.all > 0 { self.left } else { Faults::NONE };
+        let budget = if self.budget.all > 0 { self.budget } else { Faults::NONE };
         for machine in &self.machines {
             let node = machine.node;
             if !machine.on {
                 actions.push(Action::PowerOn(node));
             } else if machine.engine.is_none() {
                 actions.push(Action::Revive(node));
-                if left.cuts > 0 {
+                if budget.cuts > 0 {
                     actions.push(Action::ReviveBlank(node));
                 }
             } else {
                 if machine.frozen {
                     actions.push(Action::Thaw(node));
-                } else if left.freezes > 0 {
+                } else if budget.freezes > 0 {
                     actions.push(Action::Freeze(node));
                 }
-                if left.kills > 0 {
+                if budget.kills > 0 {
                     actions.push(Action::Kill(node));
                 }
-                // A process that stands still would hear of it only when it goes on.
+                // A frozen process would only notice the change after it resumes.
                 if !machine.frozen && !machine.able {
                     actions.push(Action::Plug(node));
-                } else if !machine.frozen && left.unable > 0 && node < setup.owners {
+                } else if !machine.frozen && budget.unable > 0 && node < setup.owners {
                     actions.push(Action::Unplug(node));
                 }
-                if left.commands > 0 && !machine.frozen && node < setup.nodes {
+                if budget.commands > 0 && !machine.frozen && node < setup.nodes {
                     actions.push(Action::HandOver(node));
                     actions.push(Action::Shutdown(node));
                     if setup.rule == Rule::Fencing {
@@ -234,23 +233,23 @@ impl World {
             }
             if machine.full {
                 actions.push(Action::Empty(node));
-            } else if machine.on && left.writes > 0 && node < setup.nodes {
+            } else if machine.on && budget.writes > 0 && node < setup.nodes {
                 actions.push(Action::Fill(node));
             }
-            if machine.on && left.cuts > 0 {
+            if machine.on && budget.cuts > 0 {
                 actions.push(Action::PowerOff(node));
             }
         }
         if self.cut != 0 {
-            actions.push(Action::Mend);
+            actions.push(Action::Repair);
         }
-        if left.cables > 0 {
+        if budget.cables > 0 {
             let more = |cut: &u16| self.cut | cut != self.cut;
             actions.extend(cuts(setup.machines()).into_iter().filter(more).map(Action::Cut));
         }
     }
 
-    /// What follows from `action`, up to the next choice.
+    /// Applies `action`, and runs until the next choice.
     pub(crate) fn next(&self, setup: &Setup, action: Action) -> World {
         let mut world = self.clone();
         world.act(setup, action);
@@ -269,44 +268,58 @@ impl World {
                 self.at_grid = false;
                 return;
             }
-            Action::Strike
-            | Action::StrikeLate
+            Action::Fence
+            | Action::FenceLate
             | Action::ReportLate
             | Action::Fail
-            | Action::StrikeUncertain => {
-                let shot = self.unshot.remove(0);
-                self.shoot(setup, shot, action);
+            | Action::FenceUnconfirmed => {
+                let fence = self.undecided_fences.remove(0);
+                self.schedule_fence(setup, fence, action);
                 return;
             }
             _ => {}
         }
-        let text = self.what(setup, action);
-        self.tell(None, || text);
-        self.pay(action);
+        let text = self.describe(setup, action);
+        self.log(None, || text);
+        self.charge_budget(action);
         match action {
-            Action::Kill(node) => self.touch(setup, node, |machine, _, _| machine.kill()),
+            Action::Kill(node) => self.update_machine(setup, node, |machine, _, _| machine.kill()),
             Action::PowerOff(node) => {
-                self.touch(setup, node, |machine, _, _| machine.power_off());
+                self.update_machine(setup, node, |machine, _, _| machine.power_off());
             }
             Action::Revive(node) => {
-                self.touch(setup, node, |machine, now, turn| machine.revive(now, setup, turn));
+                self.update_machine(setup, node, |machine, now, turn| {
+                    machine.revive(now, setup, turn)
+                });
             }
-            Action::ReviveBlank(node) => self.touch(setup, node, |machine, now, turn| {
+            Action::ReviveBlank(node) => self.update_machine(setup, node, |machine, now, turn| {
                 machine.forget();
                 machine.revive(now, setup, turn);
             }),
             Action::PowerOn(node) => {
-                self.touch(setup, node, |machine, now, turn| machine.power_on(now, setup, turn));
+                self.update_machine(setup, node, |machine, now, turn| {
+                    machine.power_on(now, setup, turn)
+                });
             }
-            Action::Freeze(node) => self.touch(setup, node, |machine, _, _| machine.freeze()),
-            Action::Fill(node) => self.touch(setup, node, |machine, _, _| machine.full = true),
-            Action::Empty(node) => self.touch(setup, node, |machine, _, _| machine.full = false),
+            Action::Freeze(node) => {
+                self.update_machine(setup, node, |machine, _, _| machine.freeze())
+            }
+            Action::Fill(node) => {
+                self.update_machine(setup, node, |machine, _, _| machine.full = true)
+            }
+            Action::Empty(node) => {
+                self.update_machine(setup, node, |machine, _, _| machine.full = false)
+            }
             Action::Unplug(node) | Action::Plug(node) => {
                 let able = matches!(action, Action::Plug(_));
-                self.touch(setup, node, |machine, now, turn| machine.plug(now, setup, able, turn));
+                self.update_machine(setup, node, |machine, now, turn| {
+                    machine.plug(now, setup, able, turn)
+                });
             }
             Action::Thaw(node) => {
-                self.touch(setup, node, |machine, now, turn| machine.thaw(now, setup, turn));
+                self.update_machine(setup, node, |machine, now, turn| {
+                    machine.thaw(now, setup, turn)
+                });
             }
             Action::HandOver(node)
             | Action::Shutdown(node)
@@ -319,51 +332,51 @@ impl World {
                     Action::ConfirmDead(_) => Command::ConfirmDead(other),
                     _ => Command::HandOver(GroupSet::EMPTY.with(Setup::group())),
                 };
-                self.touch(setup, node, |machine, now, turn| {
+                self.update_machine(setup, node, |machine, now, turn| {
                     machine.command(now, setup, command, turn);
                 });
             }
             Action::Cut(mask) => self.cut |= mask,
-            Action::Mend => self.cut = 0,
+            Action::Repair => self.cut = 0,
             _ => {}
         }
     }
 
-    /// Decides what becomes of a fence.
-    fn shoot(&mut self, setup: &Setup, shot: Shot, action: Action) {
-        let text = self.what(setup, action);
-        self.tell(Some(shot.by), || format!("fences n{}: {text}", shot.target));
-        self.pay(action);
+    /// Schedules a fence with the outcome that `action` selects.
+    fn schedule_fence(&mut self, setup: &Setup, fence: PendingFence, action: Action) {
+        let text = self.describe(setup, action);
+        self.log(Some(fence.by), || format!("fences n{}: {text}", fence.target));
+        self.charge_budget(action);
         let quick = self.now + QUICK;
-        let (strikes, reports) = match action {
-            Action::StrikeLate => (Some(self.now + SLOW), self.now + SLOW + QUICK),
+        let (cuts_at, reports_at) = match action {
+            Action::FenceLate => (Some(self.now + SLOW), self.now + SLOW + QUICK),
             Action::ReportLate => (Some(quick), self.now + SLOW),
             Action::Fail => (None, quick),
             _ => (Some(quick), quick + QUICK),
         };
-        let failed = matches!(action, Action::Fail | Action::StrikeUncertain);
+        let failed = matches!(action, Action::Fail | Action::FenceUnconfirmed);
         let outcome = if failed { Fenced::Failed } else { Fenced::Confirmed };
-        self.shots.push(Shot { strikes, reports, outcome, ..shot });
+        self.fences.push(PendingFence { cuts_at, reports_at, outcome, ..fence });
     }
 
-    fn pay(&mut self, action: Action) {
-        let left = &mut self.left;
+    fn charge_budget(&mut self, action: Action) {
+        let budget = &mut self.budget;
         let kind = match action {
-            Action::Late(_) | Action::Lose | Action::Double(_) => &mut left.frames,
-            Action::Kill(_) => &mut left.kills,
-            Action::PowerOff(_) | Action::ReviveBlank(_) => &mut left.cuts,
-            Action::Freeze(_) => &mut left.freezes,
-            Action::Cut(_) => &mut left.cables,
-            Action::Fill(_) => &mut left.writes,
-            Action::Unplug(_) => &mut left.unable,
+            Action::Late(_) | Action::Lose | Action::Double(_) => &mut budget.frames,
+            Action::Kill(_) => &mut budget.kills,
+            Action::PowerOff(_) | Action::ReviveBlank(_) => &mut budget.cuts,
+            Action::Freeze(_) => &mut budget.freezes,
+            Action::Cut(_) => &mut budget.cables,
+            Action::Fill(_) => &mut budget.writes,
+            Action::Unplug(_) => &mut budget.unable,
             Action::HandOver(_)
             | Action::Shutdown(_)
             | Action::FenceByHand(_)
-            | Action::ConfirmDead(_) => &mut left.commands,
-            Action::StrikeLate | Action::ReportLate | Action::Fail | Action::StrikeUncertain => {
-                &mut left.shots
+            | Action::ConfirmDead(_) => &mut budget.commands,
+            Action::FenceLate | Action::ReportLate | Action::Fail | Action::FenceUnconfirmed => {
+                &mut budget.fences
             }
-            Action::Strike
+            Action::Fence
             | Action::Pass
             | Action::Wait
             | Action::Revive(_)
@@ -371,19 +384,19 @@ impl World {
             | Action::Thaw(_)
             | Action::Empty(_)
             | Action::Plug(_)
-            | Action::Mend => return,
+            | Action::Repair => return,
         };
         *kind -= 1;
-        left.all -= 1;
+        budget.all -= 1;
     }
 
     fn carry(&mut self, setup: &Setup, flight: Flight, action: Action) {
         if action != Action::Pass {
-            let text = self.what(setup, action);
+            let text = self.describe(setup, action);
             let (from, to) = (flight.from, flight.to);
-            self.tell(None, || format!("the frame of n{from} to n{to} {text}"));
+            self.log(None, || format!("the frame of n{from} to n{to} {text}"));
         }
-        self.pay(action);
+        self.charge_budget(action);
         let mut put = |after: u64| {
             self.flights.push(Flight { at: self.now + after, ..flight.clone() });
         };
@@ -398,26 +411,26 @@ impl World {
         }
     }
 
-    /// Lets time pass until chance has a choice, or the end has come.
+    /// Advances the time to the next choice or to the end.
     fn run(&mut self, setup: &Setup) {
         loop {
             if self.broken.is_some() || self.at_grid {
                 break;
             }
             if !self.undecided.is_empty() {
-                if self.left.all > 0 && self.left.frames > 0 {
+                if self.budget.all > 0 && self.budget.frames > 0 {
                     break;
                 }
                 for flight in std::mem::take(&mut self.undecided) {
                     self.carry(setup, flight, Action::Pass);
                 }
             }
-            if !self.unshot.is_empty() {
-                if self.left.all > 0 && self.left.shots > 0 {
+            if !self.undecided_fences.is_empty() {
+                if self.budget.all > 0 && self.budget.fences > 0 {
                     break;
                 }
-                for shot in std::mem::take(&mut self.unshot) {
-                    self.shoot(setup, shot, Action::Strike);
+                for fence in std::mem::take(&mut self.undecided_fences) {
+                    self.schedule_fence(setup, fence, Action::Fence);
                 }
             }
             if !self.step(setup) {
@@ -431,7 +444,7 @@ impl World {
         }
     }
 
-    /// The next thing that happens; false at the end.
+    /// Processes the next event. Returns false at the end.
     fn step(&mut self, setup: &Setup) -> bool {
         let flight =
             self.flights.iter().enumerate().min_by_key(|(_, flight)| {
@@ -444,38 +457,39 @@ impl World {
             .filter_map(|machine| machine.service.work.map(|(_, _, at)| (at, machine.node)));
         let work = work.min();
         let wake = self.machines.iter().map(|machine| (machine.wake, machine.node)).min();
-        let shot = self
-            .shots
-            .iter()
-            .enumerate()
-            .map(|(index, shot)| (shot.strikes.unwrap_or(u64::MAX).min(shot.reports), index));
-        let shot = shot.min();
-        let times = [flight, work, wake, shot].map(|next| next.map_or(u64::MAX, |n| n.0));
+        let fence =
+            self.fences.iter().enumerate().map(|(index, fence)| {
+                (fence.cuts_at.unwrap_or(u64::MAX).min(fence.reports_at), index)
+            });
+        let fence = fence.min();
+        let times = [flight, work, wake, fence].map(|next| next.map_or(u64::MAX, |n| n.0));
         let next = times.into_iter().fold(self.grid, u64::min);
-        let nothing = next >= self.settled && self.left == setup.faults && setup.faults.all > 0;
+        let nothing = next >= self.settled && self.budget == setup.faults && setup.faults.all > 0;
         if next >= self.end || nothing {
             self.now = self.end;
             self.over = true;
             return false;
         }
         self.now = next;
-        if let Some((_, index)) = shot.filter(|shot| shot.0 == next) {
-            self.shot_goes_on(setup, index);
+        if let Some((_, index)) = fence.filter(|fence| fence.0 == next) {
+            self.advance_fence(setup, index);
             return true;
         }
-        // What waits is read before timers decide.
+        // Frames are delivered before timers expire.
         if let Some((_, index)) = flight.filter(|flight| flight.0 == next) {
             let flight = self.flights.swap_remove(index);
             let (from, to) = (flight.from, flight.to);
-            let said = flight.frame.said.clone();
-            self.tell(Some(to), || format!("hears n{from} {}", Said(said.as_deref())));
-            self.touch(setup, to, |machine, now, turn| {
+            let decoded = flight.frame.decoded.clone();
+            self.log(Some(to), || format!("hears n{from} {}", FrameSummary(decoded.as_deref())));
+            self.update_machine(setup, to, |machine, now, turn| {
                 machine.arrive(now, setup, &flight.frame, turn);
             });
         } else if let Some((_, node)) = work.filter(|work| work.0 == next) {
-            self.touch(setup, node, |machine, now, turn| machine.work_ends(now, setup, turn));
+            self.update_machine(setup, node, |machine, now, turn| {
+                machine.work_ends(now, setup, turn)
+            });
         } else if let Some((_, node)) = wake.filter(|wake| wake.0 == next) {
-            self.touch(setup, node, |machine, now, turn| machine.tick(now, setup, turn));
+            self.update_machine(setup, node, |machine, now, turn| machine.tick(now, setup, turn));
         } else {
             self.at_grid = true;
             self.grid += setup.grid;
@@ -483,31 +497,33 @@ impl World {
         true
     }
 
-    fn shot_goes_on(&mut self, setup: &Setup, index: usize) {
-        let shot = self.shots[index];
-        if shot.strikes == Some(self.now) {
-            self.shots[index].strikes = None;
-            self.tell(None, || format!("the fence cuts the power of n{}", shot.target));
-            self.touch(setup, shot.target, |machine, _, _| machine.power_off());
+    fn advance_fence(&mut self, setup: &Setup, index: usize) {
+        let fence = self.fences[index];
+        if fence.cuts_at == Some(self.now) {
+            self.fences[index].cuts_at = None;
+            self.log(None, || format!("the fence cuts the power of n{}", fence.target));
+            self.update_machine(setup, fence.target, |machine, _, _| machine.power_off());
             return;
         }
-        self.shots.remove(index);
-        self.touch(setup, shot.by, |machine, now, turn| machine.fenced(now, setup, &shot, turn));
+        self.fences.remove(index);
+        self.update_machine(setup, fence.by, |machine, now, turn| {
+            machine.fenced(now, setup, &fence, turn)
+        });
     }
 
-    /// Lets something happen to a machine, and sends what it sends.
-    fn touch(
+    /// Applies `change` to a machine, queues its frames and fences, and checks the invariants.
+    fn update_machine(
         &mut self,
         setup: &Setup,
         node: usize,
-        happen: impl FnOnce(&mut SimMachine, u64, &mut Turn),
+        change: impl FnOnce(&mut SimMachine, u64, &mut Turn),
     ) {
-        let mut turn = Turn { tell: self.story.is_some(), ..Turn::default() };
+        let mut turn = Turn { tracing: self.trace.is_some(), ..Turn::default() };
         let machine = Arc::make_mut(&mut self.machines[node]);
         machine.identity = 0;
-        happen(machine, self.now, &mut turn);
-        for text in std::mem::take(&mut turn.told) {
-            self.tell(Some(node), || text);
+        change(machine, self.now, &mut turn);
+        for text in std::mem::take(&mut turn.log_lines) {
+            self.log(Some(node), || text);
         }
         for frame in turn.sent {
             for to in (0..setup.machines()).filter(|to| *to != node) {
@@ -520,16 +536,24 @@ impl World {
         }
         let process = self.machines[node].process();
         for (target, request) in turn.fences {
-            let (reports, outcome) = (0, Fenced::Failed);
+            let (reports_at, outcome) = (0, Fenced::Failed);
             let target = target.index();
-            let shot = Shot { by: node, process, target, request, strikes: None, reports, outcome };
-            self.unshot.push(shot);
+            let fence = PendingFence {
+                by: node,
+                process,
+                target,
+                request,
+                cuts_at: None,
+                reports_at,
+                outcome,
+            };
+            self.undecided_fences.push(fence);
         }
         if self.broken.is_none() {
             self.broken = turn.broken.map(Into::into).or_else(|| self.check(setup));
         }
         if let Some(broken) = self.broken.clone() {
-            self.tell(None, || format!("VIOLATION: {broken}"));
+            self.log(None, || format!("VIOLATION: {broken}"));
         }
     }
 
@@ -574,16 +598,16 @@ impl World {
         seen.claim.is_some() && until.is_some_and(|until| machine.local(self.now) < until)
     }
 
-    fn tell(&mut self, node: Option<usize>, text: impl FnOnce() -> String) {
+    fn log(&mut self, node: Option<usize>, text: impl FnOnce() -> String) {
         let now = self.now;
-        if let Some(story) = &mut self.story {
+        if let Some(trace) = &mut self.trace {
             let who = node.map_or("--".to_owned(), |node| format!("n{node}"));
             let (ms, us) = (now / 1_000, now % 1_000);
-            story.push(format!("{ms:>6}.{us:03} ms  {who}  {}", text()));
+            trace.push(format!("{ms:>6}.{us:03} ms  {who}  {}", text()));
         }
     }
 
-    fn what(&self, setup: &Setup, action: Action) -> String {
+    fn describe(&self, setup: &Setup, action: Action) -> String {
         match action {
             Action::Pass => "arrives".to_owned(),
             Action::Late(class) => format!("is {} µs late", setup.late[class]),
@@ -614,23 +638,23 @@ impl World {
                 let cut: Vec<String> = cut.map(|(from, to)| format!("n{from}→n{to}")).collect();
                 format!("cables are cut: {}", cut.join(" "))
             }
-            Action::Mend => "all cables are mended".to_owned(),
+            Action::Repair => "all cables are mended".to_owned(),
             Action::HandOver(node) => format!("the operator tells n{node} to hand over"),
             Action::Shutdown(node) => format!("the operator shuts n{node}'s daemon down"),
             Action::FenceByHand(node) => format!("the operator tells n{node} to fence the other"),
             Action::ConfirmDead(node) => {
                 format!("the operator tells n{node} that the other one is off")
             }
-            Action::Strike => "it works".to_owned(),
-            Action::StrikeLate => format!("it takes {SLOW} µs"),
+            Action::Fence => "it works".to_owned(),
+            Action::FenceLate => format!("it takes {SLOW} µs"),
             Action::ReportLate => format!("it works, and is told {SLOW} µs later"),
             Action::Fail => "it fails".to_owned(),
-            Action::StrikeUncertain => "it works, but is said to have failed".to_owned(),
+            Action::FenceUnconfirmed => "it works, but is said to have failed".to_owned(),
         }
     }
 }
 
-/// The first words of two violations.
+/// The message prefixes by which the model tells violations apart.
 pub(crate) const TWO_OWNERS: &str = "in use on more than one node";
 pub(crate) const TWO_HOLDERS: &str = "a vote has more than one holder";
 
@@ -638,7 +662,7 @@ fn bit(nodes: usize, from: usize, to: usize) -> u16 {
     1 << (from * nodes + to)
 }
 
-/// A pair, or one machine and all others: both ways, or one.
+/// All cuts of one pair, or of one machine from the rest, in one or both directions.
 fn cuts(nodes: usize) -> Vec<u16> {
     let mut all = Vec::new();
     for one in 0..nodes {
@@ -663,25 +687,26 @@ impl Hash for World {
             machines,
             flights,
             undecided,
-            shots,
-            unshot,
+            fences,
+            undecided_fences,
             cut,
-            left,
+            budget,
             grid,
             at_grid,
             end,
             settled: _,
             over,
             broken: _,
-            story: _,
+            trace: _,
         } = self;
-        for shot in shots.iter().chain(unshot) {
-            // Its number is that of the one request which is under way.
-            let Shot { by, process, target, request: _, strikes, reports, outcome } = shot;
-            (by, process, target, strikes, reports, *outcome == Fenced::Failed).hash(hasher);
+        for fence in fences.iter().chain(undecided_fences) {
+            // The request id is redundant, because only one request is pending.
+            let PendingFence { by, process, target, request: _, cuts_at, reports_at, outcome } =
+                fence;
+            (by, process, target, cuts_at, reports_at, *outcome == Fenced::Failed).hash(hasher);
         }
-        (shots.len(), unshot.len()).hash(hasher);
-        (now, cut, left, grid, at_grid, end, over).hash(hasher);
+        (fences.len(), undecided_fences.len()).hash(hasher);
+        (now, cut, budget, grid, at_grid, end, over).hash(hasher);
         machines.iter().for_each(|machine| machine.identity.hash(hasher));
         let key = |flight: &Flight| (flight.at, flight.to, flight.from, flight.frame.identity);
         let mut under_way: Vec<_> = flights.iter().map(key).collect();
@@ -698,7 +723,7 @@ impl PartialEq for World {
             world.machines.iter().map(|machine| machine.identity).collect()
         };
         self.now == other.now
-            && self.left == other.left
+            && self.budget == other.budget
             && self.cut == other.cut
             && self.at_grid == other.at_grid
             && self.flights.len() == other.flights.len()
@@ -713,10 +738,10 @@ impl fmt::Debug for World {
     }
 }
 
-/// What a frame says, in a few words.
-struct Said<'a>(Option<&'a (latido_core::wire::Header, latido_core::wire::Body)>);
+/// A summary of a frame for the trace.
+struct FrameSummary<'a>(Option<&'a (latido_core::wire::Header, latido_core::wire::Body)>);
 
-impl fmt::Display for Said<'_> {
+impl fmt::Display for FrameSummary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Some((header, body)) = self.0 else { return Ok(()) };
         write!(f, "(incarnation {}, {} µs", header.incarnation.0, header.sequence)?;

@@ -42,7 +42,7 @@ fn takeover_is_pinned_until_a_failback() {
 }
 
 #[test]
-fn handing_over_keeps_it_away_until_a_failback() {
+fn a_switchover_lasts_until_a_failback() {
     let mut world = pair(Setup { failback: true, groups: 2, ..Setup::default() });
     assert_eq!(ask(&mut world, 0, Command::HandOver(groups(&[0]))), Ok(()));
     run(&mut world, 30 * SECOND);
@@ -58,7 +58,7 @@ fn a_standby_waits_for_a_node_that_has_just_started() {
     world.apply(Fault::PowerOff(1));
     run(&mut world, 5 * SECOND);
     world.apply(Fault::PowerOn(1));
-    // As soon as it is heard, long before it says that it is ready.
+    // Send the command as soon as the peer is alive, long before it is ready.
     while world.status(0).unwrap().nodes[1].state != NodeState::Alive {
         run(&mut world, MS / 10);
     }
@@ -102,7 +102,7 @@ fn refusals_change_nothing() {
     assert_eq!(ask(&mut world, 0, Command::Standby), Err(Refusal::ShuttingDown));
 }
 
-/// The same groups by a file that says something else otherwise.
+/// A configuration with the same groups but another digest.
 fn changed(world: &World, node: usize) -> latido_core::Config {
     let config = world.setup.config(node);
     let settings = Settings { digest: 8, ..Settings::clone(&config) };
@@ -120,7 +120,7 @@ fn groups_that_are_the_same_in_both_files_move_whatever_else_differs() {
     run(&mut world, 10 * SECOND);
     for node in [0, 1] {
         let differs = |event: &Event| matches!(event, Event::ConfigurationDiffers(_));
-        assert_eq!(told(&world, node, SECOND, differs), None, "nobody has to care");
+        assert_eq!(event_time(&world, node, SECOND, differs), None, "nobody has to care");
     }
     assert_eq!((world.serving(0), world.serving(1)), (vec![0], vec![1]), "nothing moves by it");
     assert_eq!(world.moves, 2);
@@ -136,7 +136,7 @@ fn groups_that_are_the_same_in_both_files_move_whatever_else_differs() {
 }
 
 #[test]
-fn the_operators_word_moves_a_group_between_different_configurations() {
+fn a_switchover_works_between_different_configurations() {
     let mut world = pair(Setup { groups: 2, ..Setup::default() });
     let config = changed(&world, 1);
     world.reconfigure(1, config);
@@ -166,7 +166,7 @@ fn a_group_that_the_other_node_does_not_know_stays() {
     assert!(world.serving(0).contains(&0), "what runs on the unchanged node goes on");
     assert_eq!(world.serving(1), [1], "what both know is the same group");
     let rival = |event: &Event| matches!(event, Event::Rival(..));
-    assert_eq!(told(&world, 0, SECOND, rival), None);
+    assert_eq!(event_time(&world, 0, SECOND, rival), None);
     let group = latido_core::id::GroupId::new(0).unwrap();
     let refused = ask(&mut world, 0, Command::HandOver(groups(&[0])));
     assert_eq!(refused, Err(Refusal::NobodyToTake(group)));
@@ -190,10 +190,10 @@ fn a_group_that_was_stopped_by_hand_starts_on_its_preferred_node() {
 }
 
 #[test]
-fn what_is_stopped_by_hand_stays_so_until_the_last_word() {
+fn the_last_stop_or_start_command_wins_across_restarts() {
     let mut world = pair(Setup { groups: 2, ..Setup::default() });
     let set = groups(&[0]);
-    // On the node that does not run it.
+    // The command is given on the standby.
     assert_eq!(ask(&mut world, 1, Command::KeepStopped(set)), Ok(()));
     run(&mut world, SECOND);
     for node in [0, 1] {
@@ -205,20 +205,20 @@ fn what_is_stopped_by_hand_stays_so_until_the_last_word() {
     }
     let refused = ask(&mut world, 0, Command::Takeover(set));
     assert_eq!(refused, Err(Refusal::StoppedByHand(Setup::group(0))));
-    // However often it is said while the other one is away.
-    for words in 1..12 {
+    // The last command wins, however many the peer has missed.
+    for count in 1..12 {
         world.apply(Fault::Kill(1));
         run(&mut world, SECOND);
-        for word in 0..words {
-            let start = word % 2 == 0;
+        for index in 0..count {
+            let start = index % 2 == 0;
             let command = if start { Command::Start(set) } else { Command::KeepStopped(set) };
             assert_eq!(ask(&mut world, 0, command), Ok(()));
             run(&mut world, 100 * MS);
         }
         world.apply(Fault::Revive(1));
         run(&mut world, 5 * SECOND);
-        let serving = if words % 2 == 1 { vec![0] } else { vec![] };
-        assert_eq!(world.serving(0), serving, "after {words} words: {}", world.story());
+        let serving = if count % 2 == 1 { vec![0] } else { vec![] };
+        assert_eq!(world.serving(0), serving, "after {count} commands: {}", world.story());
         assert_eq!(ask(&mut world, 1, Command::KeepStopped(set)), Ok(()));
         run(&mut world, SECOND);
         assert!(world.serving(0).is_empty());

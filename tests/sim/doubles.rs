@@ -1,5 +1,4 @@
-//! Copied machines, and machines whose clock stands still: what holds although an assumption does
-//! not.
+//! Cloned machines and paused clocks, both of which violate the protocol's assumptions.
 use crate::scene::*;
 use latido_core::Rule;
 use latido_core::io::{Event, StopReason};
@@ -12,7 +11,7 @@ fn three() -> Setup {
 /// All nodes on, and node 0 owns group 0.
 fn started(setup: Setup) -> World {
     let mut world = World::new(setup);
-    // Not all at the same moment: whoever hears a copy's frame tells before the next one is sent.
+    // Stagger the starts, so that a clone's frame is echoed before the next one is sent.
     for node in 0..world.setup.nodes {
         world.apply(Fault::PowerOn(node));
         run(&mut world, 7 * MS);
@@ -24,7 +23,7 @@ fn started(setup: Setup) -> World {
 }
 
 #[test]
-fn a_copy_that_is_switched_on_never_serves_beside_the_original() {
+fn a_booted_clone_never_serves_together_with_the_original() {
     for seed in 0..20 {
         let mut world = started(Setup { seed, ..three() });
         let lease = world.setup.lease();
@@ -35,15 +34,15 @@ fn a_copy_that_is_switched_on_never_serves_beside_the_original() {
             run(&mut world, lease / 10);
             assert!(world.serving(0).len() < 2, "seed {seed}\n{}", world.story());
         }
-        // Whoever was heard last is the node; the other one is told of.
+        // The newest incarnation wins, and the duplicate is reported.
         assert_eq!(world.serving(0).len(), 1, "seed {seed}\n{}", world.story());
         let namesake = |event: &Event| matches!(event, Event::Namesake(_) | Event::Clone(_));
-        assert!((0..4).any(|node| told(&world, node, at, namesake).is_some()), "seed {seed}");
+        assert!((0..4).any(|node| event_time(&world, node, at, namesake).is_some()), "seed {seed}");
     }
 }
 
 #[test]
-fn a_running_copy_ends_with_one_owner_within_a_lease() {
+fn cloning_a_running_owner_leaves_one_owner_within_a_lease() {
     for seed in 0..20 {
         let mut world = started(Setup { seed, ..three() });
         let lease = world.setup.lease();
@@ -56,12 +55,14 @@ fn a_running_copy_ends_with_one_owner_within_a_lease() {
         run(&mut world, 10 * lease);
         assert_eq!(world.serving(0).len(), 1, "seed {seed}\n{}", world.story());
         let namesake = |event: &Event| matches!(event, Event::Namesake(_));
-        assert!((0..4).all(|node| node % 3 > 0 || told(&world, node, at, namesake).is_some()));
+        assert!(
+            (0..4).all(|node| node % 3 > 0 || event_time(&world, node, at, namesake).is_some())
+        );
     }
 }
 
 #[test]
-fn an_owner_whose_clock_stood_still_lets_go_once_it_hears_the_next_one() {
+fn a_paused_owner_stops_when_it_hears_the_new_owner() {
     for seed in 0..20 {
         let mut world = started(Setup { seed, clones: 0, ..three() });
         let lease = world.setup.lease();
@@ -72,7 +73,7 @@ fn an_owner_whose_clock_stood_still_lets_go_once_it_hears_the_next_one() {
         let at = world.now;
         world.apply(Fault::Resume(0));
         run(&mut world, 2 * lease);
-        // Its clock says that most of its lease is left; the new owner's next heartbeat, that not.
+        // By its own clock the lease is still valid. Only the new owner's heartbeat stops it.
         let later = when(&world, 0, at, stopping(StopReason::Rival(node(1))));
         assert!(later - at <= world.setup.interval + 2 * MS, "seed {seed}: {} µs", later - at);
         assert_eq!(world.serving(0), [1], "seed {seed}\n{}", world.story());
@@ -82,7 +83,7 @@ fn an_owner_whose_clock_stood_still_lets_go_once_it_hears_the_next_one() {
 }
 
 #[test]
-fn a_clock_that_steps_when_it_wakes_up_ends_the_lease_at_once() {
+fn a_suspended_owner_stops_immediately_on_resume() {
     for seed in 0..20 {
         let mut world = started(Setup { seed, clones: 0, ..three() });
         let lease = world.setup.lease();
@@ -98,18 +99,21 @@ fn a_clock_that_steps_when_it_wakes_up_ends_the_lease_at_once() {
 }
 
 #[test]
-fn who_was_shut_out_is_back_once_the_other_of_its_name_has_gone() {
+fn a_node_rejoins_after_its_clone_has_gone() {
     let mut world = started(Setup { seed: 3, ..three() });
     let at = world.now;
     world.apply(Fault::PowerOn(3));
     run(&mut world, 20 * SECOND);
-    assert!((1..3).all(|other| told(&world, other, at, |e| *e == Event::Twins(node(0))).is_some()));
+    assert!(
+        (1..3)
+            .all(|other| event_time(&world, other, at, |e| *e == Event::Twins(node(0))).is_some())
+    );
     world.apply(Fault::PowerOff(3));
     let gone = world.now;
     run(&mut world, 20 * SECOND);
     for other in [1, 2] {
         let back = |event: &Event| *event == Event::NodeAlive(node(0));
-        assert!(told(&world, other, gone, back).is_some(), "{}", world.story());
+        assert!(event_time(&world, other, gone, back).is_some(), "{}", world.story());
     }
     assert_eq!(world.serving(0).len(), 1, "{}", world.story());
 }

@@ -1,14 +1,14 @@
-//! Services that fail while they run, bad conditions, people at work on a machine (rule 15).
+//! Crashing services, bad conditions and maintenance (rule 15).
 use crate::scene::*;
 use latido_core::Rule;
 use latido_core::io::{Command, Event, StopReason};
 use latido_sim::machine::ScriptBehaviour;
 use latido_sim::{Fault, Setup, World};
 
-const REST: u64 = 10 * SECOND;
+const FAILURE_TIMEOUT: u64 = 10 * SECOND;
 
 fn setup() -> Setup {
-    Setup { failure_timeout: REST, ..Setup::default() }
+    Setup { failure_timeout: FAILURE_TIMEOUT, ..Setup::default() }
 }
 
 /// All nodes under `majority`, and node 0 owns group 0.
@@ -24,7 +24,7 @@ fn three(setup: Setup) -> World {
     world
 }
 
-/// Nobody hears node 0 any more, and it hears nobody.
+/// Cuts node 0 off in both directions.
 fn isolate(world: &mut World) {
     for other in [1, 2] {
         cut(world, 0, other, true);
@@ -32,26 +32,26 @@ fn isolate(world: &mut World) {
     }
 }
 
-/// When `node` gave group 0 away because it failed there.
-fn left(world: &World, node: usize, since: u64) -> Option<u64> {
-    told(world, node, since, stopping(StopReason::Failing))
+/// When `node` stopped a group because it was failing.
+fn failed_at(world: &World, node: usize, since: u64) -> Option<u64> {
+    event_time(world, node, since, stopping(StopReason::Failing))
 }
 
 #[test]
-fn a_service_that_fails_again_and_again_goes_to_the_other_node_and_stays() {
+fn repeated_crashes_move_the_group() {
     let mut world = pair(setup());
     let at = world.now;
     world.apply(Fault::Breaks(0, 0, true));
     run(&mut world, 5 * SECOND);
     assert_eq!(world.serving(0), [1], "{}", world.story());
-    assert!(left(&world, 0, at).is_some());
+    assert!(failed_at(&world, 0, at).is_some());
     world.apply(Fault::Breaks(0, 0, false));
     run(&mut world, 60 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![1], 2), "{}", world.story());
 }
 
 #[test]
-fn a_few_failures_are_the_workers_business() {
+fn a_few_crashes_do_not_move_the_group() {
     let mut world = pair(setup());
     world.apply(Fault::Breaks(0, 0, true));
     run(&mut world, 100 * MS);
@@ -61,21 +61,21 @@ fn a_few_failures_are_the_workers_business() {
 }
 
 #[test]
-fn what_fails_on_every_node_returns_to_none_before_the_failure_timeout() {
+fn a_group_that_fails_everywhere_returns_only_after_the_failure_timeout() {
     for nodes in [2, 3] {
         let mut world = if nodes == 2 { pair(setup()) } else { three(setup()) };
         let at = world.now;
         for node in 0..nodes {
             world.apply(Fault::Breaks(node, 0, true));
         }
-        run(&mut world, 6 * REST);
+        run(&mut world, 6 * FAILURE_TIMEOUT);
         for node in 0..nodes {
             let (mut since, mut rounds) = (at, 0);
-            while let Some(gone) = left(&world, node, since)
-                && let Some(back) = told(&world, node, gone, starting)
+            while let Some(gone) = failed_at(&world, node, since)
+                && let Some(back) = event_time(&world, node, gone, starting)
             {
                 // One clock is 1 % fast.
-                assert!(back - gone >= REST * 99 / 100, "n{node}: {}", world.story());
+                assert!(back - gone >= FAILURE_TIMEOUT * 99 / 100, "n{node}: {}", world.story());
                 (since, rounds) = (back, rounds + 1);
             }
             assert!(rounds >= 2, "n{node} is not tried again: {}", world.story());
@@ -88,19 +88,19 @@ fn what_fails_on_every_node_returns_to_none_before_the_failure_timeout() {
 fn a_group_that_fails_on_two_nodes_goes_to_the_third_at_once() {
     let mut world = three(setup());
     (0..2).for_each(|node| world.apply(Fault::Breaks(node, 0, true)));
-    run(&mut world, REST / 4);
+    run(&mut world, FAILURE_TIMEOUT / 4);
     assert_eq!((world.serving(0), world.moves), (vec![2], 3), "{}", world.story());
 }
 
 #[test]
-fn the_node_where_it_failed_counts_again_after_that_time_although_another_one_owns_it() {
+fn a_failure_expires_while_another_node_owns_the_group() {
     let mut world = pair(setup());
     world.apply(Fault::Breaks(0, 0, true));
     run(&mut world, 5 * SECOND);
-    let gone = left(&world, 0, 0).expect("it failed");
+    let gone = failed_at(&world, 0, 0).expect("it failed");
     world.apply(Fault::Breaks(0, 0, false));
     let able = |world: &World| world.status(1).unwrap().groups[0].candidates.contains(node(0));
-    let span = gone + REST - 100 * MS - world.now;
+    let span = gone + FAILURE_TIMEOUT - 100 * MS - world.now;
     run(&mut world, span);
     assert!(!able(&world));
     run(&mut world, 200 * MS);
@@ -108,16 +108,16 @@ fn the_node_where_it_failed_counts_again_after_that_time_although_another_one_ow
 }
 
 #[test]
-fn with_automatic_failback_each_one_that_does_not_last_makes_the_next_one_wait_longer() {
+fn each_failed_failback_delays_the_next_one_longer() {
     let mut world = pair(Setup { failback: true, ..setup() });
     world.apply(Fault::Breaks(0, 0, true));
     let mut waits = Vec::new();
     let mut at = world.now;
     for _ in 0..4 {
         run(&mut world, 25 * SECOND);
-        let gone = left(&world, 0, at).expect("it failed again");
+        let gone = failed_at(&world, 0, at).expect("it failed again");
         at = when(&world, 0, gone, starting);
-        waits.push((at - gone - REST) / SECOND);
+        waits.push((at - gone - FAILURE_TIMEOUT) / SECOND);
     }
     assert_eq!(waits, [1, 5, 9, 17], "{}", world.story());
 }
@@ -169,8 +169,8 @@ fn a_bad_condition_moves_a_group_to_a_node_where_all_are_good() {
     world.apply(Fault::Suits(0, 0, false));
     run(&mut world, 100 * MS);
     assert_eq!(world.serving(0), [1]);
-    assert!(told(&world, 0, at, stopping(StopReason::Unsuited)).is_some());
-    // Where both are bad nothing moves, whichever was first.
+    assert!(event_time(&world, 0, at, stopping(StopReason::Unsuited)).is_some());
+    // If both nodes have a bad condition, the group stays.
     for suits in [[false, false], [true, false], [false, false]] {
         for (node, suits) in suits.into_iter().enumerate() {
             world.apply(Fault::Suits(node, 0, suits));
@@ -196,21 +196,21 @@ fn a_node_in_standby_is_better_than_a_bad_condition_but_not_than_a_warning() {
 }
 
 #[test]
-fn a_node_with_a_bad_condition_takes_a_free_group_for_want_of_a_better_one() {
+fn a_node_with_a_bad_condition_takes_over_as_a_last_resort() {
     let mut world = pair(setup());
     world.apply(Fault::Suits(1, 0, false));
     world.apply(Fault::PowerOff(0));
     run(&mut world, SECOND);
     assert_eq!(world.serving(0), [1]);
-    // The first node that is better has it.
+    // It moves as soon as a better node is available.
     world.apply(Fault::PowerOn(0));
     run(&mut world, SECOND);
     assert_eq!(world.serving(0), [0], "{}", world.story());
 }
 
-/// Such as old data, which is copied once the node that has the newest is back.
+/// An example is outdated data, which is updated when the node with the newest data returns.
 #[test]
-fn a_start_that_failed_with_a_bad_condition_is_forgotten_when_that_is_good() {
+fn a_failed_start_is_forgotten_when_a_bad_condition_ends() {
     let mut world = pair(Setup { failback: true, ..setup() });
     world.apply(Fault::PowerOff(1));
     world.apply(Fault::PowerOff(0));
@@ -231,7 +231,7 @@ fn a_start_that_failed_with_a_bad_condition_is_forgotten_when_that_is_good() {
 }
 
 #[test]
-fn during_maintenance_nothing_leaves_for_its_own_good() {
+fn maintenance_prevents_automatic_moves() {
     let mut world = pair(Setup { failback: true, ..setup() });
     world.apply(Fault::PowerOff(0));
     run(&mut world, SECOND);
@@ -243,11 +243,11 @@ fn during_maintenance_nothing_leaves_for_its_own_good() {
     world.apply(Fault::Able(1, 0, false));
     run(&mut world, 20 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![1], 2), "{}", world.story());
-    // What people ask for is done.
+    // Explicit orders still work.
     assert_eq!(ask(&mut world, 0, Command::Takeover(groups(&[0]))), Ok(()));
     run(&mut world, SECOND);
     assert_eq!(world.serving(0), [0]);
-    // And a dead node is taken over from.
+    // So does a takeover from a dead node.
     world.apply(Fault::Able(1, 0, true));
     world.apply(Fault::PowerOff(0));
     run(&mut world, SECOND);
@@ -279,7 +279,7 @@ fn a_stop_that_outlasts_the_lease_ends_with_a_kill() {
 }
 
 #[test]
-fn what_cannot_be_killed_is_the_watchdogs() {
+fn an_unkillable_service_causes_a_watchdog_reset() {
     let mut world = three(Setup { watchdog: Some(SECOND), longer_stops: 50, ..setup() });
     world.apply(Fault::Stops(0, 0, ScriptBehaviour::Hangs));
     world.apply(Fault::Kills(0, 0, ScriptBehaviour::Hangs));

@@ -15,7 +15,7 @@ fn power_cut_is_taken_over_at_dead() {
         let took = when(&world, 1, at, starting) - at;
         let (dead, interval) = (world.setup.dead, world.setup.interval);
         assert!((dead - interval..=dead + interval).contains(&took), "seed {seed}: {took} µs");
-        assert!(told(&world, 1, at, claims(Reason::OwnerDead(node(0)))).is_some());
+        assert!(event_time(&world, 1, at, claims(Reason::OwnerDead(node(0)))).is_some());
         assert_eq!(world.serving(0), [1]);
     }
 }
@@ -28,16 +28,16 @@ fn restarted_engine_adopts_and_nobody_notices() {
     run(&mut world, 20 * MS);
     world.apply(Fault::Revive(0));
     run(&mut world, 5 * SECOND);
-    assert!(told(&world, 0, at, |event| matches!(event, Event::Adopted(..))).is_some());
+    assert!(event_time(&world, 0, at, |event| matches!(event, Event::Adopted(..))).is_some());
     assert_eq!(term(&world, 0), before);
     assert_eq!((world.serving(0), world.moves), (vec![0], 1));
-    assert_eq!(told(&world, 0, at, |event| matches!(event, Event::Stopping(..))), None);
-    assert!(told(&world, 1, at, |event| matches!(event, Event::NodeRestarted(_))).is_some());
-    assert_eq!(told(&world, 1, at, |event| matches!(event, Event::NodeDead(..))), None);
+    assert_eq!(event_time(&world, 0, at, |event| matches!(event, Event::Stopping(..))), None);
+    assert!(event_time(&world, 1, at, |event| matches!(event, Event::NodeRestarted(_))).is_some());
+    assert_eq!(event_time(&world, 1, at, |event| matches!(event, Event::NodeDead(..))), None);
 }
 
 #[test]
-fn killed_twice_before_the_probe_has_ended_it_still_adopts() {
+fn adoption_survives_restarts_during_the_probe() {
     let mut world = pair(Setup::default());
     let before = term(&world, 0);
     world.service(0, 0).probe_takes = 30 * MS;
@@ -51,9 +51,9 @@ fn killed_twice_before_the_probe_has_ended_it_still_adopts() {
     assert_eq!((world.serving(0), world.moves, term(&world, 0)), (vec![0], 1, before));
 }
 
-/// As after a reload that has changed what belongs to the group.
+/// This happens after a reload that changes the group's resources.
 #[test]
-fn what_is_found_in_part_is_completed_where_it_is() {
+fn a_partly_running_group_is_completed_in_place() {
     let mut world = pair(Setup::default());
     let before = term(&world, 0);
     for runs in [RunState::Some, RunState::Nothing] {
@@ -63,8 +63,8 @@ fn what_is_found_in_part_is_completed_where_it_is() {
         let at = world.now;
         world.apply(Fault::Revive(0));
         run(&mut world, SECOND);
-        assert_eq!(told(&world, 0, at, |event| matches!(event, Event::Stopping(..))), None);
-        assert_eq!(told(&world, 1, at, |event| matches!(event, Event::Claim(..))), None);
+        assert_eq!(event_time(&world, 0, at, |event| matches!(event, Event::Stopping(..))), None);
+        assert_eq!(event_time(&world, 1, at, |event| matches!(event, Event::Claim(..))), None);
         assert_eq!((world.serving(0), term(&world, 0)), (vec![0], before), "{}", world.story());
     }
 }
@@ -80,11 +80,11 @@ fn an_engine_that_stays_away_is_taken_over_and_adopts_nothing() {
     run(&mut world, SECOND);
     assert_eq!(world.serving(0), [1]);
     assert_eq!(world.service(0, 0).runs, RunState::Nothing);
-    assert_eq!(told(&world, 0, SECOND, |event| matches!(event, Event::Adopted(..))), None);
+    assert_eq!(event_time(&world, 0, SECOND, |event| matches!(event, Event::Adopted(..))), None);
 }
 
 #[test]
-fn a_long_freeze_ends_in_letting_go_at_once() {
+fn an_owner_stops_immediately_after_a_long_freeze() {
     for seed in 0..40 {
         let mut world = pair(Setup { seed, ..Setup::default() });
         run(&mut world, seed * 977);
@@ -96,15 +96,15 @@ fn a_long_freeze_ends_in_letting_go_at_once() {
         run(&mut world, 5 * SECOND);
         let stop = when(&world, 0, at, |event| matches!(event, Event::Stopping(..)));
         assert_eq!(stop, at, "seed {seed}");
-        assert!(told(&world, 0, at, |event| matches!(event, Event::Stalled(_))).is_some());
-        assert_eq!(told(&world, 0, at, starting), None, "seed {seed}");
-        assert_eq!(told(&world, 0, at, |event| matches!(event, Event::NodeDead(..))), None);
+        assert!(event_time(&world, 0, at, |event| matches!(event, Event::Stalled(_))).is_some());
+        assert_eq!(event_time(&world, 0, at, starting), None, "seed {seed}");
+        assert_eq!(event_time(&world, 0, at, |event| matches!(event, Event::NodeDead(..))), None);
         assert_eq!((world.serving(0), world.moves), (vec![1], 2), "seed {seed}");
     }
 }
 
 #[test]
-fn a_long_freeze_ends_in_letting_go_even_if_nobody_is_heard() {
+fn an_isolated_owner_stops_after_a_long_freeze() {
     let mut world = pair(Setup::default());
     cut(&mut world, 1, 0, true);
     cut(&mut world, 0, 1, true);
@@ -116,7 +116,7 @@ fn a_long_freeze_ends_in_letting_go_even_if_nobody_is_heard() {
     run(&mut world, 100 * MS);
     assert_eq!(when(&world, 0, at, stopping(StopReason::LeaseOver)), at);
     assert_eq!(world.serving(0), [1]);
-    // It gives the peer as long to be heard as if it had just spoken.
+    // After the freeze, it waits a full `dead` for its peer.
     cut(&mut world, 1, 0, false);
     cut(&mut world, 0, 1, false);
     run(&mut world, 5 * SECOND);
@@ -131,11 +131,11 @@ fn a_frozen_standby_does_not_believe_its_peer_dead() {
     world.apply(Fault::Thaw(1));
     run(&mut world, 5 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![0], 1));
-    assert_eq!(told(&world, 1, 0, |event| matches!(event, Event::NodeDead(..))), None);
+    assert_eq!(event_time(&world, 1, 0, |event| matches!(event, Event::NodeDead(..))), None);
 }
 
 #[test]
-fn a_short_pause_is_nothing() {
+fn a_short_freeze_causes_no_takeover() {
     let mut world = pair(Setup::default());
     for _ in 0..20 {
         world.apply(Fault::Freeze(0));
@@ -144,47 +144,48 @@ fn a_short_pause_is_nothing() {
         run(&mut world, 333 * MS);
     }
     assert_eq!((world.serving(0), world.moves), (vec![0], 1));
-    assert_eq!(told(&world, 1, 0, |event| matches!(event, Event::NodeDead(..))), None);
+    assert_eq!(event_time(&world, 1, 0, |event| matches!(event, Event::NodeDead(..))), None);
 }
 
 #[test]
 fn failed_start_goes_to_the_peer() {
-    for fate in [ScriptBehaviour::Fails, ScriptBehaviour::Hangs] {
+    for behaviour in [ScriptBehaviour::Fails, ScriptBehaviour::Hangs] {
         let mut world = pair(Setup::default());
-        world.service(1, 0).start = fate;
+        world.service(1, 0).start = behaviour;
         world.apply(Fault::PowerOff(0));
         run(&mut world, 100 * MS);
         world.apply(Fault::PowerOn(0));
         run(&mut world, 2 * SECOND);
         assert_eq!(world.serving(0), [0], "{}", world.story());
         assert_eq!(world.service(1, 0).runs, RunState::Nothing);
-        let failed = told(&world, 1, 0, |event| matches!(event, Event::StartFailed(_)));
-        assert_eq!(failed.is_some(), told(&world, 1, SECOND, starting).is_some());
+        let failed = event_time(&world, 1, 0, |event| matches!(event, Event::StartFailed(_)));
+        assert_eq!(failed.is_some(), event_time(&world, 1, SECOND, starting).is_some());
     }
-    // The preferred node fails: the other has it, and there it stays.
+    // The start fails on the preferred node, so the group stays on the other.
     let mut world = latido_sim::World::new(Setup { failback: true, ..Setup::default() });
     world.service(0, 0).start = ScriptBehaviour::Fails;
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::PowerOn(1));
     run(&mut world, 60 * SECOND);
-    assert!(told(&world, 0, 0, |event| matches!(event, Event::StartFailed(_))).is_some());
+    assert!(event_time(&world, 0, 0, |event| matches!(event, Event::StartFailed(_))).is_some());
     assert_eq!((world.serving(0), world.moves), (vec![1], 2));
 }
 
 #[test]
-fn a_group_that_nobody_can_start_is_told_and_tried_again_later() {
+fn a_group_that_nobody_can_start_is_reported_and_retried() {
     let mut world = latido_sim::World::new(Setup::default());
     world.service(0, 0).start = ScriptBehaviour::Fails;
     world.service(1, 0).start = ScriptBehaviour::Hangs;
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::PowerOn(1));
     run(&mut world, 60 * SECOND);
-    // Both go on trying, after pauses that grow.
-    let starts = |node: usize| world.events(node).iter().filter(|told| starting(&told.1)).count();
+    // Both keep retrying, with growing delays.
+    let starts =
+        |node: usize| world.events(node).iter().filter(|reported| starting(&reported.1)).count();
     assert_eq!((world.serving(0).len(), starts(0), starts(1)), (0, 4, 4), "{}", world.story());
     for node in [0, 1] {
         let nobody = |event: &Event| matches!(event, Event::NobodyAble(_));
-        assert!(told(&world, node, 0, nobody).is_some());
+        assert!(event_time(&world, node, 0, nobody).is_some());
     }
     world.service(0, 0).start = ScriptBehaviour::Works;
     run(&mut world, 20 * SECOND);
@@ -200,12 +201,13 @@ fn the_last_node_that_is_left_tries_again() {
         world.apply(Fault::PowerOn(1));
         run(&mut world, 400 * SECOND);
         assert_eq!((world.serving(0), world.moves), (vec![1], 2), "{}", world.story());
-        // The other one dies, and it still fails here: 40 s apart at most, for an hour.
+        // The peer dies and the start still fails. For an hour, retries are at most 40 s apart.
         let at = world.now;
         world.apply(Fault::PowerOff(1));
         run(&mut world, 4000 * SECOND);
-        let tries = world.events(0).iter().filter(|told| told.0 > at && starting(&told.1));
-        let tries: Vec<u64> = tries.map(|told| told.0).collect();
+        let tries =
+            world.events(0).iter().filter(|reported| reported.0 > at && starting(&reported.1));
+        let tries: Vec<u64> = tries.map(|reported| reported.0).collect();
         assert!(tries[0] - at < 2 * world.setup.dead, "{tries:?}");
         let pauses = [5, 10, 20].into_iter().chain([40; 87]).chain([300]);
         for (pause, pair) in pauses.zip(tries.windows(2)) {
@@ -213,7 +215,7 @@ fn the_last_node_that_is_left_tries_again() {
             assert!((pause * SECOND..(pause + 1) * SECOND).contains(&took), "{tries:?}");
         }
         assert_eq!(tries.len(), 92);
-        // It is mended, and serves; then the other one returns, and nothing is interrupted.
+        // After the repair it serves, and the peer's return moves nothing.
         world.service(0, 0).start = ScriptBehaviour::Works;
         run(&mut world, 300 * SECOND);
         assert_eq!(world.serving(0), [0], "{}", world.story());
@@ -226,7 +228,7 @@ fn the_last_node_that_is_left_tries_again() {
 }
 
 #[test]
-fn all_groups_are_taken_at_once_and_every_event_is_told() {
+fn a_takeover_of_all_groups_loses_no_event() {
     let mut world = pair(Setup { groups: 32, ..Setup::default() });
     for node in [0, 1] {
         world.apply(Fault::PowerOff(node));
@@ -236,33 +238,33 @@ fn all_groups_are_taken_at_once_and_every_event_is_told() {
         run(&mut world, SECOND);
     }
     let lost = |event: &Event| matches!(event, Event::Lost(_));
-    assert_eq!([0, 1].map(|node| told(&world, node, 0, lost)), [None; 2]);
+    assert_eq!([0, 1].map(|node| event_time(&world, node, 0, lost)), [None; 2]);
 }
 
 #[test]
-fn who_failed_tries_again_where_the_other_one_is_there_and_cannot() {
+fn a_failed_start_is_retried_if_the_peer_cannot_serve() {
     let mut world = pair(Setup::default());
     world.service(1, 0).start = ScriptBehaviour::Fails;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, SECOND);
-    assert!(told(&world, 1, 0, |event| matches!(event, Event::StartFailed(_))).is_some());
+    assert!(event_time(&world, 1, 0, |event| matches!(event, Event::StartFailed(_))).is_some());
     world.service(1, 0).start = ScriptBehaviour::Works;
     run(&mut world, 6 * SECOND);
     assert_eq!(world.serving(0), [1], "{}", world.story());
 }
 
 #[test]
-fn who_failed_once_takes_over_from_an_owner_that_cannot_serve_any_more() {
+fn an_earlier_failure_does_not_prevent_a_needed_takeover() {
     let mut world = pair(Setup::default());
     world.service(1, 0).start = ScriptBehaviour::Fails;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, SECOND);
-    assert!(told(&world, 1, 0, |event| matches!(event, Event::StartFailed(_))).is_some());
+    assert!(event_time(&world, 1, 0, |event| matches!(event, Event::StartFailed(_))).is_some());
     world.apply(Fault::Able(0, 0, true));
     world.service(1, 0).start = ScriptBehaviour::Works;
     run(&mut world, SECOND);
     assert_eq!(world.serving(0), [0], "{}", world.story());
-    // The owner's cable is out once more; the failure is half a minute old.
+    // The owner loses its carrier again, 30 s after the peer's failed start.
     run(&mut world, 30 * SECOND);
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, SECOND);
@@ -276,7 +278,7 @@ fn failed_stop_blocks_or_releases() {
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, 5 * SECOND);
     assert_eq!(world.status(0).unwrap().groups[0].local, Phase::Blocked);
-    assert_eq!(told(&world, 1, 0, starting), None, "a blocked group is nobody else's");
+    assert_eq!(event_time(&world, 1, 0, starting), None, "a blocked group is nobody else's");
     world.service(0, 0).stop = ScriptBehaviour::Works;
     run(&mut world, 31 * SECOND);
     assert_eq!(world.serving(0), [1]);
@@ -286,7 +288,9 @@ fn failed_stop_blocks_or_releases() {
     world.service(0, 0).stop = ScriptBehaviour::Fails;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, SECOND);
-    assert!(told(&world, 0, 0, |event| matches!(event, Event::StopFailed(_, true))).is_some());
+    assert!(
+        event_time(&world, 0, 0, |event| matches!(event, Event::StopFailed(_, true))).is_some()
+    );
     assert_eq!(world.serving(0).last(), Some(&1));
 }
 
@@ -302,7 +306,7 @@ fn a_lost_carrier_moves_the_group_at_once() {
     world.apply(Fault::Able(1, 0, false));
     run(&mut world, 5 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![1], 2));
-    // The preferred node's carrier is back, stable from now on: not before the delay.
+    // The preferred node's carrier returns. The failback waits for its delay.
     world.apply(Fault::Able(1, 0, true));
     run(&mut world, SECOND);
     let at = world.now;

@@ -1,5 +1,5 @@
-//! Tests that two nodes that hear each other always serve, whatever their files disagree on.
-use crate::scene::{MS, SECOND, pair, run, told};
+//! Tests that two connected nodes keep serving, however their configurations differ.
+use crate::scene::{MS, SECOND, event_time, pair, run};
 use latido_core::io::Event;
 use latido_sim::{ConfigSkew, Fault, Setup, World};
 
@@ -32,7 +32,7 @@ fn both_boot_and_one_of_them_serves() {
                 assert_eq!(world.serving(group).len(), 1, "{files:?} {first}\n{}", world.story());
             }
             assert_eq!(world.longest_two().0, 0, "{files:?}");
-            // Nothing moves to and fro.
+            // The groups must not flap.
             let moves = world.moves;
             run(&mut world, 10 * SECOND);
             assert_eq!(world.moves, moves, "{files:?}\n{}", world.story());
@@ -41,7 +41,7 @@ fn both_boot_and_one_of_them_serves() {
 }
 
 #[test]
-fn the_one_that_is_left_serves_what_it_has() {
+fn the_survivor_serves_its_configured_groups() {
     for files in kinds() {
         for gone in [0, 1] {
             let mut world = pair(Setup { groups: 2, files, ..Setup::default() });
@@ -60,16 +60,15 @@ fn the_one_that_is_left_serves_what_it_has() {
     }
 }
 
-/// One node after the other reads another file, and back: nobody is dead, nothing moves.
+/// Both nodes reload in turn, and node 1 gets another configuration. Neither may be declared dead.
 #[test]
-fn files_change_one_after_the_other() {
-    // A reload refuses another list of voters; and it stops what is taken out of the file before.
+fn a_rolling_reload_declares_no_node_dead() {
+    // A real reload refuses another voter list, and stops a removed group beforehand.
     let reloads = |files: &ConfigSkew| !files.lacks && !files.voters;
     for files in kinds().into_iter().filter(reloads) {
         for first in [0, 1] {
             let mut world = pair(Setup { groups: 2, ..Setup::default() });
             let moves = world.moves;
-            // What node 1's file says in the end, both do: as the second of each pair.
             world.setup.files = files;
             let changed = world.setup.config(1);
             let setup = world.setup.clone();
@@ -84,7 +83,7 @@ fn files_change_one_after_the_other() {
                 for node in [0, 1] {
                     let dead = |event: &Event| matches!(event, Event::NodeDead(..));
                     assert_eq!(
-                        told(&world, node, begin, dead),
+                        event_time(&world, node, begin, dead),
                         None,
                         "{files:?}\n{}",
                         world.story()
@@ -102,8 +101,7 @@ fn files_change_one_after_the_other() {
     }
 }
 
-/// Heartbeats become slower than the time after which a node was dead, or faster: on one node after
-/// the other, in any order, and nobody is dead.
+/// A rolling reload causes no takeover, even if the new `interval` exceeds the old `dead`.
 #[test]
 fn heartbeats_become_slower_and_faster_in_any_order() {
     let times = |interval: u64, dead: u64| Setup {
@@ -124,7 +122,7 @@ fn heartbeats_become_slower_and_faster_in_any_order() {
                 let (begin, moves) = (world.now, world.moves);
                 for node in [first, 1 - first] {
                     let (before, after) = (before.config(node), after.config(node));
-                    // Other times make another digest.
+                    // Different timeouts give a different digest.
                     let settings = latido_core::Settings {
                         digest: 99,
                         ..latido_core::Settings::clone(&after)
@@ -138,7 +136,7 @@ fn heartbeats_become_slower_and_faster_in_any_order() {
                 }
                 for node in [0, 1] {
                     let dead = |event: &Event| matches!(event, Event::NodeDead(..));
-                    assert_eq!(told(&world, node, begin, dead), None, "{}", world.story());
+                    assert_eq!(event_time(&world, node, begin, dead), None, "{}", world.story());
                 }
                 assert_eq!((world.moves, world.serving(0)), (moves, vec![0]), "{}", world.story());
             }

@@ -1,7 +1,7 @@
-//! The bytes of frames and memories, pinned.
+//! Golden bytes of frames and of the saved state.
 //!
-//! Nodes of two successive releases form a pair, and an engine reads what its predecessor wrote. So
-//! these bytes do not change by accident.
+//! They must not change by accident, because successive releases run in one cluster and an engine
+//! reads its predecessor's state.
 use latido_core::id::{GroupId, Incarnation, LinkId, LinkSet, NodeId, Term};
 use latido_core::io::{Input, Outcome, Output, Phase};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
@@ -14,19 +14,17 @@ use latido_core::wire::{
 use latido_core::{Cluster, Identity, MEMORY_MAX};
 use latido_sim::Setup;
 
-/// Bytes as they are written here.
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Compares, and says what to do.
-fn same(what: &str, bytes: &[u8], golden: &[&str]) {
+fn assert_golden(what: &str, bytes: &[u8], golden: &[&str]) {
     let (bytes, golden) = (hex(bytes), golden.concat());
     assert!(
         bytes == golden,
         "{what} has other bytes than those pinned here:\n{bytes}\ninstead of\n{golden}\n\
          A node of the version before would not understand them. Put what is new behind what is \
-         there, where that version reads past it (as `outline::Tail` and `patience::Codicil` do), \
+         there, where that version reads past it (as `outline::Tail` does), \
          or speak the old format until every node was heard speaking the new one. Only then pin \
          the new bytes here."
     );
@@ -36,7 +34,7 @@ fn node(index: usize) -> NodeId {
     NodeId::new(index).expect("a node")
 }
 
-/// A body in which every field says something.
+/// A body with a non-default value in every field.
 fn body() -> Body {
     let heard = |index, age| Heard {
         node: node(index),
@@ -83,7 +81,7 @@ fn body() -> Body {
 fn a_body_has_these_bytes() {
     let mut out = [0; BODY_MAX];
     let len = body().encode(&mut out).expect("it fits");
-    same("a frame's body", &out[..len], BODY);
+    assert_golden("a frame's body", &out[..len], BODY);
 }
 
 #[test]
@@ -114,12 +112,12 @@ fn a_sealed_frame_has_these_bytes() {
     let tail = Tail { name: NameHash(1), left: 2, file: Some(file) };
     let mut out = [0; FRAME_MAX];
     let len = keys.seal_all(&header, &Body::default(), None, Some(&tail), &mut out);
-    same("a sealed frame", &out[..len.expect("it fits")], SEALED);
+    assert_golden("a sealed frame", &out[..len.expect("it fits")], SEALED);
 }
 
-/// A node that is alone, and runs its group.
+/// The saved state of a lone node that runs both groups.
 #[test]
-fn a_memory_has_these_bytes() {
+fn the_saved_state_has_these_bytes() {
     let setup = Setup { nodes: 2, groups: 2, links: 1, ..Setup::default() };
     let incarnation = Incarnation(0x0123_4567_89ab_cdef);
     let held_until = [Instant::default(); GROUPS_MAX];
@@ -146,7 +144,7 @@ fn a_memory_has_these_bytes() {
     }
     let mut out = [0; MEMORY_MAX];
     let len = cluster.memory(&mut out).expect("it fits");
-    same("the memory", &out[..len], MEMORY);
+    assert_golden("the memory", &out[..len], MEMORY);
 }
 
 const BODY: &[&str] = &[

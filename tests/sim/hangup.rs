@@ -1,5 +1,5 @@
 //! Tests in which the modem lines of a serial link drop.
-use crate::scene::{MS, SECOND, cut, node, pair, run, starting, told, when};
+use crate::scene::{MS, SECOND, cut, event_time, node, pair, run, starting, when};
 use latido_core::id::{Incarnation, LinkId};
 use latido_core::io::{Event, Input, LinkState, Output};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
@@ -35,14 +35,14 @@ fn a_peer_that_hung_up_and_answers_nowhere_is_dead_after_warn() {
         power_cut(&mut world);
         run(&mut world, SECOND);
         let took = when(&world, 1, at, starting) - at;
-        // A quarter of dead or two intervals to answer, and no less silence than `warn`.
+        // The peer gets `dead` / 4 or two intervals to answer, and must be silent for `warn`.
         assert!((50 * MS..=65 * MS).contains(&took), "seed {seed}: {took} µs");
         assert_eq!(world.serving(0), [1]);
     }
 }
 
 #[test]
-fn a_dropped_line_is_no_death_while_another_path_lives() {
+fn a_hangup_causes_no_takeover_while_another_link_works() {
     let mut world = pair(Setup::default());
     for (from, to) in [(0, 1), (1, 0)] {
         world.apply(Fault::Cut { link: 0, from, to, cut: true });
@@ -56,17 +56,17 @@ fn a_dropped_line_is_no_death_while_another_path_lives() {
         let down =
             |event: &Event| *event == Event::PeerLink(node(1 - index), link(0), LinkState::Down);
         assert!(when(&world, index, at, down) <= at + MS, "n{index}: down at once");
-        assert_eq!(told(&world, index, at, dead), None);
+        assert_eq!(event_time(&world, index, at, dead), None);
     }
     assert_eq!((world.serving(0), world.moves), (vec![0], 1));
     world.apply(Fault::Lines(1, 0, true));
     let up = |event: &Event| *event == Event::LinkUp(link(0));
     run(&mut world, MS);
-    assert!(told(&world, 1, at, up).is_some());
+    assert!(event_time(&world, 1, at, up).is_some());
 }
 
 #[test]
-fn a_slower_link_is_up_again_by_the_second_copies_that_it_carries() {
+fn duplicate_frames_bring_a_slow_link_up_again() {
     let mut world = pair(Setup { links: 2, ..Setup::default() });
     world.apply(Fault::Quality(0, SimWire { delay: 3_000, ..SimWire::GOOD }));
     run(&mut world, SECOND);
@@ -74,27 +74,27 @@ fn a_slower_link_is_up_again_by_the_second_copies_that_it_carries() {
     world.apply(Fault::Lines(1, 0, false));
     run(&mut world, SECOND);
     let up = |event: &Event| *event == Event::LinkUp(link(0));
-    assert!(told(&world, 1, at, up).is_some());
-    assert_eq!(told(&world, 1, at, dead), None);
+    assert!(event_time(&world, 1, at, up).is_some());
+    assert_eq!(event_time(&world, 1, at, dead), None);
 }
 
 #[test]
-fn a_broken_wire_among_working_ones_costs_nothing() {
-    // The only link, and it works: what comes on it proves that.
+fn a_broken_modem_line_causes_no_takeover() {
+    // The modem lines drop, but frames still arrive on this only link.
     let mut world = pair(Setup { links: 1, ..Setup::default() });
     let at = world.now;
     world.apply(Fault::Lines(1, 0, false));
     run(&mut world, 5 * SECOND);
-    assert!(told(&world, 1, at, hung_up).is_some());
+    assert!(event_time(&world, 1, at, hung_up).is_some());
     let up = |event: &Event| *event == Event::LinkUp(link(0));
     assert!(when(&world, 1, at, up) <= at + 25 * MS);
-    assert_eq!(told(&world, 1, at, dead), None);
+    assert_eq!(event_time(&world, 1, at, dead), None);
     assert_eq!((world.serving(0), world.moves), (vec![0], 1));
 }
 
 #[test]
-fn a_daemon_that_is_soon_back_is_not_given_up() {
-    // Its lines drop with its engine and rise with the next: no shorter silence counts then.
+fn a_quick_restart_after_a_hangup_causes_no_takeover() {
+    // The lines rise again when the engine restarts, which restores the full `dead`.
     let mut world = pair(Setup::default());
     let at = world.now;
     world.apply(Fault::Kill(0));
@@ -104,7 +104,7 @@ fn a_daemon_that_is_soon_back_is_not_given_up() {
     run(&mut world, 100 * MS);
     world.apply(Fault::Revive(0));
     run(&mut world, 5 * SECOND);
-    assert_eq!(told(&world, 1, at, dead), None);
+    assert_eq!(event_time(&world, 1, at, dead), None);
     assert_eq!(world.serving(0), [0]);
 }
 
@@ -116,7 +116,7 @@ fn under_majority_no_lease_ends_earlier() {
         (0..3).for_each(|index| world.apply(Fault::PowerOn(index)));
         run(&mut world, 2 * SECOND);
         let owner = world.serving(0)[0];
-        // It is cut off, not dead: the checker sees to it that nobody runs it a second time.
+        // The owner is isolated but still running. The checker would detect a second owner.
         for other in (0..3).filter(|other| *other != owner) {
             cut(&mut world, owner, other, true);
             cut(&mut world, other, owner, true);
@@ -153,7 +153,7 @@ fn under_majority_lines_that_drop_and_rise_at_any_moment_are_safe() {
                 6 => world.apply(Fault::Freeze(node)),
                 _ => world.apply(Fault::Mend),
             }
-            // The checker ends the test if two own the group, or one does by no right.
+            // The invariants are checked during the run.
             run(&mut world, draw(150) * MS);
         }
         world.apply(Fault::Mend);
@@ -165,7 +165,7 @@ fn under_majority_lines_that_drop_and_rise_at_any_moment_are_safe() {
     }
 }
 
-/// Takes everything that a node has to say; the frames go to the other.
+/// Drains `from`, delivers its frames on link 1 to `to`, and returns their number.
 fn drain(from: &mut Cluster, to: &mut Cluster, now: Instant) -> usize {
     let mut frame = [0; FRAME_MAX];
     let mut frames = 0;
@@ -182,7 +182,7 @@ fn drain(from: &mut Cluster, to: &mut Cluster, now: Instant) -> usize {
 }
 
 #[test]
-fn whoever_is_asked_answers_at_once_but_not_without_end() {
+fn a_hangup_triggers_one_immediate_exchange() {
     let setup = Setup { interval: SECOND, warn: 3 * SECOND, dead: 9 * SECOND, ..Setup::default() };
     let mut now = Instant::from_micros(SECOND);
     let cluster = |index: usize| {
@@ -209,8 +209,7 @@ fn whoever_is_asked_answers_at_once_but_not_without_end() {
         step(&mut one, &mut two, &mut now, 100 * MS);
     }
     assert!(one.hears(node(1)) && two.hears(node(0)));
-    // Link 0 carried no frame here: its peer was heard on link 1, which hangs up for both.
-    // Half an interval after the last heartbeat nothing is due.
+    // Only link 1 carries frames. Hang it up between two heartbeats, when nothing else is due.
     while step(&mut one, &mut two, &mut now, 50 * MS).iter().sum::<usize>() == 0 {}
     assert_eq!(step(&mut one, &mut two, &mut now, 300 * MS), [0, 0, 0]);
     one.handle(now, Input::HungUp { link: link(1) });
@@ -224,8 +223,7 @@ fn whoever_is_asked_answers_at_once_but_not_without_end() {
     assert!(one.hears(node(1)));
 }
 
-/// The cable of link 0 between two nodes, which goes from machine to machine, carries nothing from
-/// now on, or again; both have a carrier or none.
+/// Plugs in or unplugs the direct cable of link 0, which affects both frames and carriers.
 fn cable(world: &mut World, up: bool) {
     for (from, to) in [(0, 1), (1, 0)] {
         world.apply(Fault::Cut { link: 0, from, to, cut: !up });
@@ -252,9 +250,9 @@ fn a_power_cut_at_the_other_end_of_a_direct_cable_is_believed_after_warn() {
         world.apply(Fault::Cable(1, 0, false));
         run(&mut world, 3 * SECOND);
         let took = when(&world, 1, at, starting) - at;
-        // A quarter of dead to answer, and no less silence than `warn`.
+        // The peer gets `dead` / 4 to answer, and must be silent for `warn`.
         assert!((250 * MS..=301 * MS).contains(&took), "seed {seed}: {took} µs");
-        // Power is back, and with it the carrier: that revives nobody.
+        // The return of the carrier alone does not make the peer alive.
         world.apply(Fault::Cable(1, 0, true));
         run(&mut world, 3 * SECOND);
         assert_eq!(world.serving(0), [1]);
@@ -278,7 +276,7 @@ fn a_carrier_that_comes_back_before_its_machine_is_no_sign_of_life() {
     let moves = world.moves;
     run(&mut world, 60 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![1], moves));
-    assert_eq!(told(&world, 1, at + 9 * SECOND, alive), None);
+    assert_eq!(event_time(&world, 1, at + 9 * SECOND, alive), None);
 }
 
 fn alive(event: &Event) -> bool {
@@ -286,7 +284,7 @@ fn alive(event: &Event) -> bool {
 }
 
 #[test]
-fn a_pulled_cable_costs_nothing_while_another_path_lives() {
+fn a_pulled_cable_causes_no_takeover_while_another_link_works() {
     for rule in [Rule::AssumeDead, Rule::Fencing] {
         let mut world = pair(Setup { rule, ..Setup::default() });
         let at = world.now;
@@ -300,15 +298,15 @@ fn a_pulled_cable_costs_nothing_while_another_path_lives() {
         run(&mut world, SECOND);
         for index in [0, 1] {
             assert!(when(&world, index, at, carrier_lost) <= at + MS);
-            assert_eq!(told(&world, index, at, dead), None);
+            assert_eq!(event_time(&world, index, at, dead), None);
         }
         assert_eq!((world.serving(0), world.moves), (vec![0], 1));
     }
 }
 
 #[test]
-fn where_nobody_can_be_asked_a_lost_carrier_shortens_nothing() {
-    // The only link: it is away for longer than `warn` and for less than `dead`.
+fn a_lost_carrier_shortens_no_timeout_without_another_fast_link() {
+    // The only link is down for longer than `warn`, but less than `dead`.
     let mut world = pair(Setup { links: 1, ..Setup::default() });
     let at = world.now;
     for _ in 0..20 {
@@ -318,19 +316,19 @@ fn where_nobody_can_be_asked_a_lost_carrier_shortens_nothing() {
         run(&mut world, 100 * MS);
     }
     for index in [0, 1] {
-        assert_eq!(told(&world, index, at, dead), None);
-        assert_eq!(told(&world, index, at, carrier_lost), None);
+        assert_eq!(event_time(&world, index, at, dead), None);
+        assert_eq!(event_time(&world, index, at, carrier_lost), None);
     }
-    // The other path is a slow line, whose frames may take longer than the answer is waited for.
+    // The other link is too slow for an answer to arrive in time.
     let mut world = pair(Setup { last_link_every: 4, ..Setup::default() });
     let at = world.now;
     cable(&mut world, false);
     run(&mut world, SECOND);
     for index in [0, 1] {
-        assert_eq!(told(&world, index, at, carrier_lost), None);
-        assert_eq!(told(&world, index, at, dead), None);
+        assert_eq!(event_time(&world, index, at, carrier_lost), None);
+        assert_eq!(event_time(&world, index, at, dead), None);
     }
-    // Two cables that go dark one after the other, as when both are on one card.
+    // Two cables fail in quick succession, as when they share a network card.
     let mut world = pair(Setup::default());
     let at = world.now;
     cable(&mut world, false);
@@ -340,9 +338,9 @@ fn where_nobody_can_be_asked_a_lost_carrier_shortens_nothing() {
         world.apply(Fault::Cable(from, 1, false));
     }
     run(&mut world, 140 * MS);
-    assert_eq!(told(&world, 1, at, dead), None);
+    assert_eq!(event_time(&world, 1, at, dead), None);
     run(&mut world, 80 * MS);
-    assert!(told(&world, 1, at, dead).is_some());
+    assert!(event_time(&world, 1, at, dead).is_some());
 }
 
 #[test]
@@ -352,11 +350,11 @@ fn behind_a_switch_a_lost_carrier_is_an_ordinary_one() {
     (0..3).for_each(|index| world.apply(Fault::PowerOn(index)));
     run(&mut world, 2 * SECOND);
     let at = world.now;
-    // `direct = true` was written all the same: two others are heard on the link.
+    // `direct = true` is set by mistake, which shows because the link has two peers.
     world.apply(Fault::Cable(1, 0, false));
     run(&mut world, SECOND);
-    assert_eq!(told(&world, 1, at, carrier_lost), None);
-    assert!(told(&world, 1, at, |event| *event == Event::LinkDown(link(0))).is_some());
+    assert_eq!(event_time(&world, 1, at, carrier_lost), None);
+    assert!(event_time(&world, 1, at, |event| *event == Event::LinkDown(link(0))).is_some());
 }
 
 #[test]
@@ -384,7 +382,7 @@ fn carriers_that_drop_and_return_at_any_moment_are_safe() {
                 6 => world.apply(Fault::Freeze(node)),
                 _ => world.apply(Fault::Mend),
             }
-            // The checker ends the test if two own the group, or one does by no right.
+            // The invariants are checked during the run.
             run(&mut world, draw(150) as u64 * MS);
         }
         world.apply(Fault::Mend);

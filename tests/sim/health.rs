@@ -22,23 +22,23 @@ fn health(world: &World, node: usize, group: usize) -> GroupHealth {
 }
 
 #[track_caller]
-fn says(world: &World, node: usize, group: usize, verdict: Verdict) {
+fn assert_health(world: &World, node: usize, group: usize, verdict: Verdict) {
     let seen = health(world, node, group);
     assert_eq!((seen.state, seen.reason), verdict, "n{node} g{group}\n{}", world.story());
 }
 
-/// Every node that runs says this of group 0, and that it began within two heartbeats of `since`.
+/// Asserts that all running nodes report `verdict` for group 0, beginning at about `since`.
 #[track_caller]
-fn all_say(world: &World, verdict: Verdict, since: u64) {
+fn assert_all_report(world: &World, verdict: Verdict, since: u64) {
     for node in (0..world.setup.nodes).filter(|node| world.status(*node).is_some()) {
-        says(world, node, 0, verdict);
-        let (told, lasts) = (health(world, node, 0).lasts.micros(), world.now - since);
-        let near = told.abs_diff(lasts) <= 2 * world.setup.interval;
-        assert!(near, "n{node}: {told} µs, not {lasts}\n{}", world.story());
+        assert_health(world, node, 0, verdict);
+        let (reported, lasts) = (health(world, node, 0).lasts.micros(), world.now - since);
+        let near = reported.abs_diff(lasts) <= 2 * world.setup.interval;
+        assert!(near, "n{node}: {reported} µs, not {lasts}\n{}", world.story());
     }
 }
 
-/// The lengths of the outages whose end `node` has told since `since`, in µs.
+/// The lengths in µs of the outages whose end `node` has reported since `since`.
 fn outages(world: &World, node: usize, since: u64) -> Vec<u64> {
     let length = |(at, event): &(u64, Event)| match event {
         Event::Health(_, HealthChange::Serving(_, _, Some(lasted))) if *at >= since => {
@@ -49,7 +49,7 @@ fn outages(world: &World, node: usize, since: u64) -> Vec<u64> {
     world.events(node).iter().filter_map(length).collect()
 }
 
-/// The service stays on node 0, and gives no good answer from now on.
+/// Makes the service fail its checks on node 0, where maintenance keeps it.
 fn fail_in_place(world: &mut World, group: usize) {
     world.apply(Fault::Maintain(0, true));
     world.apply(Fault::Mute(0, group, true));
@@ -58,30 +58,33 @@ fn fail_in_place(world: &mut World, group: usize) {
 #[test]
 fn nodes_agree_on_state_reason_and_since() {
     for nodes in [2, 3] {
-        let mut world = all_on(telling(nodes));
+        let mut world = all_on(with_health(nodes));
         let began = world.now;
         fail_in_place(&mut world, 0);
         run(&mut world, 7 * SECOND);
-        all_say(&world, CHECK_FAILS, began);
+        assert_all_report(&world, CHECK_FAILS, began);
         let ended = world.now;
         world.apply(Fault::Mute(0, 0, false));
         run(&mut world, 7 * SECOND);
-        all_say(&world, SERVING, ended);
+        assert_all_report(&world, SERVING, ended);
         for node in 0..nodes {
-            let told = outages(&world, node, began);
-            assert!(matches!(told[..], [it] if it.abs_diff(7 * SECOND) < 5 * MS), "{told:?}");
+            let reported = outages(&world, node, began);
+            assert!(
+                matches!(reported[..], [it] if it.abs_diff(7 * SECOND) < 5 * MS),
+                "{reported:?}"
+            );
         }
         let stopped = world.now;
         assert_eq!(ask(&mut world, 1, Command::KeepStopped(groups(&[0]))), Ok(()));
         run(&mut world, 7 * SECOND);
-        all_say(&world, (Stopped, Some(HealthReason::ByHand)), stopped);
+        assert_all_report(&world, (Stopped, Some(HealthReason::ByHand)), stopped);
     }
 }
 
 #[test]
 fn a_node_that_boots_during_an_outage_learns_when_it_began() {
     for (nodes, starts) in [(2, true), (3, true), (2, false), (3, false)] {
-        let mut world = all_on(telling(nodes));
+        let mut world = all_on(with_health(nodes));
         let began = world.now;
         if starts {
             fail_in_place(&mut world, 0);
@@ -91,18 +94,18 @@ fn a_node_that_boots_during_an_outage_learns_when_it_began() {
         }
         run(&mut world, SECOND);
         world.apply(Fault::PowerOff(1));
-        // Longer than any clock shows after a boot.
+        // Longer than any clock's initial value, so the outage predates the new clock's zero.
         run(&mut world, 100 * SECOND);
         world.apply(Fault::PowerOn(1));
         run(&mut world, 3 * SECOND);
         let verdict = if starts { CHECK_FAILS } else { (Down, Some(HealthReason::StartFailed)) };
-        all_say(&world, verdict, began);
+        assert_all_report(&world, verdict, began);
     }
 }
 
 #[test]
 fn a_node_that_boots_does_not_blame_its_own_shutdown_on_the_new_owner() {
-    let mut world = all_on(telling(2));
+    let mut world = all_on(with_health(2));
     let service = world.service(1, 0);
     (service.start_takes, service.limit) = (5 * SECOND, 10 * SECOND);
     world.apply(Fault::Command(0, Command::Shutdown));
@@ -123,17 +126,17 @@ fn a_node_that_boots_does_not_blame_its_own_shutdown_on_the_new_owner() {
 
 #[test]
 fn a_node_that_boots_learns_how_long_the_owner_has_had_the_group() {
-    let mut world = all_on(telling(2));
+    let mut world = all_on(with_health(2));
     world.apply(Fault::PowerOff(1));
     run(&mut world, 100 * SECOND);
     world.apply(Fault::PowerOn(1));
     run(&mut world, SECOND);
-    all_say(&world, SERVING, when(&world, 0, 0, starting));
+    assert_all_report(&world, SERVING, when(&world, 0, 0, starting));
 }
 
 #[test]
 fn an_outage_lasts_while_the_owner_does_not_reach_its_clients() {
-    let mut world = all_on(telling(2));
+    let mut world = all_on(with_health(2));
     let began = world.now;
     for able in [false, true] {
         [1, 0].into_iter().for_each(|node| world.apply(Fault::Able(node, 0, able)));
@@ -141,43 +144,43 @@ fn an_outage_lasts_while_the_owner_does_not_reach_its_clients() {
         run(&mut world, 3 * SECOND);
     }
     for node in [0, 1] {
-        let told = outages(&world, node, began);
-        assert!(matches!(told[..], [it] if it.abs_diff(3 * SECOND) < 5 * MS), "{told:?}");
+        let reported = outages(&world, node, began);
+        assert!(matches!(reported[..], [it] if it.abs_diff(3 * SECOND) < 5 * MS), "{reported:?}");
     }
 }
 
 #[test]
-fn a_node_without_a_majority_does_not_know() {
-    let mut world = all_on(telling(3));
+fn health_is_unknown_without_a_majority() {
+    let mut world = all_on(with_health(3));
     for is_cut in [true, false] {
         for other in [1, 2] {
             cut(&mut world, 0, other, is_cut);
             cut(&mut world, other, 0, is_cut);
         }
         run(&mut world, 3 * SECOND);
-        says(&world, 0, 0, if is_cut { CUT_OFF } else { SERVING });
-        says(&world, 1, 0, SERVING);
-        says(&world, 2, 0, SERVING);
+        assert_health(&world, 0, 0, if is_cut { CUT_OFF } else { SERVING });
+        assert_health(&world, 1, 0, SERVING);
+        assert_health(&world, 2, 0, SERVING);
     }
 }
 
 #[test]
-fn a_node_without_a_carrier_does_not_know() {
+fn health_is_unknown_without_a_carrier() {
     for (unplugged, other) in [(0, 1), (1, 0)] {
-        let mut world = all_on(telling(2));
+        let mut world = all_on(with_health(2));
         for up in [false, true] {
             (0..2).for_each(|link| world.apply(Fault::Carrier(unplugged, link, up)));
             world.apply(Fault::Able(unplugged, 0, up));
             run(&mut world, 3 * SECOND);
-            says(&world, unplugged, 0, if up { SERVING } else { CUT_OFF });
-            says(&world, other, 0, SERVING);
+            assert_health(&world, unplugged, 0, if up { SERVING } else { CUT_OFF });
+            assert_health(&world, other, 0, SERVING);
         }
     }
 }
 
 #[test]
-fn a_node_that_reaches_no_reference_does_not_know() {
-    let mut world = World::new(telling(2));
+fn health_is_unknown_without_peers_and_references() {
+    let mut world = World::new(with_health(2));
     for node in [0, 1] {
         let settings = Settings { references: 1, ..(*world.setup.config(node)).clone() };
         world.reconfigure(node, Config::new(settings).expect("right in itself"));
@@ -187,40 +190,40 @@ fn a_node_that_reaches_no_reference_does_not_know() {
     run(&mut world, 5 * SECOND);
     world.reach(1, 0);
     run(&mut world, SECOND);
-    says(&world, 1, 0, SERVING);
+    assert_health(&world, 1, 0, SERVING);
     cut(&mut world, 0, 1, true);
     cut(&mut world, 1, 0, true);
     run(&mut world, 3 * SECOND);
-    says(&world, 0, 0, SERVING);
-    says(&world, 1, 0, CUT_OFF);
+    assert_health(&world, 0, 0, SERVING);
+    assert_health(&world, 1, 0, CUT_OFF);
 }
 
 #[test]
-fn a_node_whose_peer_has_died_knows() {
-    for setup in [telling(2), Setup { rule: Rule::Fencing, ..telling(2) }, telling(3)] {
+fn health_stays_known_when_the_peer_dies() {
+    for setup in [with_health(2), Setup { rule: Rule::Fencing, ..with_health(2) }, with_health(3)] {
         let mut world = all_on(setup);
         let died = world.now;
         world.service(1, 0).limit = 10 * SECOND;
         world.service(1, 0).start_takes = 4 * SECOND;
         world.apply(Fault::PowerOff(0));
         run(&mut world, 3 * SECOND);
-        all_say(&world, (HealthState::Starting, Some(HealthReason::Starting)), died);
+        assert_all_report(&world, (HealthState::Starting, Some(HealthReason::Starting)), died);
         run(&mut world, 4 * SECOND);
-        says(&world, 1, 0, SERVING);
+        assert_health(&world, 1, 0, SERVING);
         let dead = |event: &Event| {
             let Event::Health(_, HealthChange::Outage(cause, ..)) = event else { return false };
             *cause == HealthReason::OwnerDead(node(0))
         };
         when(&world, 1, died, dead);
         let unknown = |event: &Event| matches!(event, Event::Health(_, HealthChange::Unknown));
-        assert_eq!(told(&world, 1, died, unknown), None);
+        assert_eq!(event_time(&world, 1, died, unknown), None);
     }
 }
 
 #[test]
 fn more_groups_fail_than_a_frame_has_room_for() {
     for (groups, last_link_every) in [(5, 1), (8, 2), (12, 3), (16, 4)] {
-        let mut world = World::new(Setup { groups, last_link_every, ..telling(2) });
+        let mut world = World::new(Setup { groups, last_link_every, ..with_health(2) });
         // The slow link is the only one.
         world.apply(Fault::Carrier(0, 0, false));
         world.apply(Fault::PowerOn(0));
@@ -228,30 +231,30 @@ fn more_groups_fail_than_a_frame_has_room_for() {
         (0..groups).for_each(|group| fail_in_place(&mut world, group));
         world.apply(Fault::PowerOn(1));
         run(&mut world, 3 * SECOND);
-        (0..groups).for_each(|group| says(&world, 1, group, CHECK_FAILS));
+        (0..groups).for_each(|group| assert_health(&world, 1, group, CHECK_FAILS));
         (0..groups).for_each(|group| world.apply(Fault::Mute(0, group, false)));
         run(&mut world, 200 * MS);
-        (0..groups).for_each(|group| says(&world, 1, group, SERVING));
+        (0..groups).for_each(|group| assert_health(&world, 1, group, SERVING));
     }
 }
 
 #[test]
 fn a_peer_of_an_earlier_release_is_judged_by_its_phase() {
-    let mut world = all_on(Setup { health: NodeSet::first(1), ..telling(2) });
+    let mut world = all_on(Setup { health: NodeSet::first(1), ..with_health(2) });
     world.service(1, 0).limit = 10 * SECOND;
     world.service(1, 0).start_takes = 2 * SECOND;
     world.apply(Fault::Mute(0, 0, true));
     run(&mut world, SECOND);
-    says(&world, 0, 0, (HealthState::Starting, Some(HealthReason::Starting)));
+    assert_health(&world, 0, 0, (HealthState::Starting, Some(HealthReason::Starting)));
     run(&mut world, 2 * SECOND);
     assert_eq!(world.serving(0), [1], "{}", world.story());
-    says(&world, 0, 0, SERVING);
+    assert_health(&world, 0, 0, SERVING);
 }
 
 #[test]
 fn no_frame_grows_while_all_is_served() {
     let longest = |health: NodeSet| {
-        let mut world = all_on(Setup { groups: 3, health, ..telling(2) });
+        let mut world = all_on(Setup { groups: 3, health, ..with_health(2) });
         assert_eq!(ask(&mut world, 0, Command::HandOver(groups(&[0]))), Ok(()));
         assert_eq!(ask(&mut world, 0, Command::KeepStopped(groups(&[2]))), Ok(()));
         run(&mut world, 10 * SECOND);

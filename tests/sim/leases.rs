@@ -1,9 +1,9 @@
-//! A lease that was shortened, and voters that forgot to whom they granted by the longer one.
+//! Voters that lose their state after the lease was shortened, while longer grants remain valid.
 use crate::scene::*;
 use latido_core::Rule;
 use latido_sim::{Fault, Setup, World};
 
-/// All machines on, by the configuration with the longer lease (version 1); node 0 owns group 0.
+/// A running cluster with the longer lease (version 1), in which node 0 owns group 0.
 fn started(nodes: usize, witnesses: usize, stretch: u64) -> World {
     let rule = Rule::Majority;
     let drift = vec![0; nodes + witnesses];
@@ -28,16 +28,16 @@ fn isolate(world: &mut World, node: usize) {
     }
 }
 
-/// Off and on again: whatever was in memory is gone.
+/// Power-cycles a machine, which erases its saved grants.
 fn reboot(world: &mut World, machine: usize) {
     world.apply(Fault::PowerOff(machine));
     run(world, 50 * MS);
     world.apply(Fault::PowerOn(machine));
 }
 
-/// When one of the nodes after the first starts the group.
+/// When a node other than node 0 first started the group after `at`.
 fn taken(world: &World, at: u64) -> Option<u64> {
-    (1..world.setup.nodes).filter_map(|node| told(world, node, at, starting)).min()
+    (1..world.setup.nodes).filter_map(|node| event_time(world, node, at, starting)).min()
 }
 
 #[test]
@@ -89,6 +89,6 @@ fn once_all_nodes_agree_on_the_shorter_lease_the_longer_one_is_forgotten() {
     let soon = world.setup.initial_dead + 4 * world.setup.lease();
     assert!(soon < longest);
     run(&mut world, soon);
-    let starts = (0..3).filter_map(|node| told(&world, node, at, starting)).count();
+    let starts = (0..3).filter_map(|node| event_time(&world, node, at, starting)).count();
     assert_eq!(starts, 1, "{}", world.story());
 }

@@ -9,7 +9,7 @@ fn three() -> Setup {
     Setup { nodes: 3, rule: Rule::Majority, drift: vec![0; 3], ..Setup::default() }
 }
 
-/// All nodes on at once, and long enough after that: node 0 owns group 0.
+/// A cluster after start-up, in which node 0 owns group 0.
 fn started(setup: Setup) -> World {
     let mut world = World::new(setup);
     for node in 0..world.setup.nodes {
@@ -42,7 +42,7 @@ fn power_cut_is_taken_over_when_the_lease_ends() {
         // The voters' clocks may be slow by 1 %; then one frame each way.
         let bound = lease + lease / 99 + 2 * MS;
         assert!(took <= bound, "seed {seed}: {took} µs, bound {bound}");
-        assert!(told(&world, 1, at, claims(Reason::OwnerDead(node(0)))).is_some());
+        assert!(event_time(&world, 1, at, claims(Reason::OwnerDead(node(0)))).is_some());
         assert_eq!(world.serving(0), [1]);
     }
 }
@@ -59,20 +59,20 @@ fn an_isolated_owner_has_stopped_before_another_starts() {
         let lease = world.setup.lease();
         run(&mut world, 3 * lease);
         let released = when(&world, 0, at, |event| matches!(event, Event::Released(_)));
-        assert!(told(&world, 0, at, stopping(StopReason::LeaseOver)).is_some());
+        assert!(event_time(&world, 0, at, stopping(StopReason::LeaseOver)).is_some());
         assert!(released < when(&world, 1, at, starting), "{}", world.story());
         assert_eq!((world.serving(0), world.service(0, 0).runs), (vec![1], RunState::Nothing));
-        // Alone it never takes it back; together again nothing moves.
+        // The old owner takes the group back neither while isolated nor after it rejoins.
         run(&mut world, 20 * lease);
-        assert_eq!(told(&world, 0, at, starting), None);
+        assert_eq!(event_time(&world, 0, at, starting), None);
         isolate(&mut world, 0, false);
         run(&mut world, 20 * lease);
         assert_eq!((world.serving(0), world.moves), (vec![1], 2));
     }
 }
 
-/// A vote that was never given cannot be forgotten: a group that is new in the file starts at once.
-/// One that was taken out of it and comes back waits: somebody may still have a vote from before.
+/// A new group has no earlier grants, so it starts immediately. A group that is removed and added
+/// again must wait, because an earlier grant may still be valid.
 #[test]
 fn a_new_group_waits_for_no_forgotten_vote() {
     let blackout = 10 * SECOND;
@@ -112,14 +112,14 @@ fn a_new_group_waits_for_no_forgotten_vote() {
 }
 
 #[test]
-fn a_minority_never_takes() {
+fn a_minority_never_takes_over() {
     let mut world = started(three());
     for node in [0, 1] {
         world.apply(Fault::PowerOff(node));
     }
     run(&mut world, 60 * SECOND);
     assert!(world.serving(0).is_empty());
-    assert_eq!(told(&world, 2, 0, claims(Reason::OwnerDead(node(0)))), None, "no vain claim");
+    assert_eq!(event_time(&world, 2, 0, claims(Reason::OwnerDead(node(0)))), None, "no vain claim");
     world.apply(Fault::PowerOn(0));
     let settle = world.setup.initial_dead + 4 * world.setup.lease();
     run(&mut world, settle);
@@ -133,7 +133,7 @@ fn a_half_cut_between_owner_and_candidate_moves_nothing() {
     cut(&mut world, 1, 0, true);
     run(&mut world, 60 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![0], 1));
-    assert_eq!(told(&world, 1, 0, claims(Reason::OwnerDead(node(0)))), None, "no vain claim");
+    assert_eq!(event_time(&world, 1, 0, claims(Reason::OwnerDead(node(0)))), None, "no vain claim");
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn a_simultaneous_start_gives_each_group_to_its_preferred_node_once() {
 }
 
 #[test]
-fn a_planned_handover_takes_a_few_round_trips() {
+fn a_switchover_takes_a_few_round_trips() {
     let mut world = started(three());
     let at = world.now;
     assert_eq!(ask(&mut world, 0, Command::Standby), Ok(()));
@@ -175,7 +175,7 @@ fn a_restarted_owner_adopts_and_a_restarted_voter_costs_nothing() {
         run(&mut world, 20 * MS);
         world.apply(Fault::Revive(node));
         run(&mut world, 5 * SECOND);
-        assert_eq!(told(&world, 0, at, |event| matches!(event, Event::Stopping(..))), None);
+        assert_eq!(event_time(&world, 0, at, |event| matches!(event, Event::Stopping(..))), None);
         assert_eq!((term(&world, 0), world.serving(0), world.moves), (before, vec![0], 1));
     }
 }
@@ -213,7 +213,7 @@ fn a_rolling_reboot_keeps_every_group_served() {
 
 #[test]
 fn a_voter_without_memory_grants_nothing_for_a_lease() {
-    // n0 owns by the votes of n0 and n1; n1 loses its memory while n0 is cut off.
+    // n0 owns the group with the vote of n1, which loses its state while n0 is isolated.
     let mut world = started(three());
     world.apply(Fault::Kill(2));
     run(&mut world, SECOND);
@@ -225,6 +225,6 @@ fn a_voter_without_memory_grants_nothing_for_a_lease() {
     let lease = world.setup.lease();
     let settle = world.setup.initial_dead + 4 * lease;
     run(&mut world, settle);
-    let started = [1, 2].iter().filter_map(|node| told(&world, *node, at, starting)).min();
+    let started = [1, 2].iter().filter_map(|node| event_time(&world, *node, at, starting)).min();
     assert!(started.is_some_and(|started| started - at >= lease), "{}", world.story());
 }

@@ -1,4 +1,4 @@
-//! Orders that count on all nodes.
+//! Cluster-wide orders.
 use crate::scene::*;
 use latido_core::cluster_orders::ClusterOrder;
 use latido_core::id::NodeSet;
@@ -27,7 +27,7 @@ fn all_see_maintained(world: &World, maintained: NodeSet) {
 fn an_order_reaches_each_node_once() {
     for seed in 0..20 {
         let nodes = 2 + seed as usize % 2;
-        let mut world = all_on(Setup { seed, groups: 2, ..telling(nodes) });
+        let mut world = all_on(Setup { seed, groups: 2, ..with_health(nodes) });
         let bad = SimWire { loss: 400_000, doubled: 300_000, jitter: 30 * MS, ..SimWire::GOOD };
         if seed >= 2 {
             (0..2).for_each(|link| world.apply(Fault::Quality(link, bad)));
@@ -45,7 +45,7 @@ fn an_order_reaches_each_node_once() {
 
 #[test]
 fn cleared_failures_let_another_node_try_at_once() {
-    let mut world = all_on(telling(2));
+    let mut world = all_on(with_health(2));
     world.apply(Fault::Starts(1, 0, ScriptBehaviour::Fails));
     world.apply(Fault::Mute(0, 0, true));
     run(&mut world, 3 * SECOND);
@@ -67,9 +67,9 @@ fn reboot(world: &mut World, node: usize) {
 #[test]
 fn a_node_that_boots_during_maintenance_joins_it() {
     for nodes in [2, 3] {
-        let mut world = all_on(telling(nodes));
+        let mut world = all_on(with_health(nodes));
         order(&mut world, 0, BEGIN);
-        // One after the other, the one that gave the order first.
+        // Reboot each node, beginning with the one that gave the order.
         for node in 0..nodes {
             reboot(&mut world, node);
             all_see_maintained(&world, NodeSet::first(nodes));
@@ -88,8 +88,8 @@ fn a_node_that_boots_during_maintenance_joins_it() {
 
 #[test]
 fn an_order_that_was_taken_back_is_not_repeated() {
-    let mut world = all_on(telling(3));
-    // Node 2 hears of the end first.
+    let mut world = all_on(with_health(3));
+    // Node 2 receives the end of the maintenance before its beginning.
     cut(&mut world, 0, 2, true);
     order(&mut world, 0, BEGIN);
     order(&mut world, 1, END);

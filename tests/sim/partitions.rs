@@ -1,4 +1,4 @@
-//! Cables: one of several, one direction, all of them, and together again.
+//! Link failures and their repair: single links, one-way failures and full partitions.
 use crate::scene::*;
 use latido_core::io::{Event, LinkState, NodeState, StopReason};
 use latido_core::{Config, Settings};
@@ -6,7 +6,7 @@ use latido_sim::machine::RunState;
 use latido_sim::{Fault, Setup, World};
 
 #[test]
-fn one_link_of_several_is_an_event_and_no_takeover() {
+fn a_failed_redundant_link_is_reported_without_a_takeover() {
     let mut world = pair(Setup::default());
     for cut in [true, false] {
         for (from, to) in [(0, 1), (1, 0)] {
@@ -18,7 +18,7 @@ fn one_link_of_several_is_an_event_and_no_takeover() {
     let link = world.status(1).unwrap().nodes[0].links[0];
     assert_eq!(link.state, LinkState::Up);
     let down = |event: &Event| matches!(event, Event::PeerLink(_, _, LinkState::Down));
-    assert!(told(&world, 1, SECOND, down).is_some());
+    assert!(event_time(&world, 1, SECOND, down).is_some());
 }
 
 #[test]
@@ -33,14 +33,14 @@ fn a_link_without_carrier_is_down_at_once() {
 }
 
 #[test]
-fn one_way_link_among_several_is_told_and_no_takeover() {
+fn a_one_way_redundant_link_is_reported_without_a_takeover() {
     let mut world = pair(Setup::default());
     world.apply(Fault::Cut { link: 0, from: 0, to: 1, cut: true });
     run(&mut world, 5 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![0], 1));
     for node in [0, 1] {
         let one_way = |event: &Event| matches!(event, Event::PeerLink(_, _, LinkState::OneWay));
-        assert!(told(&world, node, SECOND, one_way).is_some(), "n{node}\n{}", world.story());
+        assert!(event_time(&world, node, SECOND, one_way).is_some(), "n{node}\n{}", world.story());
     }
 }
 
@@ -52,8 +52,8 @@ fn one_way_on_the_only_link_leaves_one_owner() {
             let mut world = pair(setup);
             cut(&mut world, from, to, true);
             run(&mut world, 40 * SECOND);
-            // The standby hears a deaf owner: it holds back. The owner is not heard any more: the
-            // other takes over, and the owner hears of it.
+            // If the standby still hears the owner, it waits. Otherwise it takes over, and the old
+            // owner hears that and stops.
             let owner = if from == 0 { 1 } else { 0 };
             assert_eq!(world.serving(0), [owner], "{from} to {to} cut, drift {drift:?}");
             assert!(world.longest_two().0 < 50 * MS);
@@ -65,7 +65,7 @@ fn one_way_on_the_only_link_leaves_one_owner() {
 }
 
 #[test]
-fn whoever_starts_unheard_takes_nothing_from_the_one_it_hears() {
+fn a_node_that_boots_unheard_does_not_take_over() {
     for drift in [[0, 0], [10_000, -10_000], [-10_000, 10_000]] {
         let mut world = pair(Setup { drift: drift.to_vec(), ..Setup::default() });
         world.apply(Fault::PowerOff(1));
@@ -76,11 +76,11 @@ fn whoever_starts_unheard_takes_nothing_from_the_one_it_hears() {
         run(&mut world, 60 * SECOND);
         assert_eq!((world.serving(0), world.moves), (vec![0], 1), "{}", world.story());
         let deaf = |event: &Event| matches!(event, Event::NodeDeaf(_));
-        let (initial, told) = (world.setup.initial_dead, when(&world, 1, at, deaf) - at);
-        assert!((initial * 98 / 100..initial * 102 / 100).contains(&told), "{told} µs");
+        let (initial, reported) = (world.setup.initial_dead, when(&world, 1, at, deaf) - at);
+        assert!((initial * 98 / 100..initial * 102 / 100).contains(&reported), "{reported} µs");
         assert_eq!(world.events(1).iter().filter(|(_, event)| deaf(event)).count(), 1);
         assert_eq!(world.status(1).unwrap().nodes[0].state, NodeState::Seen);
-        // The owner dies: from then on it is a dead node like any other.
+        // When the owner dies, the takeover takes the usual time.
         let at = world.now;
         world.apply(Fault::PowerOff(0));
         run(&mut world, SECOND);
@@ -94,7 +94,7 @@ fn whoever_starts_unheard_takes_nothing_from_the_one_it_hears() {
 }
 
 #[test]
-fn a_deaf_owner_that_is_started_again_and_again_goes_on_alone() {
+fn a_deaf_owner_keeps_its_group_across_restarts() {
     for (drift, known) in [([0, 0], true), ([10_000, -10_000], false), ([-10_000, 10_000], true)] {
         let mut world = pair(Setup { drift: drift.to_vec(), ..Setup::default() });
         if !known {
@@ -103,7 +103,7 @@ fn a_deaf_owner_that_is_started_again_and_again_goes_on_alone() {
         cut(&mut world, 1, 0, true);
         world.apply(Fault::PowerOn(1));
         for round in 0..10 {
-            // Soon after the cut, and long after it.
+            // Restart both soon and long after the cut.
             run(&mut world, round * 700 * MS + 10 * MS);
             world.apply(Fault::Kill(0));
             run(&mut world, 15 * MS);
@@ -114,7 +114,7 @@ fn a_deaf_owner_that_is_started_again_and_again_goes_on_alone() {
         run(&mut world, 60 * SECOND);
         assert_eq!((world.serving(0), world.moves), (vec![0], 1), "{}", world.story());
         assert_eq!(world.status(1).unwrap().nodes[0].state, NodeState::Seen);
-        // It dies, and is a dead node like any other.
+        // When the owner dies, the takeover takes the usual time.
         let at = world.now;
         world.apply(Fault::PowerOff(0));
         run(&mut world, SECOND);
@@ -128,14 +128,14 @@ fn a_deaf_owner_that_is_started_again_and_again_goes_on_alone() {
 }
 
 /// Node 0 serves, and nobody else has ever started anything.
-fn goes_on_alone(world: &mut World, when: &str) {
+fn assert_no_takeover(world: &mut World, when: &str) {
     run(world, 10 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![0], 1), "{when}\n{}", world.story());
 }
 
 #[test]
-fn a_deaf_owner_whose_next_engine_is_heard_by_nobody_goes_on() {
-    // From the moment of the cut until its last frame that proves anything is long past.
+fn a_deaf_owner_keeps_its_group_across_unheard_restarts() {
+    // Vary the restart from just after the cut until long after the last fresh frame.
     for after in (5..400).step_by(13) {
         let mut world = pair(Setup::default());
         cut(&mut world, 1, 0, true);
@@ -151,12 +151,12 @@ fn a_deaf_owner_whose_next_engine_is_heard_by_nobody_goes_on() {
         }
         cut(&mut world, 0, 1, false);
         world.apply(Fault::Revive(0));
-        goes_on_alone(&mut world, &format!("{after} ms after the cut"));
+        assert_no_takeover(&mut world, &format!("{after} ms after the cut"));
     }
 }
 
 #[test]
-fn a_deaf_owner_whose_engines_die_after_one_frame_or_a_few_goes_on() {
+fn a_deaf_owner_keeps_its_group_in_a_crash_loop() {
     for lives in [1, 11, 21, 35] {
         let mut world = pair(Setup { links: 1, ..Setup::default() });
         world.apply(Fault::Cut { link: 0, from: 1, to: 0, cut: true });
@@ -166,12 +166,12 @@ fn a_deaf_owner_whose_engines_die_after_one_frame_or_a_few_goes_on() {
             run(&mut world, 40 * MS);
             world.apply(Fault::Revive(0));
         }
-        goes_on_alone(&mut world, &format!("{lives} ms each"));
+        assert_no_takeover(&mut world, &format!("{lives} ms each"));
     }
 }
 
 #[test]
-fn the_owner_tells_of_a_node_that_has_started_deaf() {
+fn the_owner_reports_a_node_that_has_started_deaf() {
     let mut world = pair(Setup::default());
     world.apply(Fault::PowerOff(1));
     cut(&mut world, 0, 1, true);
@@ -225,7 +225,7 @@ fn a_partition_that_heals_leaves_the_higher_term_at_once() {
         assert!(stop - at < 2 * world.setup.interval, "seed {seed}: {} µs", stop - at);
         assert_eq!((world.serving(0), world.moves), (vec![1], 2), "seed {seed}");
         assert!(world.announced(1) >= 1, "the winner announces its address again");
-        assert_eq!(told(&world, 1, at, |event| matches!(event, Event::Stopping(..))), None);
+        assert_eq!(event_time(&world, 1, at, |event| matches!(event, Event::Stopping(..))), None);
         assert_eq!(world.service(0, 0).runs, RunState::Nothing);
     }
 }
@@ -249,7 +249,7 @@ fn the_winner_announces_after_the_loser_has_stopped() {
 }
 
 #[test]
-fn the_preferred_node_keeps_what_both_took_before_the_network_was_there() {
+fn the_preferred_node_wins_after_both_booted_without_a_network() {
     let mut world = World::new(Setup { groups: 2, failback: true, ..Setup::default() });
     let cut = |world: &mut World, cut| {
         for link in 0..world.setup.links {
@@ -271,7 +271,7 @@ fn the_preferred_node_keeps_what_both_took_before_the_network_was_there() {
 }
 
 #[test]
-fn who_has_known_its_peer_gives_way_to_no_stranger() {
+fn only_a_node_that_never_met_its_peer_yields_a_contested_address() {
     let guarded = || {
         let mut world = World::new(Setup::default());
         for node in 0..2 {
@@ -283,7 +283,7 @@ fn who_has_known_its_peer_gives_way_to_no_stranger() {
         }
         world
     };
-    // Alone since its boot: the other machine may be the peer, which nobody understands.
+    // A node that has never met its peer yields, because the other machine may be that peer.
     let mut world = guarded();
     world.apply(Fault::PowerOn(0));
     run(&mut world, 10 * SECOND);
@@ -292,7 +292,7 @@ fn who_has_known_its_peer_gives_way_to_no_stranger() {
     run(&mut world, 10 * MS);
     assert_eq!(world.serving(0), [0_usize; 0], "{}", world.story());
 
-    // The last of a pair, and its engine is started anew.
+    // A node that has met its peer keeps the address, even after an engine restart.
     let mut world = guarded();
     world.apply(Fault::PowerOn(0));
     world.apply(Fault::PowerOn(1));

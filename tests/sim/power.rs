@@ -22,9 +22,11 @@ fn a_power_cut_is_taken_over_once_the_fence_is_confirmed() {
         world.apply(Fault::Device(0, SimFenceDevice { dark: 3 * SECOND, ..SimFenceDevice::GOOD }));
         world.apply(Fault::PowerOff(0));
         run(&mut world, 2 * SECOND);
-        // The owner of the group would have shot first.
-        let shot = when(&world, 1, at, |event| matches!(event, Event::Fencing(_)));
-        assert!(shot - at >= world.setup.dead - world.setup.interval + world.setup.fence_delay);
+        // The standby waits for `fence_delay`, so that the owner could fence first.
+        let fenced_at = when(&world, 1, at, |event| matches!(event, Event::Fencing(_)));
+        assert!(
+            fenced_at - at >= world.setup.dead - world.setup.interval + world.setup.fence_delay
+        );
         assert!(when(&world, 1, at, starting) >= when(&world, 1, at, proven), "seed {seed}");
         assert_eq!(world.serving(0), [1]);
         // The device has switched it on again: it comes back, and nothing moves.
@@ -34,7 +36,7 @@ fn a_power_cut_is_taken_over_once_the_fence_is_confirmed() {
 }
 
 #[test]
-fn in_a_partition_the_owner_shoots_first_and_keeps_it() {
+fn in_a_partition_the_owner_fences_first() {
     for seed in 0..20 {
         let mut world = pair(Setup { seed, ..fenced() });
         run(&mut world, seed * 1_313);
@@ -43,10 +45,10 @@ fn in_a_partition_the_owner_shoots_first_and_keeps_it() {
             cut(&mut world, from, to, true);
         }
         run(&mut world, 60 * SECOND);
-        assert!(told(&world, 0, at, proven).is_some());
+        assert!(event_time(&world, 0, at, proven).is_some());
         assert_eq!((world.serving(0), world.moves), (vec![0], 1), "seed {seed}");
-        // It has not seen its peer since its start: it shoots nobody.
-        assert_eq!(told(&world, 1, at, |event| matches!(event, Event::Fencing(_))), None);
+        // The fenced node has not seen its peer since the reboot, so it does not fence back.
+        assert_eq!(event_time(&world, 1, at, |event| matches!(event, Event::Fencing(_))), None);
     }
 }
 
@@ -60,7 +62,7 @@ fn a_confirmation_that_comes_after_the_machine_is_back_proves_nothing() {
     assert_eq!(ask(&mut world, 1, Command::Fence(node(0))), Ok(()));
     world.apply(Fault::Device(0, SimFenceDevice::GOOD));
     run(&mut world, 320 * SECOND);
-    assert!(told(&world, 1, at, |event| matches!(event, Event::FenceLate(_))).is_some());
+    assert!(event_time(&world, 1, at, |event| matches!(event, Event::FenceLate(_))).is_some());
     assert_eq!(world.serving(0).len(), 1);
 }
 
@@ -71,7 +73,7 @@ fn without_a_proof_nobody_takes_over_until_the_operator_vouches() {
     world.apply(Fault::Device(0, SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD }));
     world.apply(Fault::PowerOff(0));
     run(&mut world, 120 * SECOND);
-    assert!(told(&world, 1, at, |event| matches!(event, Event::FenceFailed(_))).is_some());
+    assert!(event_time(&world, 1, at, |event| matches!(event, Event::FenceFailed(_))).is_some());
     assert!(world.serving(0).is_empty());
     assert_eq!(ask(&mut world, 1, Command::ConfirmDead(node(0))), Ok(()));
     run(&mut world, SECOND);
@@ -85,21 +87,21 @@ fn a_goodbye_is_a_proof() {
     assert_eq!(ask(&mut world, 0, Command::Shutdown), Ok(()));
     run(&mut world, SECOND);
     assert_eq!((world.exited(0), world.serving(0)), (true, vec![1]));
-    assert_eq!(told(&world, 1, at, |event| matches!(event, Event::Fencing(_))), None);
+    assert_eq!(event_time(&world, 1, at, |event| matches!(event, Event::Fencing(_))), None);
 }
 
 #[test]
-fn who_cannot_stop_is_fenced() {
+fn a_failed_stop_leads_to_fencing() {
     let mut world = pair(Setup { stop_failure: StopFailure::Fence, ..fenced() });
     let at = world.now;
     world.service(0, 0).stop = ScriptBehaviour::Hangs;
     world.apply(Fault::Able(0, 0, false));
     run(&mut world, 2 * SECOND);
-    assert!(told(&world, 1, at, proven).is_some(), "{}", world.story());
+    assert!(event_time(&world, 1, at, proven).is_some(), "{}", world.story());
     assert_eq!(world.serving(0), [1]);
 }
 
-fn watched() -> World {
+fn with_watchdogs() -> World {
     let mut world = World::new(Setup {
         nodes: 3,
         rule: Rule::Majority,
@@ -118,12 +120,12 @@ fn watched() -> World {
 #[test]
 fn a_frozen_owner_is_reset_before_anybody_takes_over() {
     for seed in 0..20 {
-        let mut world = watched();
+        let mut world = with_watchdogs();
         run(&mut world, seed * 1_313);
         let at = world.now;
         world.apply(Fault::Freeze(0));
         run(&mut world, 10 * SECOND);
-        // Two at once would have ended the run.
+        // The checker would have detected two owners.
         assert_eq!(world.serving(0), [1], "seed {seed}\n{}", world.story());
         assert!(when(&world, 1, at, starting) - at > SECOND);
         assert_eq!(world.service(0, 0).runs, RunState::Nothing);
@@ -133,7 +135,7 @@ fn a_frozen_owner_is_reset_before_anybody_takes_over() {
 
 #[test]
 fn a_killed_engine_that_comes_back_in_time_is_not_reset() {
-    let mut world = watched();
+    let mut world = with_watchdogs();
     for _ in 0..20 {
         world.apply(Fault::Kill(0));
         run(&mut world, 50 * MS);
@@ -146,7 +148,7 @@ fn a_killed_engine_that_comes_back_in_time_is_not_reset() {
 
 #[test]
 fn a_stop_that_hangs_ends_in_a_reset_within_the_lease() {
-    let mut world = watched();
+    let mut world = with_watchdogs();
     let at = world.now;
     world.service(0, 0).stop = ScriptBehaviour::Hangs;
     world.service(0, 0).limit = 60 * SECOND;
@@ -162,12 +164,12 @@ fn a_stop_that_hangs_ends_in_a_reset_within_the_lease() {
 }
 
 #[test]
-fn nobody_starts_beside_a_node_that_is_heard_to_have_something_left() {
+fn a_group_does_not_start_while_a_peer_reports_leftovers() {
     for step in 0..10 {
-        let mut world = watched();
+        let mut world = with_watchdogs();
         let since = world.now;
-        // It cannot stop, is cut off, and killed when its watchdog was petted for the last time:
-        // the kernel pets it once more. Then it is heard again, and stops in vain.
+        // The owner cannot stop and is isolated. Its daemon is killed after the last pet, so the
+        // kernel pets the watchdog once more. It then rejoins, and its stop fails again.
         world.apply(Fault::Stops(0, 0, ScriptBehaviour::Fails));
         world.apply(Fault::Able(0, 0, false));
         run(&mut world, 100 * MS);
@@ -183,7 +185,7 @@ fn nobody_starts_beside_a_node_that_is_heard_to_have_something_left() {
             cut(&mut world, 0, other, false);
             cut(&mut world, other, 0, false);
         }
-        // Two at once would end the run.
+        // The checker would detect two owners.
         run(&mut world, 10 * SECOND);
         let claimed = when(&world, 1, since, |event| matches!(event, Event::Claim(..)));
         assert!(when(&world, 1, since, starting) > claimed + lease - world.setup.dead);

@@ -74,13 +74,13 @@ fn config(rule: Rule, groups: usize, links: usize) -> Config {
     .unwrap()
 }
 
-fn born(rule: Rule, groups: usize, links: usize, memory: Option<&[u8]>, now: u64) -> Cluster {
+fn new_node(rule: Rule, groups: usize, links: usize, memory: Option<&[u8]>, now: u64) -> Cluster {
     let held_until = [Instant::from_micros(now + 50_000); GROUPS_MAX];
     let identity = Identity { incarnation: OURS, memory, held_until, seed: 5 };
     Cluster::new(config(rule, groups, links), &identity, Instant::from_micros(now))
 }
 
-/// An authentic frame of anybody, saying anything: plausible often enough to get far.
+/// An authentic frame with random contents, biased towards values that pass the first checks.
 fn frame(random: &mut Random, now: u64, groups: usize) -> Vec<u8> {
     let phases = [
         Phase::Unknown,
@@ -156,12 +156,12 @@ fn frame(random: &mut Random, now: u64, groups: usize) -> Vec<u8> {
     bytes
 }
 
-/// Drains the outputs; the jobs that were ordered.
+/// Drains the outputs and returns their number. Requested jobs are added to `jobs`.
 fn drain(cluster: &mut Cluster, jobs: &mut Vec<(GroupId, JobId)>) -> usize {
     drain_with(cluster, jobs, &mut Vec::new())
 }
 
-/// The same; the fences, too.
+/// Like [`drain`], and also collects the requested fences.
 fn drain_with(
     cluster: &mut Cluster,
     jobs: &mut Vec<(GroupId, JobId)>,
@@ -253,7 +253,7 @@ proptest! {
         let links = [0, 1, LINKS_MAX][random.index(3)];
         let (mut now, mut jobs) = (START, Vec::new());
         let rule = [Rule::AssumeDead, Rule::Fencing, Rule::Majority][random.index(3)];
-        let mut cluster = born(rule, groups, links, None, now);
+        let mut cluster = new_node(rule, groups, links, None, now);
         for _ in 0..300 {
             now += match random.below(10) {
                 0 => 0,
@@ -263,7 +263,7 @@ proptest! {
             };
             step(&mut cluster, &mut random, now, &mut jobs);
             drain(&mut cluster, &mut jobs);
-            // One more microsecond lets out what was held back; then the deadline lies ahead.
+            // A frame may be waiting for the next microsecond. After that, nothing may be due.
             now += 1;
             cluster.handle(Instant::from_micros(now), Input::Tick);
             drain(&mut cluster, &mut jobs);
@@ -275,23 +275,23 @@ proptest! {
             if random.chance(5_000) {
                 let mut memory = [0; MEMORY_MAX];
                 let len = cluster.memory(&mut memory).unwrap();
-                cluster = born(rule, groups, links, Some(&memory[..len]), now);
+                cluster = new_node(rule, groups, links, Some(&memory[..len]), now);
                 drain(&mut cluster, &mut jobs);
             }
         }
     }
 
     #[test]
-    fn any_memory_is_survived(bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
-        let mut cluster = born(Rule::Fencing, 3, 1, Some(&bytes), START);
+    fn arbitrary_saved_state_causes_no_panic(bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
+        let mut cluster = new_node(Rule::Fencing, 3, 1, Some(&bytes), START);
         drain(&mut cluster, &mut Vec::new());
     }
 }
 
-/// A peer that heard a frame of ours which we have not sent: a snapshot of us runs elsewhere.
+/// An echo of a frame that we have not sent means that a clone is running.
 #[test]
 fn an_echo_from_the_future_restarts_the_clone() {
-    let mut cluster = born(Rule::AssumeDead, 1, 1, None, START);
+    let mut cluster = new_node(Rule::AssumeDead, 1, 1, None, START);
     let (mut jobs, mut random) = (Vec::new(), Random::new(1));
     drain(&mut cluster, &mut jobs);
     let heard = Heard {

@@ -1,4 +1,4 @@
-//! Under `majority`, with fence devices: what hangs is off before its group starts elsewhere.
+//! Fencing under `majority`: a hung node is powered off before its group starts elsewhere.
 use crate::scene::*;
 use latido_core::Rule;
 use latido_core::io::{Command, Event, Proof};
@@ -19,7 +19,7 @@ fn started(seed: u64) -> World {
     world
 }
 
-fn shot(at: usize) -> impl Fn(&Event) -> bool {
+fn is_fence(at: usize) -> impl Fn(&Event) -> bool {
     move |event| *event == Event::Fencing(node(at))
 }
 
@@ -37,35 +37,35 @@ fn a_node_that_hangs_is_off_before_its_group_starts() {
         let device = SimFenceDevice { off_after: 700 * MS, ..SimFenceDevice::GOOD };
         world.apply(Fault::Device(0, device));
         run(&mut world, 5 * SECOND);
-        let [fenced, off] = [when(&world, 1, at, shot(0)), when(&world, 1, at, proven(0))];
+        let [fenced, off] = [when(&world, 1, at, is_fence(0)), when(&world, 1, at, proven(0))];
         assert!(off - fenced >= 700 * MS);
         assert!(when(&world, 1, at, starting) >= off, "{}", world.story());
-        // It is back by itself, and nothing moves again.
+        // The fenced node reboots, and the group stays.
         run(&mut world, 20 * SECOND);
         assert_eq!((world.serving(0), world.moves), (vec![1], 2), "{}", world.story());
-        assert_eq!(told(&world, 0, at, shot(1)), None);
+        assert_eq!(event_time(&world, 0, at, is_fence(1)), None);
     }
 }
 
 #[test]
-fn without_a_proof_nothing_starts_beside_what_may_still_run() {
+fn a_failed_fence_prevents_the_takeover() {
     let mut world = started(3);
     let at = world.now;
     world.apply(Fault::Device(0, SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD }));
     world.apply(Fault::Freeze(0));
     run(&mut world, 60 * SECOND);
-    assert_eq!(told(&world, 1, at, starting), None, "{}", world.story());
+    assert_eq!(event_time(&world, 1, at, starting), None, "{}", world.story());
     assert_eq!(world.service(0, 0).runs, RunState::All);
     let again = |event: &Event| *event == Event::FenceFailed(node(0));
     assert!(world.events(1).iter().filter(|(_, event)| again(event)).count() > 5);
-    // It wakes, and stops what it has no right to: that is as good.
+    // The node thaws and stops the group, which makes the fence unnecessary.
     world.apply(Fault::Thaw(0));
     run(&mut world, 5 * SECOND);
     assert_eq!(world.serving(0).len(), 1, "{}", world.story());
 }
 
 #[test]
-fn whoever_is_heard_by_the_witness_or_has_gone_is_left_alone() {
+fn a_node_is_not_fenced_if_the_witness_hears_it_or_it_shut_down() {
     let mut world = started(5);
     let at = world.now;
     for (from, to) in [(0, 1), (1, 0)] {
@@ -81,7 +81,7 @@ fn whoever_is_heard_by_the_witness_or_has_gone_is_left_alone() {
     run(&mut world, 60 * SECOND);
     assert_eq!(world.serving(0), [1], "{}", world.story());
     for (who, whom) in [(0, 1), (1, 0)] {
-        assert_eq!(told(&world, who, at, shot(whom)), None, "{}", world.story());
+        assert_eq!(event_time(&world, who, at, is_fence(whom)), None, "{}", world.story());
     }
 }
 
@@ -93,6 +93,6 @@ fn a_standby_that_hangs_is_switched_off_and_on() {
     run(&mut world, 20 * SECOND);
     let off = when(&world, 0, at, proven(1));
     let back = |event: &Event| *event == Event::NodeAlive(node(1));
-    assert!(told(&world, 0, off, back).is_some(), "{}", world.story());
+    assert!(event_time(&world, 0, off, back).is_some(), "{}", world.story());
     assert_eq!((world.serving(0), world.moves), (vec![0], 1));
 }

@@ -1,5 +1,4 @@
-//! Bytes as the released version wrote them: its frames are understood, its nodes understand ours,
-//! and an engine goes on with what the one before it remembered.
+//! Compatibility with frames and saved state recorded from a released version.
 use latido_core::id::{GroupId, Incarnation, LinkSet, NodeId, Term};
 use latido_core::io::{Event, Input, Outcome, Output, Phase};
 use latido_core::limits::{FRAME_MAX, GROUPS_MAX};
@@ -17,7 +16,7 @@ const BODY: &str = "810409efbeadde0403020101090000000000000002dc0b00010188776655
 const FRAME: &str = "030151510000009900000000000000808d5b000000000096a1ada21de752505e523d820d2522d15da0278547\
                      c9f08564345b48e4ce4058d3f39db9cd95395331fc045819aa44651baf231c08bf93774f4040420d0af3d6d6\
                      a441bbbf9ed24c6f8b191f38d5fc4e0aed2290901b468f";
-/// Of a node that owns two groups.
+/// The saved state of a node that owns two groups.
 const MEMORY: &str = "03090000004d0000000000000000000000000000000000020000000001004d000000000000008eb51b010001\
                       000000000100000001004d000000000000008eb51b01000100000000";
 
@@ -63,7 +62,7 @@ fn body() -> Body {
 }
 
 #[test]
-fn a_frame_is_what_it_was() {
+fn frames_match_the_released_format() {
     let mut out = [0; FRAME_MAX];
     let len = body().encode(&mut out).unwrap();
     assert_eq!(out[..len], bytes(BODY), "the released version reads these bytes");
@@ -77,7 +76,7 @@ fn a_frame_is_what_it_was() {
 }
 
 #[test]
-fn an_engine_adopts_what_the_released_one_remembered() {
+fn an_engine_adopts_groups_from_released_saved_state() {
     let setup = Setup { groups: 2, ..Setup::default() };
     let at = Instant::from_micros;
     let memory = bytes(MEMORY);

@@ -1,5 +1,4 @@
-//! Tests in which one node still has the file of the former pair: another rule, and another list of
-//! voters.
+//! A pair that has grown to three nodes, one of which still has the old rule and voter list.
 use crate::scene::{MS, SECOND, cut, run};
 use latido_core::{Config, Rule, Settings};
 use latido_sim::{Fault, Setup, World};
@@ -8,14 +7,14 @@ fn three() -> Setup {
     Setup { nodes: 3, rule: Rule::Majority, drift: vec![0; 3], ..Setup::default() }
 }
 
-/// The file of the pair that node 0 and node 1 were, before a third node and `majority` came.
+/// The pair's old configuration.
 fn former(node: usize) -> Config {
     let pair = Setup::default().config(node);
     let settings = Settings { digest: 61, voters_digest: 62, ..Settings::clone(&pair) };
     Config::new(settings).unwrap().with_outline(pair.outline().clone())
 }
 
-/// Node 0 has the former file, and sends to node 1 alone.
+/// Node 0 has the old configuration, so it sends only to node 1.
 fn mixed(seed: u64) -> World {
     let mut world = World::new(Setup { seed, ..three() });
     world.reconfigure(0, former(0));
@@ -24,7 +23,7 @@ fn mixed(seed: u64) -> World {
 }
 
 #[test]
-fn what_the_node_with_the_former_file_runs_nobody_starts_beside_it() {
+fn booting_with_mixed_rules_gives_one_owner() {
     for seed in 0..20 {
         let mut world = mixed(seed);
         let order = [[0, 1, 2], [1, 2, 0], [2, 0, 1], [1, 0, 2]][seed as usize % 4];
@@ -41,7 +40,7 @@ fn what_the_node_with_the_former_file_runs_nobody_starts_beside_it() {
 }
 
 #[test]
-fn who_comes_back_with_the_former_file_starts_nothing_beside_the_others() {
+fn a_node_that_returns_with_the_old_rule_is_no_second_owner() {
     for seed in 0..20 {
         let mut world = World::new(Setup { seed, ..three() });
         for node in [0, 1, 2] {

@@ -1,4 +1,4 @@
-//! The fixture that the scenarios share: a running pair, and questions to it. Times in µs.
+//! The fixtures and queries that the scenarios share. Times are in µs.
 use latido_core::Rule;
 use latido_core::id::{GroupSet, NodeId, NodeSet, Term};
 use latido_core::io::{Command, Event, Reason, Reply, StopReason};
@@ -15,14 +15,14 @@ pub(crate) fn groups(indices: &[usize]) -> GroupSet {
     indices.iter().fold(GroupSet::EMPTY, |set, index| set.with(Setup::group(*index)))
 }
 
-/// Runs on for `span`; a broken invariant ends the test with its story.
+/// Runs for `span`, and panics with the trace if an invariant is violated.
 pub(crate) fn run(world: &mut World, span: u64) {
     if let Err(violation) = world.run_until(world.now + span) {
         panic!("{violation}");
     }
 }
 
-/// Both nodes on at once, and a second later: node 0 owns group 0.
+/// A pair one second after boot, in which node 0 owns group 0.
 pub(crate) fn pair(setup: Setup) -> World {
     let mut world = World::new(setup);
     world.apply(Fault::PowerOn(0));
@@ -32,13 +32,13 @@ pub(crate) fn pair(setup: Setup) -> World {
     world
 }
 
-/// The settings of a pair, or of more nodes under `majority`, that all tell their health.
-pub(crate) fn telling(nodes: usize) -> Setup {
+/// The settings of a pair, or of more nodes under `majority`, with health reporting.
+pub(crate) fn with_health(nodes: usize) -> Setup {
     let rule = if nodes == 2 { Rule::AssumeDead } else { Rule::Majority };
     Setup { nodes, rule, health: NodeSet::first(nodes), drift: Vec::new(), ..Setup::default() }
 }
 
-/// All nodes on at once, and five seconds later: node 0 owns group 0.
+/// A cluster five seconds after boot, in which node 0 owns group 0.
 pub(crate) fn all_on(setup: Setup) -> World {
     let mut world = World::new(setup);
     for node in 0..world.setup.nodes {
@@ -49,8 +49,8 @@ pub(crate) fn all_on(setup: Setup) -> World {
     world
 }
 
-/// When `node` told the first event since `since` that fits.
-pub(crate) fn told(
+/// The time of the first matching event of `node` since `since`.
+pub(crate) fn event_time(
     world: &World,
     node: usize,
     since: u64,
@@ -60,10 +60,10 @@ pub(crate) fn told(
     events.find(|(at, event)| *at >= since && fits(event)).map(|(at, _)| *at)
 }
 
-/// Like [`told`], and it must have been.
+/// Like [`event_time`], but panics if there is no such event.
 pub(crate) fn when(world: &World, node: usize, since: u64, fits: impl Fn(&Event) -> bool) -> u64 {
-    told(world, node, since, fits)
-        .unwrap_or_else(|| panic!("not told by n{node}\n{}", world.story()))
+    event_time(world, node, since, fits)
+        .unwrap_or_else(|| panic!("no such event on n{node}\n{}", world.story()))
 }
 
 pub(crate) fn starting(event: &Event) -> bool {
@@ -87,14 +87,14 @@ pub(crate) fn term(world: &World, node: usize) -> Term {
     world.events(node).iter().rev().find_map(|(_, event)| term(event)).expect("it owned once")
 }
 
-/// Asks a node, and waits a millisecond for the answer.
+/// Sends a command, and waits a millisecond for the reply.
 pub(crate) fn ask(world: &mut World, node: usize, command: Command) -> Reply {
     let id = world.command_sent(node, command);
     run(world, MS);
     world.reply(node, id).expect("an answer at once")
 }
 
-/// Cuts, or mends, every link in one direction.
+/// Cuts or repairs every link in one direction.
 pub(crate) fn cut(world: &mut World, from: usize, to: usize, cut: bool) {
     for link in 0..world.setup.links {
         world.apply(Fault::Cut { link, from, to, cut });

@@ -14,7 +14,7 @@ fn settled(seed: u64) -> (SeatWorld, usize) {
     (world, holder)
 }
 
-/// `LATIDO_SIM_SEEDS=N` plays more.
+/// `LATIDO_SIM_SEEDS=N` sets the number of seeds.
 #[test]
 fn never_two_witnesses_vote_for_one_seat() {
     let seeds = std::env::var("LATIDO_SIM_SEEDS").map_or(500, |text| text.parse().unwrap());
@@ -56,7 +56,7 @@ fn a_short_fault_does_not_cost_the_seat() {
     }
 }
 
-/// The successor is still within its last renewal when its wait ends, but must not start.
+/// The successor's last renewal is still valid when its wait ends, but it must not vote.
 #[test]
 fn a_second_restore_may_give_the_seat_back() {
     let mut given_back = 0;

@@ -1,4 +1,4 @@
-//! Starting, leaving, coming back.
+//! Start-up, shutdown and failback.
 use crate::scene::*;
 use latido_core::io::{Command, Event, NodeState, Reason, StopReason};
 use latido_sim::{Fault, Setup, World};
@@ -35,10 +35,10 @@ fn a_lone_node_waits_for_initial_dead() {
     let mut world = World::new(Setup::default());
     world.apply(Fault::PowerOn(1));
     run(&mut world, 2_999 * MS);
-    assert_eq!(told(&world, 1, 0, starting), None);
+    assert_eq!(event_time(&world, 1, 0, starting), None);
     run(&mut world, 10 * MS);
     assert_eq!(world.serving(0), [1]);
-    assert!(told(&world, 1, 0, |event| matches!(event, Event::Ready)).is_some());
+    assert!(event_time(&world, 1, 0, |event| matches!(event, Event::Ready)).is_some());
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn graceful_shutdown_hands_over_without_waiting() {
     // Release, claim, grant: three network delays of at most 150 µs and the engines' latencies.
     assert!(started - stopped < 700, "{} µs", started - stopped);
     assert_eq!(world.serving(0), [1]);
-    assert_eq!(told(&world, 1, at, |event| matches!(event, Event::NodeDead(..))), None);
+    assert_eq!(event_time(&world, 1, at, |event| matches!(event, Event::NodeDead(..))), None);
     assert!(world.exited(0));
     run(&mut world, SECOND);
     let state = world.status(1).unwrap().nodes[0].state;
@@ -66,7 +66,7 @@ fn goodbye_lets_the_other_start_new_claims_at_once() {
     assert_eq!(ask(&mut world, 1, Command::Shutdown), Ok(()));
     run(&mut world, SECOND);
     assert!(world.exited(1));
-    // The owner stands still for so long that it must start anew: it asks nobody.
+    // A long freeze makes the owner claim again, which needs no vote from the departed peer.
     world.apply(Fault::Freeze(0));
     run(&mut world, SECOND);
     world.apply(Fault::Thaw(0));
@@ -75,7 +75,7 @@ fn goodbye_lets_the_other_start_new_claims_at_once() {
 }
 
 #[test]
-fn who_was_stopped_on_purpose_is_not_dead_for_the_next_engine() {
+fn a_peers_goodbye_survives_an_engine_restart() {
     let mut world = pair(Setup::default());
     assert_eq!(ask(&mut world, 1, Command::Shutdown), Ok(()));
     run(&mut world, SECOND);
@@ -86,8 +86,8 @@ fn who_was_stopped_on_purpose_is_not_dead_for_the_next_engine() {
     run(&mut world, 10 * SECOND);
     assert_eq!(world.serving(0), [0]);
     assert_eq!(world.status(0).unwrap().nodes[1].state, NodeState::Left);
-    assert_eq!(told(&world, 0, at, |event| matches!(event, Event::NodeDead(..))), None);
-    // Heard once more, it may die like any other.
+    assert_eq!(event_time(&world, 0, at, |event| matches!(event, Event::NodeDead(..))), None);
+    // Once the peer has returned, its goodbye no longer applies.
     world.apply(Fault::Revive(1));
     run(&mut world, 5 * SECOND);
     assert_eq!(world.status(0).unwrap().nodes[1].state, NodeState::Alive);
@@ -112,7 +112,7 @@ fn return_fails_back_after_the_delay_if_automatic() {
     let released = when(&world, 1, stop, |event| matches!(event, Event::Released(_)));
     assert!(when(&world, 0, stop, starting) - released < 700);
     assert_eq!(world.serving(0), [0]);
-    assert!(told(&world, 0, at, claims(Reason::HandedOver)).is_some());
+    assert!(event_time(&world, 0, at, claims(Reason::HandedOver)).is_some());
 }
 
 #[test]
@@ -151,22 +151,22 @@ fn rival_claims_of_the_same_moment_have_one_winner() {
         }
         run(&mut world, SECOND);
         assert_eq!(world.moves, 0);
-        // Each believes that the other cannot, and claims.
+        // Both claim, because each still believes that the other cannot serve.
         let at = world.now;
         world.apply(Fault::Able((seed % 2) as usize, 0, true));
         world.apply(Fault::Able(1 - (seed % 2) as usize, 0, true));
         run(&mut world, SECOND);
         let withdrawn = |event: &Event| matches!(event, Event::ClaimWithdrawn(_));
-        let claims = |node| told(&world, node, at, claims(Reason::Free)).is_some();
+        let claims = |node| event_time(&world, node, at, claims(Reason::Free)).is_some();
         assert!(claims(0) && claims(1), "{}", world.story());
-        assert!(told(&world, 1, at, withdrawn).is_some());
+        assert!(event_time(&world, 1, at, withdrawn).is_some());
         assert_eq!((world.serving(0), world.moves), (vec![0], 1), "{}", world.story());
         assert!(when(&world, 0, at, starting) - at < MS);
     }
 }
 
 #[test]
-fn a_peer_that_dies_while_the_engine_is_started_anew_is_taken_over_from_as_soon() {
+fn an_engine_restart_does_not_delay_a_takeover() {
     for killed_first in [true, false] {
         let mut world = pair(Setup { groups: 2, ..Setup::default() });
         assert_eq!(world.serving(1), [1]);

@@ -1,4 +1,4 @@
-//! The steady state, in which nothing should happen: loss, hours, the size of frames.
+//! The steady state: long runs with frame loss, and the size of frames.
 use crate::scene::*;
 use latido_sim::network::SimWire;
 use latido_sim::{Fault, Setup};
@@ -25,7 +25,7 @@ fn a_fifth_of_all_frames_lost_for_a_minute_moves_nothing() {
 
 #[test]
 fn a_fifth_of_all_frames_lost_for_long_moves_nothing() {
-    // LATIDO_SIM_MINUTES=1440: the 24 hours of the budget, in seconds of real time.
+    // `LATIDO_SIM_MINUTES=1440` simulates 24 hours, in seconds of real time.
     let minutes = std::env::var("LATIDO_SIM_MINUTES");
     let minutes = minutes.map_or(20, |text| text.parse().expect("minutes"));
     lossy(77, minutes * 60 * SECOND);

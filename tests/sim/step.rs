@@ -3,13 +3,13 @@ use crate::scene::*;
 use latido_core::Rule;
 use latido_sim::{Fault, Setup, World};
 
-/// When `node` sent since `since`.
+/// The times at which `node` sent frames since `since`.
 fn sent(world: &World, node: usize, since: u64) -> Vec<u64> {
     let frames = world.capture.iter().flatten();
     frames.filter(|frame| frame.0 == node && frame.1 >= since).map(|frame| frame.1).collect()
 }
 
-/// Nodes that start at any moment of each other's interval, and run on for a while.
+/// Boots the nodes `apart` µs after one another, and lets them settle.
 fn quiet(setup: Setup, apart: u64) -> World {
     let nodes = setup.nodes;
     let mut world = World::new(setup);
@@ -22,7 +22,7 @@ fn quiet(setup: Setup, apart: u64) -> World {
     world
 }
 
-fn keeps_step(setup: Setup, most_wakes: u64) {
+fn assert_synchronised(setup: Setup, most_wakes: u64) {
     let (nodes, interval) = (setup.nodes, setup.interval);
     for apart in (0..8).map(|eighths| 3 * interval + eighths * interval / 8) {
         let mut world = quiet(setup.clone(), apart);
@@ -41,25 +41,24 @@ fn keeps_step(setup: Setup, most_wakes: u64) {
 }
 
 #[test]
-fn a_pair_falls_into_step_and_sends_no_more_and_no_later() {
-    keeps_step(
+fn a_pair_synchronises_without_extra_or_late_heartbeats() {
+    assert_synchronised(
         Setup { interval: 100 * MS, warn: 300 * MS, dead: SECOND, ..Setup::default() },
         3_000,
     );
 }
 
 #[test]
-fn three_nodes_fall_into_step() {
+fn three_nodes_synchronise() {
     let (interval, warn, dead) = (100 * MS, 300 * MS, SECOND);
     let (nodes, rule, drift) = (3, Rule::Majority, vec![20, 0, -20]);
     let setup = Setup { nodes, rule, drift, interval, warn, dead, ..Setup::default() };
-    keeps_step(setup, 5_000);
+    assert_synchronised(setup, 5_000);
 }
 
-/// What a node moves forward is little in all: a peer that sends twice as often, by another file,
-/// does not make it do the same.
+/// Synchronisation advances heartbeats only slightly, so a faster peer does not raise the rate.
 #[test]
-fn nobody_is_driven_to_send_more_often() {
+fn a_faster_peer_does_not_raise_the_heartbeat_rate() {
     let setup = Setup { interval: 100 * MS, warn: 300 * MS, dead: SECOND, ..Setup::default() };
     let mut world = World::new(setup.clone());
     world.reconfigure(1, Setup { interval: 50 * MS, ..setup }.config(1));

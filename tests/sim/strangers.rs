@@ -1,4 +1,4 @@
-//! Recordings, forgeries, floods, clones.
+//! Replayed and forged frames, floods, and duplicate node names.
 use crate::scene::*;
 use latido_core::io::{Event, NodeState};
 use latido_sim::random::Random;
@@ -28,8 +28,8 @@ fn a_recording_keeps_nobody_alive() {
     assert!(took <= world.setup.dead + world.setup.interval, "{took} µs");
 }
 
-/// Plays frames to node 1, which has just started, one each `pace` and again from the beginning;
-/// when it takes the group.
+/// Reboots node 1 and replays `frames` to it in a loop, one every `pace` µs. Returns the time until
+/// it starts the group.
 fn replayed(world: &mut World, frames: &[Rc<[u8]>], pace: u64) -> u64 {
     world.apply(Fault::PowerOff(0));
     world.apply(Fault::PowerOff(1));
@@ -41,7 +41,7 @@ fn replayed(world: &mut World, frames: &[Rc<[u8]>], pace: u64) -> u64 {
     }
     run(world, 30 * SECOND);
     let alive = |event: &Event| matches!(event, Event::NodeAlive(_));
-    assert_eq!(told(world, 1, at, alive), None);
+    assert_eq!(event_time(world, 1, at, alive), None);
     assert_ne!(world.status(1).unwrap().nodes[0].state, NodeState::Alive);
     when(world, 1, at, starting) - at
 }
@@ -49,8 +49,7 @@ fn replayed(world: &mut World, frames: &[Rc<[u8]>], pace: u64) -> u64 {
 #[test]
 fn a_recording_delays_a_start_by_its_own_length_at_most() {
     let (Setup { initial_dead: initial, dead, .. }, whole) = (Setup::default(), 10 * SECOND);
-    // As it was sent; as slowly as would keep a living peer alive; and so fast that it is over
-    // before the node would take anything.
+    // Three paces: the original one, just under `dead`, and one that ends within `initial_dead`.
     let sent = whole / recorded().1.len() as u64;
     for (pace, least, most) in
         [(sent, whole, whole), (dead - MS, initial, whole), (sent / 4, initial, initial)]
@@ -62,8 +61,8 @@ fn a_recording_delays_a_start_by_its_own_length_at_most() {
     }
 }
 
-/// Whoever comes into reach, and cannot be understood, may have the same address: it is announced,
-/// so that both see that at once. Not for each frame.
+/// A new sender with another key may have the same address. A rate-limited announcement lets both
+/// sides detect that immediately.
 #[test]
 fn the_owner_announces_its_address_to_strangers_that_appear() {
     let mut world = pair(Setup::default());
@@ -89,7 +88,7 @@ fn a_flood_changes_nothing_but_counters() {
     let (mut world, frames) = recorded();
     let (events, at) = ([world.events(0).len(), world.events(1).len()], world.now);
     let mut random = Random::new(9);
-    // 20,000 in a second at each node: replayed, mutated, cut short, made up.
+    // Each node gets 20,000 replayed, corrupted, truncated or random frames in one second.
     for place in 0..20_000_u64 {
         let mut bytes = frames[random.index(frames.len())].to_vec();
         match random.below(4) {
@@ -116,7 +115,7 @@ fn a_flood_changes_nothing_but_counters() {
 #[test]
 fn a_flood_of_recordings_does_not_keep_a_newcomer_out() {
     let (mut world, mut frames) = recorded();
-    // Nine incarnations for the recording: as many as a patient eavesdropper likes.
+    // Record nine incarnations in total.
     for _ in 0..8 {
         world.apply(Fault::PowerOff(0));
         run(&mut world, 100 * MS);
@@ -139,7 +138,7 @@ fn a_flood_of_recordings_does_not_keep_a_newcomer_out() {
 }
 
 #[test]
-fn a_namesake_is_told() {
+fn a_duplicate_name_is_reported() {
     // Frames in our own name that we have not sent: another machine is configured as this one.
     let (mut world, frames) = recorded();
     world.apply(Fault::PowerOff(0));
@@ -151,12 +150,12 @@ fn a_namesake_is_told() {
     }
     run(&mut world, SECOND);
     let clone = |event: &&(u64, Event)| event.0 >= at && matches!(event.1, Event::Namesake(_));
-    let told = world.events(0).iter().filter(clone).count();
-    assert!((1..=9).contains(&told), "told {told} times: enough, and no flood of the log");
+    let reported = world.events(0).iter().filter(clone).count();
+    assert!((1..=9).contains(&reported), "told {reported} times: enough, and no flood of the log");
 }
 
 #[test]
-fn a_namesake_is_told_at_once_however_many_own_frames_come_back() {
+fn looped_back_frames_do_not_hide_a_duplicate_name() {
     let (mut world, namesake) = recorded();
     world.apply(Fault::PowerOff(0));
     world.apply(Fault::PowerOn(0));
@@ -175,8 +174,8 @@ fn a_namesake_is_told_at_once_however_many_own_frames_come_back() {
         let at = world.now;
         world.inject(at, 0, 0, &namesake[0]);
         run(&mut world, MS);
-        assert!(told(&world, 0, at, |event| matches!(event, Event::Namesake(_))).is_some());
-        // Long gone, the next one is news again.
+        assert!(event_time(&world, 0, at, |event| matches!(event, Event::Namesake(_))).is_some());
+        // After a long pause, a duplicate is reported again.
         run(&mut world, 90 * SECOND);
     }
 }

@@ -1,12 +1,11 @@
-//! Regression tests from a review: healthy nodes fenced each other, took groups that they could not
-//! serve, and gave groups to nodes that could not take them.
-use crate::scene::{MS, SECOND, ask, cut, groups, node, run, told, when};
+//! Regression tests for needless fencing, and for moves to nodes that could not serve.
+use crate::scene::{MS, SECOND, ask, cut, event_time, groups, node, run, when};
 use latido_core::io::{Command, Event, Refusal};
 use latido_core::{Rule, StopFailure};
 use latido_sim::machine::ScriptBehaviour;
 use latido_sim::{ConfigSkew, Fault, Setup, SimFenceDevice, World};
 
-/// All machines on, and whoever votes may.
+/// A cluster that has run long enough for all blackouts to end.
 fn started(setup: Setup) -> World {
     let machines = setup.nodes + setup.witnesses;
     let mut world = World::new(setup);
@@ -30,7 +29,6 @@ fn majority(nodes: usize) -> Setup {
     Setup { nodes, rule: Rule::Majority, drift: vec![0; nodes], ..Setup::default() }
 }
 
-/// No device switches anything.
 fn break_devices(world: &mut World) {
     for target in [0, 1] {
         world.apply(Fault::Device(
@@ -40,15 +38,15 @@ fn break_devices(world: &mut World) {
     }
 }
 
-fn part(world: &mut World, one: usize, other: usize, parted: bool) {
-    cut(world, one, other, parted);
-    cut(world, other, one, parted);
+fn partition(world: &mut World, one: usize, other: usize, is_cut: bool) {
+    cut(world, one, other, is_cut);
+    cut(world, other, one, is_cut);
 }
 
-/// How often anybody has shot since then.
-fn shots(world: &World, since: u64) -> usize {
-    let shot = |(at, event): &&(u64, Event)| *at >= since && matches!(event, Event::Fencing(_));
-    (0..world.setup.nodes).map(|from| world.events(from).iter().filter(shot).count()).sum()
+/// The number of fences by all nodes since `since`.
+fn fence_count(world: &World, since: u64) -> usize {
+    let is_fence = |(at, event): &&(u64, Event)| *at >= since && matches!(event, Event::Fencing(_));
+    (0..world.setup.nodes).map(|from| world.events(from).iter().filter(is_fence).count()).sum()
 }
 
 fn restart(world: &mut World, machine: usize) {
@@ -59,7 +57,7 @@ fn restart(world: &mut World, machine: usize) {
 }
 
 #[test]
-fn who_was_restarted_while_its_peer_was_stopped_is_not_shot_when_that_one_starts() {
+fn a_returning_node_does_not_fence_a_peer_that_restarted_meanwhile() {
     let mut world = started(fencing());
     assert_eq!(ask(&mut world, 1, Command::Shutdown), Ok(()));
     run(&mut world, SECOND);
@@ -70,11 +68,11 @@ fn who_was_restarted_while_its_peer_was_stopped_is_not_shot_when_that_one_starts
     let since = world.now;
     world.apply(Fault::Revive(1));
     run(&mut world, 10 * SECOND);
-    assert_eq!((shots(&world, since), world.serving(0)), (0, vec![0]), "{}", world.story());
+    assert_eq!((fence_count(&world, since), world.serving(0)), (0, vec![0]), "{}", world.story());
 }
 
 #[test]
-fn two_that_have_both_been_away_share_the_groups_and_shoot_nobody() {
+fn two_returning_nodes_serve_without_fencing() {
     both_return(fencing());
     // Only the digests differ, as with another interface name in one file.
     both_return(Setup { files: ConfigSkew { faster: 1, ..ConfigSkew::default() }, ..fencing() });
@@ -82,7 +80,7 @@ fn two_that_have_both_been_away_share_the_groups_and_shoot_nobody() {
 }
 
 fn both_return(setup: Setup) {
-    // Without a device that works it would be dark for good.
+    // With broken devices, a node that waited for a fence would never serve.
     let mut world = started(setup);
     break_devices(&mut world);
     for machine in [1, 0, 0] {
@@ -96,11 +94,11 @@ fn both_return(setup: Setup) {
     let since = world.now;
     world.apply(Fault::Revive(1));
     run(&mut world, 10 * SECOND);
-    assert_eq!((shots(&world, since), world.serving(0).len()), (0, 1), "{}", world.story());
+    assert_eq!((fence_count(&world, since), world.serving(0).len()), (0, 1), "{}", world.story());
 }
 
 #[test]
-fn who_was_stopped_in_order_is_not_shot_by_one_that_was_stopped_after_it() {
+fn a_returning_node_does_not_fence_a_peer_that_shut_down_first() {
     let mut world = started(fencing());
     for machine in [1, 0] {
         assert_eq!(ask(&mut world, machine, Command::Shutdown), Ok(()));
@@ -110,49 +108,49 @@ fn who_was_stopped_in_order_is_not_shot_by_one_that_was_stopped_after_it() {
     let since = world.now;
     world.apply(Fault::Revive(0));
     run(&mut world, 30 * SECOND);
-    assert_eq!((shots(&world, since), world.serving(0)), (0, vec![]), "{}", world.story());
+    assert_eq!((fence_count(&world, since), world.serving(0)), (0, vec![]), "{}", world.story());
 }
 
 #[test]
-fn a_node_that_was_said_to_be_off_is_not_shot_when_it_is_heard_again() {
+fn a_node_falsely_reported_off_is_not_fenced_when_it_rejoins() {
     let mut world = started(fencing());
     world.apply(Fault::Device(
         1,
         SimFenceDevice { strikes: false, lies: true, ..SimFenceDevice::GOOD },
     ));
     world.apply(Fault::Device(0, SimFenceDevice { strikes: false, ..SimFenceDevice::GOOD }));
-    part(&mut world, 0, 1, true);
+    partition(&mut world, 0, 1, true);
     run(&mut world, SECOND);
-    // Mended like the links: what it switches off now is a healthy node.
+    // Repair the device too, so that a fence would now hit a healthy node.
     world.apply(Fault::Device(1, SimFenceDevice::GOOD));
     let since = world.now;
-    part(&mut world, 0, 1, false);
+    partition(&mut world, 0, 1, false);
     run(&mut world, 10 * SECOND);
-    let shot = |event: &Event| *event == Event::Fencing(node(1));
-    assert_eq!(told(&world, 0, since, shot), None, "{}", world.story());
+    let is_fence = |event: &Event| *event == Event::Fencing(node(1));
+    assert_eq!(event_time(&world, 0, since, is_fence), None, "{}", world.story());
 }
 
 #[test]
-fn who_came_up_and_cannot_hear_the_owner_is_left_alone() {
+fn a_deaf_standby_is_fenced_only_once() {
     let mut world = started(Setup { fence_delay: 500 * MS, ..fencing() });
     world.apply(Fault::Device(1, SimFenceDevice { dark: 2 * SECOND, ..SimFenceDevice::GOOD }));
     let since = world.now;
     cut(&mut world, 0, 1, true);
     run(&mut world, 60 * SECOND);
-    assert_eq!((shots(&world, since), world.serving(0)), (1, vec![0]), "{}", world.story());
-    // Mended, it is a second node again.
+    assert_eq!((fence_count(&world, since), world.serving(0)), (1, vec![0]), "{}", world.story());
+    // After the repair, the node can take groups again.
     cut(&mut world, 0, 1, false);
     run(&mut world, 5 * SECOND);
     assert_eq!(ask(&mut world, 0, Command::HandOver(groups(&[0]))), Ok(()));
     run(&mut world, SECOND);
-    assert_eq!((shots(&world, since), world.serving(0)), (1, vec![1]), "{}", world.story());
+    assert_eq!((fence_count(&world, since), world.serving(0)), (1, vec![1]), "{}", world.story());
 }
 
 #[test]
-fn nobody_can_vouch_for_a_node_that_is_heard() {
+fn confirm_dead_is_refused_for_a_node_that_is_heard() {
     let mut world = started(fencing());
     break_devices(&mut world);
-    // What node 1 sends does not arrive: to its next incarnation node 0 has proven nothing.
+    // Node 0 cannot echo node 1's new incarnation, so it remains unproven to node 1.
     cut(&mut world, 1, 0, true);
     restart(&mut world, 1);
     run(&mut world, 5 * SECOND);
@@ -168,23 +166,23 @@ fn relays() -> Setup {
 }
 
 #[test]
-fn a_witness_that_has_just_started_condemns_nobody() {
+fn a_witness_restart_causes_no_mutual_fencing() {
     let mut world = started(relays());
-    part(&mut world, 0, 1, true);
+    partition(&mut world, 0, 1, true);
     run(&mut world, 5 * SECOND);
     let since = world.now;
     world.apply(Fault::PowerOff(2));
     run(&mut world, 50 * MS);
     world.apply(Fault::PowerOn(2));
     run(&mut world, 60 * SECOND);
-    // Each may wait for the other's power; one of them shoots, once.
-    assert!(shots(&world, since) <= 1, "{}", world.story());
+    // Both may want to fence the other, but at most one does.
+    assert!(fence_count(&world, since) <= 1, "{}", world.story());
     let served = |group: usize| world.serving(group).len();
     assert_eq!((served(0), served(1)), (1, 1), "{}", world.story());
 }
 
 #[test]
-fn what_was_said_before_a_pause_starts_nothing_beside_a_node_that_hangs() {
+fn frames_from_before_a_freeze_cause_no_second_owner() {
     let mut hung = 0;
     for step in 0..200 {
         let mut world = started(Setup { seed: 7, groups: 1, ..relays() });
@@ -196,7 +194,7 @@ fn what_was_said_before_a_pause_starts_nothing_beside_a_node_that_hangs() {
         if world.serving(0) != [1] {
             continue;
         }
-        // It hangs before it has switched off the one that stands still.
+        // The new owner freezes before it has fenced the old one.
         hung += 1;
         world.apply(Fault::Freeze(1));
         let lease = world.setup.lease();
@@ -223,7 +221,7 @@ fn a_group_waits_for_its_preferred_node_until_that_one_is_ready() {
     let (since, moves) = (world.now, world.moves);
     world.apply(Fault::Revive(0));
     run(&mut world, 60 * SECOND);
-    // With its vote the other one can serve until it is ready.
+    // Node 0's vote lets node 1 serve until node 0 is ready.
     assert_eq!((world.serving(0), world.moves - moves), (vec![0], 2), "{}", world.story());
     let ready = when(&world, 0, since, |event| *event == Event::Ready);
     assert!(when(&world, 1, since, |event| matches!(event, Event::Stopping(..))) > ready);
@@ -234,7 +232,7 @@ fn a_group_is_not_given_to_a_node_without_a_majority() {
     let setup = Setup { failback: true, failback_delay: 5 * SECOND, ..majority(5) };
     let mut world = started(setup);
     for other in 2..5 {
-        part(&mut world, 0, other, true);
+        partition(&mut world, 0, other, true);
     }
     run(&mut world, 10 * SECOND);
     let (owner, moves) = (world.serving(0), world.moves);
@@ -260,7 +258,7 @@ fn a_group_is_not_given_away_while_a_third_node_blocks_it() {
 }
 
 #[test]
-fn who_cannot_start_a_group_does_not_get_it_again_while_another_serves() {
+fn a_failed_start_is_not_retried_while_another_node_serves() {
     let mut world = World::new(Setup { failback: true, ..Setup::default() });
     world.service(0, 0).start = ScriptBehaviour::Fails;
     world.apply(Fault::PowerOn(0));
@@ -269,11 +267,11 @@ fn who_cannot_start_a_group_does_not_get_it_again_while_another_serves() {
     let moves = world.moves;
     run(&mut world, 3600 * SECOND);
     assert_eq!((world.serving(0), world.moves), (vec![1], moves), "{}", world.story());
-    // If nobody else can, it tries.
+    // It retries once no other node is left.
     world.service(0, 0).start = ScriptBehaviour::Works;
     let since = world.now;
     world.apply(Fault::PowerOff(1));
     run(&mut world, 10 * SECOND);
     assert_eq!(world.serving(0), [0], "{}", world.story());
-    assert!(told(&world, 0, since, |event| matches!(event, Event::Starting(..))).is_some());
+    assert!(event_time(&world, 0, since, |event| matches!(event, Event::Starting(..))).is_some());
 }

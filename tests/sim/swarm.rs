@@ -1,102 +1,102 @@
 //! Random faults from fresh seeds; every seed that ever failed stays here.
 //!
-//! `LATIDO_SIM_SEED=…` replays one seed, `LATIDO_SIM_SECONDS=…` runs for so long instead of 30 s.
+//! `LATIDO_SIM_SEED=…` replays one seed. `LATIDO_SIM_SECONDS=…` sets the duration (default 30).
 use latido_sim::{Fingerprint, Setup, Violation, data_swarm, harsh, order_swarm, swarm};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-/// Seeds that once failed, and why. What a seed draws changes with the swarm: scenarios keep, too,
-/// what these taught.
+/// Seeds that once failed, each with its cause. A change to the swarm changes what a seed does, so
+/// these bugs also need scenario tests.
 const FAILED_ONCE: &[u64] = &[
-    // A term reused after an orderly stop whose memory was thrown away.
+    // A term was reused, because a clean shutdown discarded the saved state.
     220_042_494_139_638,
     // A leftover of a failed stop that had been released.
     220_073_021_817_802,
-    // Adopted by a rival's term.
+    // A group was adopted under the other owner's term.
     220_105_861_869_281,
     // Two owners for the length of a hanging stop.
     220_210_750_531_995,
-    // The checker forgot a stop that had begun when stops hung.
+    // The checker ignored a stop that had begun while stops were hanging.
     224_766_132_957_331,
-    // A deaf owner's engine was killed twice, the second one before anybody had heard it.
+    // A deaf owner's engine was killed twice, the second time before any peer had heard it.
     111_391_890_820_286,
-    // One that died again and again had no more place among those that are listened to.
+    // A crash loop filled the table of unproven incarnations.
     114_344_815_091_381,
 ];
-/// The same, of the swarm of three to five nodes.
+/// Failed seeds of the majority swarm.
 const FAILED_ONCE_MAJORITY: &[u64] = &[
-    // The simulator took frames that a frozen owner read late for a renewed lease.
+    // The simulator counted frames that a frozen owner read late as a lease renewal.
     222_849_861_414_874,
-    // It took the second try of a blocked stop for a lost lease.
+    // The checker mistook the retry of a blocked stop for a lost lease.
     77,
 ];
-/// The same, of nodes whose files differ.
+/// Failed seeds of the swarm with different configurations.
 const FAILED_ONCE_FILES: &[u64] = &[
-    // A deaf owner that remembered its peer from before that one's power cut started anew.
+    // A deaf owner restarted, and only knew its peer's incarnation from before a power cut.
     61_687_714_844_361,
     // The checker did not wait for a node in standby to return a group to one that had flapped.
     129_126_070_385_498,
 ];
-/// The same, of the swarm whose group has files.
+/// Failed seeds of the data swarm.
 const FAILED_ONCE_DATA: &[u64] = &[
     // An owner of the better files gave way, because a move had been forced seconds before.
     239_258_470_737_520,
-    // The checker took diverged generations for ordered, because all files had arrived.
+    // The checker treated diverged generations as ordered, because all files had arrived.
     243_209_404_007_739,
     246_006_854_257_481,
-    // It gave way a moment before the heartbeat by which its rival heard it.
+    // The owner of the better files gave way just before the other owner would have heard it.
     246_156_820_496_527,
     // The checker overlooked a split whose losing side lost its power right after a write.
     252_166_167_105_646,
-    // The force of a command that was refused made the owner of the better files give way.
+    // `--force` on a refused command made the owner of the better files give way.
     253_762_047_809_891,
-    // An emptied and a reinstalled node took each other's word while the third had the files.
+    // An emptied and a reinstalled node trusted each other while the third had the files.
     254_606_725_093_326,
 ];
-/// The same, of the harsh days.
+/// Failed seeds of the harsh swarm.
 const FAILED_ONCE_HARSH: &[u64] = &[
-    // A voter that forgot, and restarted while it kept silent, granted at once.
+    // A voter that restarted during its blackout granted immediately.
     10_395_626_280_119,
-    // It expected the successor of an incarnation that could not be written down to keep its lease.
+    // The checker expected a lease to survive a restart, although the state could not be saved.
     14_793_245_784_887,
-    // A vote was shown to its holder's successor before it was written down.
+    // A grant was sent to its holder's successor before it was saved.
     16_570_105_377_439,
     // The simulator's gate did not close earlier when a lease became shorter.
     25_713_929_350_738,
-    // The checker excused a clock that had stood still for the shorter of two leases only.
+    // The checker excused a paused clock only for the shorter of two leases.
     26_893_221_386_464,
-    // It expected a node to be dead to others that had not heard yet how long it may be silent.
+    // The checker expected peers to declare a node dead before they knew its timeouts.
     115_801_999_277_585,
 ];
-/// The same, with witnesses.
+/// Failed seeds of the witness swarm.
 const FAILED_ONCE_WITNESS: &[u64] = &[
-    // A voter that was started again with a longer lease kept silent once more.
+    // A voter that restarted with a longer lease began another blackout.
     25_318_185_382_391,
     // Terms were forgotten with the votes when the list of voters changed.
     15_712_177_390_340,
-    // A voter that restarted twice took an unused place of its memory for a lost one.
+    // A voter that restarted twice mistook an unused entry of its saved state for a lost one.
     14_898_985_502_392,
-    // A restarted voter did not pass its vote on to the holder's successor, which it had not heard
-    // before: only its memory knew the old one.
+    // A restarted voter did not pass its vote to the holder's successor, because it knew the holder
+    // only from its saved state.
     15_958_938_491_530,
     // The checker expected the second of two quick successors to keep a lease.
     16_570_111_289_872,
-    // It forgot that a voter without memory waits for the longest lease of any configuration.
+    // The checker ignored that a blackout lasts for the longest lease of any configuration.
     25_713_933_243_794,
 ];
-/// The same, with watchdogs.
+/// Failed seeds of the watchdog swarm.
 const FAILED_ONCE_WATCHDOG: &[u64] = &[
     // The checker forgot that a watchdog sleeps with its machine.
     13_141_004_581_149,
     14_603_933_426_165,
     14_793_297_427_621,
-    // A term was begun that could not be written down, and came again after a restart.
+    // A term that could not be saved was reused after a restart.
     16_570_109_363_303,
-    // A group was started on votes that were older than its watchdog takes.
+    // A group started on votes that were older than the watchdog's timeout.
     27_656_321_560_096,
-    // A group was started beside a node that said that it could not stop it.
+    // A group started although a peer reported that it could not stop it.
     39_728_719_867_279,
 ];
-/// The same, with random orders.
+/// Failed seeds of the order swarm.
 const FAILED_ONCE_ORDERS: &[u64] = &[
     // The checker left no time for a move after a remembered failure had expired.
     128_361_084_286_868,
@@ -111,54 +111,54 @@ fn variable(name: &str) -> Option<u64> {
 type Play = fn(u64) -> swarm::Summary;
 
 fn play(seed: u64) -> swarm::Summary {
-    let told = "fresh_seeds";
-    swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &swarm::setup(seed)))
+    let test = "fresh_seeds";
+    swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &swarm::setup(seed)))
 }
 
 fn play_files(seed: u64) -> swarm::Summary {
-    let told = "files_seeds";
+    let test = "files_seeds";
     swarm::run_files(seed)
-        .unwrap_or_else(|violation| fail(&violation, seed, told, &swarm::setup_files(seed)))
+        .unwrap_or_else(|violation| fail(&violation, seed, test, &swarm::setup_files(seed)))
 }
 
 fn play_majority(seed: u64) -> swarm::Summary {
-    let (told, setup) = ("majority_seeds", swarm::setup_majority(seed));
-    swarm::run_majority(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+    let (test, setup) = ("majority_seeds", swarm::setup_majority(seed));
+    swarm::run_majority(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
 }
 
 fn play_harsh(seed: u64) -> swarm::Summary {
-    let (told, setup) = ("harsh_seeds", harsh::setup(seed));
-    harsh::run(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+    let (test, setup) = ("harsh_seeds", harsh::setup(seed));
+    harsh::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
 }
 
 fn play_watchdog(seed: u64) -> swarm::Summary {
-    let (told, setup) = ("watchdog_seeds", harsh::setup_watchdog(seed));
-    harsh::run_watchdog(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+    let (test, setup) = ("watchdog_seeds", harsh::setup_watchdog(seed));
+    harsh::run_watchdog(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
 }
 
 fn play_witness(seed: u64) -> swarm::Summary {
-    let (told, setup) = ("witness_seeds", harsh::setup_witness(seed));
-    harsh::run_witness(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+    let (test, setup) = ("witness_seeds", harsh::setup_witness(seed));
+    harsh::run_witness(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
 }
 
 fn play_relays(seed: u64) -> swarm::Summary {
-    let (told, setup) = ("relay_seeds", harsh::setup_relays(seed));
-    harsh::run_relays(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+    let (test, setup) = ("relay_seeds", harsh::setup_relays(seed));
+    harsh::run_relays(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
 }
 
 fn play_fencing(seed: u64) -> swarm::Summary {
-    let (told, setup) = ("fencing_seeds", harsh::setup_fencing(seed));
-    harsh::run_fencing(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+    let (test, setup) = ("fencing_seeds", harsh::setup_fencing(seed));
+    harsh::run_fencing(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
 }
 
 fn play_data(seed: u64) -> swarm::Summary {
-    let (told, setup) = ("data_seeds", data_swarm::setup(seed));
-    data_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+    let (test, setup) = ("data_seeds", data_swarm::setup(seed));
+    data_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
 }
 
 fn play_orders(seed: u64) -> swarm::Summary {
-    let (told, setup) = ("order_seeds", order_swarm::setup(seed));
-    order_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, told, &setup))
+    let (test, setup) = ("order_seeds", order_swarm::setup(seed));
+    order_swarm::run(seed).unwrap_or_else(|violation| fail(&violation, seed, test, &setup))
 }
 
 fn fail(violation: &Violation, seed: u64, test: &str, setup: &Setup) -> ! {
@@ -258,8 +258,8 @@ fn groups_are_served_under_random_orders() {
     (1..=40).for_each(|seed| drop(play_orders(seed)));
 }
 
-/// Prints one fingerprint for each swarm. Whoever moves code without wanting to change what it does
-/// runs this before and after, and compares; `LATIDO_SIM_SEEDS=…` plays more than 20 seeds of each.
+/// Prints one fingerprint per swarm, to compare before and after a refactoring.
+/// `LATIDO_SIM_SEEDS=…` sets the number of seeds (default 20).
 #[test]
 #[ignore = "for comparing two versions"]
 fn fingerprints() {

@@ -10,7 +10,7 @@ use latido_sim::{Fault, Setup, Violation, World, swarm};
 pub(crate) fn play(seed: u64) -> Result<swarm::Summary, Violation> {
     let mut random = Random::new(seed);
     let nodes = 2 + random.index(2);
-    let mut world = all_on(Setup { seed, failback: random.chance(500_000), ..telling(nodes) });
+    let mut world = all_on(Setup { seed, failback: random.chance(500_000), ..with_health(nodes) });
     let (mut results, mut off) = (vec![Passing; nodes], None);
     for _ in 0..25 {
         let (node, since) = (random.index(nodes), world.now);
@@ -45,7 +45,7 @@ pub(crate) fn play(seed: u64) -> Result<swarm::Summary, Violation> {
 }
 
 fn mistake(world: &World, results: &[Tracking], since: u64, moves: u64) -> Option<&'static str> {
-    let started = |node| told(world, node, since + MS, starting).is_some();
+    let started = |node| event_time(world, node, since + MS, starting).is_some();
     if (0..results.len()).any(|node| results[node] >= Pending && started(node)) {
         return Some("started where a check has not passed");
     }

@@ -3,7 +3,7 @@ use crate::scene::*;
 use latido_core::io::{Command, Doubt, Event};
 use latido_sim::{Fault, Setup, World};
 
-/// Every link is cut both ways; the wire beats every 50 ms for `beating`.
+/// A partitioned pair whose wire has toggled every 50 ms for `beating` µs, and the time of the cut.
 fn severed(beating: u64) -> (World, u64) {
     let mut world = pair(Setup::default());
     let start = world.now;
@@ -22,37 +22,37 @@ fn held(event: &Event) -> bool {
 }
 
 #[test]
-fn a_wire_that_beats_delays_a_takeover_and_says_so() {
+fn a_toggling_wire_delays_a_takeover_and_is_reported() {
     let dead = Setup::default().dead;
     let (world, start) = severed(2 * dead);
     assert_eq!(world.serving(0), [0], "{}", world.story());
-    assert!(told(&world, 1, start, held).is_some(), "{}", world.story());
+    assert!(event_time(&world, 1, start, held).is_some(), "{}", world.story());
 }
 
 #[test]
-fn it_is_not_believed_for_ever() {
+fn the_delay_is_limited() {
     let dead = Setup::default().dead;
     let (mut world, start) = severed(6 * dead);
     run(&mut world, dead);
-    assert!(told(&world, 1, start, starting).is_some(), "{}", world.story());
+    assert!(event_time(&world, 1, start, starting).is_some(), "{}", world.story());
 }
 
 #[test]
-fn an_operator_who_vouches_overrules_it() {
+fn confirm_dead_overrides_the_wire() {
     let (mut world, _) = severed(2 * Setup::default().dead);
     let from = world.now;
     assert_eq!(ask(&mut world, 1, Command::ConfirmDead(node(0))), Ok(()));
     run(&mut world, 50 * MS);
-    assert!(told(&world, 1, from, starting).is_some(), "{}", world.story());
+    assert!(event_time(&world, 1, from, starting).is_some(), "{}", world.story());
 }
 
 #[test]
-fn a_node_that_died_is_taken_over_from_when_its_wire_is_still() {
+fn a_silent_wire_does_not_delay_a_takeover() {
     let mut world = pair(Setup::default());
     let (start, dead) = (world.now, Setup::default().dead);
     world.beat(1, node(0));
     world.apply(Fault::PowerOff(0));
     run(&mut world, 2 * dead);
-    assert!(told(&world, 1, start, starting).is_some(), "{}", world.story());
-    assert!(told(&world, 1, start, held).is_none(), "{}", world.story());
+    assert!(event_time(&world, 1, start, starting).is_some(), "{}", world.story());
+    assert!(event_time(&world, 1, start, held).is_none(), "{}", world.story());
 }

@@ -1,4 +1,4 @@
-//! Orders and the wishes that they leave: what they hold, what ends them and what they survive.
+//! Switchover orders, and the lasting preferences (wishes) that they leave.
 use crate::scene::*;
 use latido_core::handicap::Handicap;
 use latido_core::io::{Command, Phase, Refusal};
@@ -9,7 +9,7 @@ use latido_sim::machine::ScriptBehaviour;
 use latido_sim::{Fault, Setup, World};
 
 fn setup() -> Setup {
-    Setup { failback: true, settle: Some(500 * MS), ..telling(2) }
+    Setup { failback: true, settle: Some(500 * MS), ..with_health(2) }
 }
 
 /// A pair whose group was moved from its preferred node 0 to node 1.
@@ -136,7 +136,7 @@ fn a_failure_survives_a_reload_and_a_restart() {
 }
 
 #[test]
-fn whatever_flaps_is_damped() {
+fn every_kind_of_flapping_is_damped() {
     let tracked = |result| Fault::Tracked(0, 0, result);
     for (bad, good) in [
         (tracked(Tracking::Failing), tracked(Tracking::Passing)),
@@ -183,7 +183,7 @@ fn a_node_that_fails_during_its_failback_is_damped() {
 
 #[test]
 fn a_reinstalled_node_serves_with_the_witness_once_its_peer_is_confirmed_dead() {
-    let mut world = World::new(Setup { witnesses: 1, rule: Rule::Majority, ..telling(2) });
+    let mut world = World::new(Setup { witnesses: 1, rule: Rule::Majority, ..with_health(2) });
     world.reconfigure(1, world.setup.version(1, 0, false));
     (1..3).for_each(|machine| world.apply(Fault::PowerOn(machine)));
     run(&mut world, 15 * SECOND);

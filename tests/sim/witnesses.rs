@@ -7,7 +7,7 @@ use latido_sim::{Fault, Setup, World};
 /// The witness of a pair.
 const WITNESS: usize = 2;
 
-/// Everything on, and long enough for a witness to vote; node 0 owns group 0.
+/// A cluster after the witness's blackout, in which node 0 owns group 0.
 fn started(nodes: usize, seed: u64) -> World {
     let drift = [-10_000, 10_000, -10_000, 10_000, 0][..nodes + 1].to_vec();
     let rule = Rule::Majority;
@@ -21,7 +21,7 @@ fn started(nodes: usize, seed: u64) -> World {
     world
 }
 
-fn part(world: &mut World, one: usize, other: usize, is_cut: bool) {
+fn partition(world: &mut World, one: usize, other: usize, is_cut: bool) {
     cut(world, one, other, is_cut);
     cut(world, other, one, is_cut);
 }
@@ -42,19 +42,19 @@ fn a_power_cut_is_taken_over_with_the_vote_of_the_witness() {
 }
 
 #[test]
-fn in_a_partition_whoever_reaches_the_witness_has_it() {
-    for (lonely, owner) in [(0, 1), (1, 0)] {
+fn in_a_partition_the_node_that_reaches_the_witness_serves() {
+    for (isolated, owner) in [(0, 1), (1, 0)] {
         let mut world = started(2, 7);
         let at = world.now;
-        part(&mut world, 0, 1, true);
-        part(&mut world, lonely, WITNESS, true);
+        partition(&mut world, 0, 1, true);
+        partition(&mut world, isolated, WITNESS, true);
         let lease = world.setup.lease();
         run(&mut world, 20 * lease);
         assert_eq!(world.serving(0), [owner]);
-        let lost = told(&world, 0, at, stopping(StopReason::LeaseOver));
-        assert_eq!(lost.is_some(), lonely == 0);
-        part(&mut world, 0, 1, false);
-        part(&mut world, lonely, WITNESS, false);
+        let lost = event_time(&world, 0, at, stopping(StopReason::LeaseOver));
+        assert_eq!(lost.is_some(), isolated == 0);
+        partition(&mut world, 0, 1, false);
+        partition(&mut world, isolated, WITNESS, false);
         let moves = world.moves;
         run(&mut world, 20 * lease);
         assert_eq!((world.serving(0), world.moves), (vec![owner], moves));
@@ -100,10 +100,10 @@ fn a_shorter_list_of_voters_rolls_out_and_is_in_force_at_the_end() {
     run(&mut world, 20 * SECOND);
     for node in 0..4 {
         let in_force = |event: &Event| *event == Event::InForce;
-        assert!(told(&world, node, at, in_force).is_some(), "n{node}\n{}", world.story());
+        assert!(event_time(&world, node, at, in_force).is_some(), "n{node}\n{}", world.story());
     }
     assert_eq!(world.serving(0).len(), 1, "{}", world.story());
-    // The witness of the old list is nobody's any more.
+    // The witness is no longer in any voter list.
     world.apply(Fault::PowerOff(4));
     let moves = world.moves;
     run(&mut world, 20 * SECOND);
@@ -127,8 +127,8 @@ fn a_claim_stands_until_a_witness_that_has_just_started_may_grant_it() {
         let claims = events.filter(|(_, event)| claimed(event)).count();
         assert_eq!(claims, 1, "seed {seed}\n{}", world.story());
         let withdrawn = |event: &Event| matches!(event, Event::ClaimWithdrawn(_));
-        assert_eq!(told(&world, 1, at, withdrawn), None);
-        // Ten seconds by a clock that is 1 % slow, and not much more.
+        assert_eq!(event_time(&world, 1, at, withdrawn), None);
+        // The blackout takes ten seconds on a clock that is 1 % slow.
         let took = when(&world, 1, at, starting) - up;
         assert!(took < 10_200 * MS, "seed {seed}: {took} µs");
         assert_eq!(world.serving(0), [1]);
