@@ -1,31 +1,31 @@
 //! The real core in the simulator: scenarios with exact times, and a swarm of random ones.
+mod clones;
 mod commands;
-mod doubles;
+mod config_skew;
 mod failing;
 mod failures;
 mod fences;
-mod files;
 mod golden;
 mod hangup;
 mod health;
+mod heartbeat_sync;
 mod leases;
 mod majority;
+mod mixed_rules;
 mod orders;
 mod partitions;
 mod power;
 mod properties;
+mod regressions;
 mod relays;
 mod released;
+mod replays;
 mod replication;
-mod rules;
 mod scene;
 mod seats;
 mod speed;
 mod starts;
 mod steady;
-mod step;
-mod strangers;
-mod surprises;
 mod swarm;
 #[cfg(feature = "mutate")]
 mod teeth;
