@@ -154,15 +154,9 @@ impl World {
                 self.machines[node].services[group].able = able;
                 self.enqueue(node, PendingInput::Able { group: Setup::group(group), able });
             }
-            Fault::Starts(node, group, behaviour) => {
-                self.machines[node].services[group].start = behaviour
-            }
-            Fault::Stops(node, group, behaviour) => {
-                self.machines[node].services[group].stop = behaviour
-            }
-            Fault::Kills(node, group, behaviour) => {
-                self.machines[node].services[group].kill = behaviour
-            }
+            Fault::Starts(node, group, mode) => self.machines[node].services[group].start = mode,
+            Fault::Stops(node, group, mode) => self.machines[node].services[group].stop = mode,
+            Fault::Kills(node, group, mode) => self.machines[node].services[group].kill = mode,
             Fault::Breaks(node, group, breaks) => {
                 self.machines[node].services[group].breaks = breaks;
                 self.supervise(node, group);
