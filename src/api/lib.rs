@@ -16,6 +16,7 @@ pub mod conditions;
 pub mod config_differences;
 pub mod copies;
 mod drbd;
+pub mod event_log;
 pub mod events;
 pub mod fence;
 pub mod guards;

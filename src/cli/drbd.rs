@@ -3,8 +3,8 @@ pub(super) mod fence_peer;
 
 use super::DaemonArgs;
 use latido_api::{Client, groups_with};
-use latido_node::resource::drbd::{self, DrbdPeer, DrbdResource};
 use latido_node::run_dir::DEFAULT_DIR;
+use latido_resource::drbd::{self, DrbdPeer, DrbdResource};
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;

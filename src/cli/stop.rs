@@ -68,7 +68,7 @@ pub(super) fn stop(args: &StopArgs) -> ExitCode {
 /// Removes the routes and uplink rules that a killed daemon left behind.
 fn nothing_runs(path: &Path, runtime: &Path) -> String {
     let none = format!("no daemon is running at {}", path.display());
-    let stale = latido_node::resource::remove_stale_routes();
+    let stale = latido_resource::remove_stale_routes();
     match remove_left_ways(runtime) {
         false if stale => format!("{none}; removed its routes with stale source addresses"),
         true => format!(

@@ -7,7 +7,7 @@ use latido_core::id::{GroupId, GroupSet};
 use latido_core::time::{Duration, Instant};
 use latido_core::{Cluster, Config, Settings};
 use latido_messages::msg;
-use latido_node::logging::NotifyCall;
+use latido_node::hooks::NotifyCall;
 use latido_platform::{clock, thread};
 use std::path::Path;
 use std::{fs, io};
@@ -73,7 +73,7 @@ impl Adoption {
             return Err("`latido adopt` has given up waiting for this start".to_owned());
         }
         cluster.inherit_groups(self.owned, self.pinned);
-        Ok(latido_node::resource::adopt_addresses(config)?)
+        Ok(latido_resource::adopt_addresses(config)?)
     }
 }
 
@@ -86,7 +86,7 @@ pub(super) fn begin(config: &NodeConfig, runtime: &Path) -> io::Result<Option<Ad
         }
     }
     if adoption.is_some() {
-        latido_node::balance::record_kernel(&config.balance, runtime)?;
+        latido_resource::balance::record_kernel(&config.balance, runtime)?;
     }
     Ok(adoption)
 }

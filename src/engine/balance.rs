@@ -6,9 +6,9 @@ use latido_api::balance::BalanceReport;
 use latido_api::{ControlReply, ControlRequest, Order};
 use latido_config::{BalanceConfig, NodeConfig, Resource};
 use latido_messages::{Message, msg};
-use latido_node::balance::{self, BalanceEvent, BalancePlaces, Balancer};
-use latido_node::resource::Resources;
 use latido_platform::mailbox::Sender;
+use latido_resource::Resources;
+use latido_resource::balance::{self, BalanceEvent, BalancePlaces, Balancer};
 use std::path::Path;
 use std::sync::Arc;
 

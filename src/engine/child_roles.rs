@@ -2,7 +2,7 @@
 //!
 //! They are recognised before the command line is parsed: some depend on the name by which the
 //! program was called, and a takeover should not wait for the parser to be built.
-use latido_node::{logging, resource};
+use latido_node::hooks;
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -13,16 +13,18 @@ pub fn run_child_role() -> Option<u8> {
     let called = args.next().unwrap_or_default();
     let args: Vec<OsString> = args.collect();
     let words: Vec<String> = args.iter().map_while(|arg| arg.to_str().map(str::to_owned)).collect();
-    if let Some(code) = resource::answer(&called.to_string_lossy(), &words) {
+    if let Some(code) = latido_resource::answer(&called.to_string_lossy(), &words) {
         return Some(code);
     }
     match (words.first()?.as_str(), &args[1..]) {
         // Starts, stops or looks at a disk, a route and the like.
-        ("resource-action", [action]) => return Some(resource::act(&action.to_string_lossy())),
+        ("resource-action", [action]) => {
+            return Some(latido_resource::act(&action.to_string_lossy()));
+        }
         // Reads what a service prints after its script has ended.
-        ("output", [file]) => resource::read_on(Path::new(file)),
+        ("output", [file]) => latido_resource::read_on(Path::new(file)),
         // Calls a program for each event.
-        ("hooks", []) => logging::call(),
+        ("hooks", []) => hooks::call(),
         // Starts a companion's programs.
         ("programs", []) => latido_platform::launcher::serve(),
         _ => return None,

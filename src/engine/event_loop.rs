@@ -27,12 +27,12 @@ use latido_node::link_stats::StatsRecorder;
 use latido_node::logging::systemd::SdNotify;
 use latido_node::logging::{Notice, NoticeSender};
 use latido_node::reachability::{Diagnoser, GuardFinding, Guards};
-use latido_node::resource::{JobResult, Resources};
 use latido_node::run_dir::{MemoryFile, SharedDeadlines};
 use latido_platform::clock;
 use latido_platform::mailbox::Mailbox;
 use latido_platform::signal::{self, Signals};
 use latido_recorder::RecordedCluster;
+use latido_resource::{JobResult, Resources};
 use rustix::event::epoll::{Event, EventData, EventFlags};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::time::{TimerfdClockId, TimerfdFlags, timerfd_create};
@@ -108,7 +108,7 @@ pub(super) struct EngineParts {
     pub(super) copier: std::sync::mpsc::SyncSender<super::file_sync::CopyOrder>,
     /// Requests about DRBD disks, for their thread.
     pub(super) disks: super::drbd::SharedDisks,
-    pub(super) balancer: Option<Arc<latido_node::balance::Balancer>>,
+    pub(super) balancer: Option<Arc<latido_resource::balance::Balancer>>,
     pub(super) roles: super::programs::NotifiedGroups,
 }
 

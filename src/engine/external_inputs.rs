@@ -11,9 +11,9 @@ use latido_config::{Durability, NodeConfig, TrackedCheck, replace_file};
 use latido_core::id::GroupId;
 use latido_core::observations::Observation;
 use latido_core::tracking::Tracking;
-use latido_node::resource::Orders;
 use latido_platform::mailbox::Sender;
 use latido_platform::{clock, thread};
+use latido_resource::Orders;
 use std::io;
 use std::path::Path;
 

@@ -10,10 +10,10 @@ use latido_config::{
 };
 use latido_core::id::{GroupId, JobId, NodeId};
 use latido_messages::msg;
-use latido_node::resource::{DataPhase, Resources};
 use latido_node::run_dir::{RuntimeDir, uncopied_file};
 use latido_platform::mailbox::Sender;
 use latido_platform::thread::{self, lock};
+use latido_resource::{DataPhase, Resources};
 use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};

@@ -82,7 +82,7 @@ impl LeaseGate {
 
     /// Makes the resource threads wait until the gate covers a new interface. If the gate blocks a
     /// dead engine's addresses everywhere, those threads check the engine's deadlines less often.
-    pub(super) fn guard(&self, resources: &latido_node::resource::Resources) {
+    pub(super) fn guard(&self, resources: &latido_resource::Resources) {
         if let Some(gate) = &self.gate {
             resources.wait_for(gate.cover());
             if self.silencer == Silencer::Gate {

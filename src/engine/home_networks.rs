@@ -3,8 +3,8 @@
 //! Such an address follows no other route: when a laptop's cable is unplugged, those lead to a VPN,
 //! or to Wi-Fi in another network. The list survives a boot without the cable.
 use latido_config::{Durability, NodeConfig, StateFile};
-use latido_node::resource::cards_in_subnet;
 use latido_platform::netlink::NetlinkSocket;
+use latido_resource::cards_in_subnet;
 use std::net::IpAddr;
 use std::path::Path;
 

@@ -3,12 +3,13 @@ use crate::control::facts::Facts;
 use crate::observations::{Observations, Observer};
 use crate::standby::StandbyInspection;
 use latido_api::Level;
+use latido_api::event_log::log_event;
 use latido_config::{Durability, NodeConfig, StateFile};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
-use latido_node::logging::{NotifyCall, log_event};
-use latido_node::resource::ResourceStatus;
+use latido_node::hooks::NotifyCall;
 use latido_platform::thread;
+use latido_resource::ResourceStatus;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 

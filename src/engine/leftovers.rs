@@ -1,5 +1,5 @@
 //! Running resources that are not in the active configuration, recorded in the runtime directory
-//! until they are stopped ([`latido_node::resource::Leftovers`]).
+//! until they are stopped ([`latido_resource::Leftovers`]).
 //!
 //! A reload records what it is about to start. A crashed daemon leaves its configuration and its
 //! groups' deadlines, so the next daemon can stop the resources that are missing from its own file.
@@ -10,9 +10,9 @@ use latido_config::{ClusterKeys, ConfigSource, GroupConfig, NodeConfig, Resource
 use latido_core::id::{GroupId, JobId};
 use latido_core::io::Outcome;
 use latido_messages::msg;
-use latido_node::resource::{JobResult, Leftovers, NodeContext, Resources, is_same};
 use latido_node::run_dir::{BootId, RuntimeDir};
 use latido_platform::thread;
+use latido_resource::{JobResult, Leftovers, NodeContext, Resources, is_same};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;

@@ -147,7 +147,7 @@ pub fn run(options: &EngineOptions) -> u8 {
         return refuse(supervisor::EXIT_BUSY, &why);
     }
     if !again && Adoption::offered(runtime.path()).is_none() {
-        match latido_node::resource::own_address(&config) {
+        match latido_resource::own_address(&config) {
             Ok(None) => {}
             Ok(Some(why)) => return refuse(supervisor::EXIT_CONFIG, &why),
             Err(error) => return refuse(supervisor::EXIT_REFUSED, &error),

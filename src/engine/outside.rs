@@ -5,13 +5,13 @@
 //! may be closed on purpose. A closed port on a new owner is reported before its check has failed.
 use crate::observations::{Observations, Observer};
 use latido_api::checks::OutsideTask;
+use latido_api::event_log::log_event;
 use latido_api::health::{HealthReport, HealthState};
 use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_api::{Client, Level};
 use latido_config::{Durability, GroupConfig, NodeConfig, OutsideCheck, Resource, StateFile};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
-use latido_node::logging::log_event;
 use latido_platform::process::printed_by;
 use latido_platform::thread::lock;
 use std::collections::BTreeSet;

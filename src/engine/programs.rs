@@ -9,7 +9,8 @@ use latido_config::{NodeConfig, Program};
 use latido_core::id::GroupId;
 use latido_core::tracking::GroupRole;
 use latido_messages::{Message, msg};
-use latido_node::logging::{HookSettings, Logger, NotifyCall};
+use latido_node::hooks::{HookSettings, NotifyCall};
+use latido_node::logging::Logger;
 use latido_platform::backoff::Backoff;
 use latido_platform::gate::Tag;
 use latido_platform::output::ScriptOutput;
@@ -53,10 +54,10 @@ const NOTE: &str = "programs";
 pub(super) const FAILFAST: &str = "failfast";
 
 /// The context passed to scripts.
-pub(super) fn who(config: &NodeConfig, me: usize) -> latido_node::resource::NodeContext<'_> {
+pub(super) fn who(config: &NodeConfig, me: usize) -> latido_resource::NodeContext<'_> {
     let ha_dir = config.source.is_heartbeat().then(|| config.source.path());
     let node = config.nodes.get(me).map_or("", String::as_str);
-    latido_node::resource::NodeContext { node, ha_dir, rule: config.rule }
+    latido_resource::NodeContext { node, ha_dir, rule: config.rule }
 }
 
 /// Additional environment for scripts: the runtime directory and the configured variables.
@@ -97,7 +98,7 @@ impl Programs {
         defects: &Defects,
     ) -> io::Result<(Programs, Conditions)> {
         let who = who(config, me);
-        let mut environment = latido_node::resource::environment(who.node, who.ha_dir);
+        let mut environment = latido_resource::environment(who.node, who.ha_dir);
         environment.push(("LATIDO_NODE".to_owned(), who.node.to_owned()));
         environment.extend(for_scripts(config, runtime));
         let runner = |lock| {

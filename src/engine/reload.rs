@@ -13,8 +13,8 @@ use latido_config::lease::Silencer;
 use latido_config::{NodeConfig, Rule};
 use latido_core::id::NodeId;
 use latido_node::logging::systemd::SdNotify;
-use latido_node::resource::{GroupChanger, Leftovers};
 use latido_node::run_dir::RuntimeDir;
+use latido_resource::{GroupChanger, Leftovers};
 use std::sync::{Arc, Mutex};
 
 /// What the control socket's thread needs for a reload.
@@ -150,7 +150,7 @@ impl Reload {
     /// Prepares a change that affects more than the keys.
     fn change(&self, new: NodeConfig) -> Result<ConfigChange, ControlReply> {
         latido_config::settings(&new, self.me, false, Silencer::Lifetime)
-            .and_then(|_| latido_node::resource::refuse_own(&new))
+            .and_then(|_| latido_resource::refuse_own(&new))
             .and_then(|()| super::balance::refuse_obstacles(&self.config, &new, self.me))
             .map_err(|error| {
                 ControlReply::no(format!("nothing was changed: {error}"), "fix the file")

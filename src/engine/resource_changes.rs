@@ -11,8 +11,8 @@ use latido_api::{Client, ClientError, ControlReply, Order};
 use latido_config::{GroupConfig, NodeConfig, Resource, identity};
 use latido_core::io::Phase;
 use latido_messages::msg;
-use latido_node::resource::{GroupChange, GroupChanger, Leftovers, is_same};
 use latido_node::run_dir::RuntimeDir;
+use latido_resource::{GroupChange, GroupChanger, Leftovers, is_same};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 

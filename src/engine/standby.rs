@@ -1,11 +1,11 @@
 //! The readiness of this node for each group that does not run here.
 use crate::observations::{Observations, Observer};
 use latido_api::Level;
+use latido_api::event_log::log_event;
 use latido_config::{GroupConfig, NodeConfig};
 use latido_core::observations::Observation;
 use latido_messages::{Message, msg};
-use latido_node::logging::log_event;
-use latido_node::resource::{Inspection, Obstacle, obstacles, prepare_units};
+use latido_resource::{Inspection, Obstacle, obstacles, prepare_units};
 use std::time::{Duration, Instant};
 
 /// Between two runs of programs. While they find something they run each time: its fix shows soon.

@@ -30,13 +30,13 @@ use latido_node::link_stats::StatsRecorder;
 use latido_node::logging::systemd::SdNotify;
 use latido_node::logging::{self, Logger};
 use latido_node::reachability::{Diagnoser, GuardFinding, Guards, Rival};
-use latido_node::resource::{AddressConflict, JobResult, Resources};
 use latido_node::run_dir::{self, RuntimeDir, SharedDeadlines};
 use latido_platform::filter::HeaderFilter;
 use latido_platform::mailbox::{Mailbox, Sender, mailbox};
 use latido_platform::signal::Signals;
 use latido_platform::{clock, sched};
 use latido_recorder::RecordedCluster;
+use latido_resource::{AddressConflict, JobResult, Resources};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -45,7 +45,7 @@ use std::sync::atomic::AtomicU64;
 const LETTERS: usize = 128 + 4 * GROUPS_MAX;
 
 /// The handle for changing running resources, and the leftovers among them.
-type RunningParts = (latido_node::resource::GroupChanger, Arc<latido_node::resource::Leftovers>);
+type RunningParts = (latido_resource::GroupChanger, Arc<latido_resource::Leftovers>);
 
 /// The inputs from which every part of the engine is built.
 pub(super) struct Startup<'a> {
@@ -165,7 +165,7 @@ impl Startup<'_> {
 
 impl Startup<'_> {
     /// The lease gate. The resource threads wait for it to cover a new interface.
-    fn gate(&self, resources: &latido_node::resource::Resources) -> LeaseGate {
+    fn gate(&self, resources: &latido_resource::Resources) -> LeaseGate {
         let open = self.adoption.unwrap_or_default().open_until();
         let gate =
             LeaseGate::open(self.config, self.runtime.path(), open, self.teller, &self.defects);

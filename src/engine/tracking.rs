@@ -3,12 +3,12 @@ use crate::control::Conditions;
 use crate::control::facts::Facts;
 use latido_api::Level;
 use latido_api::checks::TrackingTask;
+use latido_api::event_log::log_event;
 use latido_api::protocol::{ControlReply, ControlRequest};
 use latido_config::TrackedCheck;
 use latido_core::time;
 use latido_core::tracking::Tracking;
 use latido_messages::{Message, msg};
-use latido_node::logging::log_event;
 use latido_platform::{clock, thread};
 use std::time::{Duration, Instant};
 

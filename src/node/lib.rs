@@ -1,15 +1,14 @@
-//! The parts that the engine drives: links, resources, fencing devices, reachability tests, the
+//! The parts that the engine drives: links, fencing devices, reachability tests, hooks, the
 //! log and the runtime directory.
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
 //! Nothing here decides who owns a group. The engine passes the core's outputs to these modules,
 //! and their results back to the core.
-pub mod balance;
 pub mod fence;
+pub mod hooks;
 pub mod link;
 pub mod link_stats;
 pub mod logging;
 pub mod reachability;
-pub mod resource;
 pub mod run_dir;

@@ -219,39 +219,39 @@ pub mod reference {
 pub mod resource {
     use super::config::NodeConfig;
 
-    pub use latido_node::resource::{
+    pub use latido_resource::{
         JobResult, Leftovers, Orders, Resources, Roles, act, answer, described, is_same,
         processes_of, read_on,
     };
 
-    pub use latido_node::resource::{DataPhase as Moment, ResourceHealth as Health};
+    pub use latido_resource::{DataPhase as Moment, ResourceHealth as Health};
 
     renamed! {
-        Board = latido_node::resource::ResourceTable;
-        Contest = latido_node::resource::AddressConflict;
-        Report = latido_node::resource::JobResult;
-        Known = latido_node::resource::ResourceStatus;
-        Parts = latido_node::resource::GroupChanger;
-        Seen = latido_node::resource::CrmView;
-        Step = latido_node::resource::GroupChange;
-        Trouble = latido_node::resource::RepeatedFailure;
-        Who<'a> = latido_node::resource::NodeContext<'a>;
+        Board = latido_resource::ResourceTable;
+        Contest = latido_resource::AddressConflict;
+        Report = latido_resource::JobResult;
+        Known = latido_resource::ResourceStatus;
+        Parts = latido_resource::GroupChanger;
+        Seen = latido_resource::CrmView;
+        Step = latido_resource::GroupChange;
+        Trouble = latido_resource::RepeatedFailure;
+        Who<'a> = latido_resource::NodeContext<'a>;
     }
 
     pub fn missing(config: &NodeConfig) -> Vec<String> {
-        latido_node::resource::missing(&config.inner())
+        latido_resource::missing(&config.inner())
     }
 
     pub fn own_address(config: &NodeConfig) -> Result<Option<String>, String> {
-        latido_node::resource::own_address(&config.inner())
+        latido_resource::own_address(&config.inner())
     }
 
     pub fn refuse_own(config: &NodeConfig) -> Result<(), String> {
-        latido_node::resource::refuse_own(&config.inner())
+        latido_resource::refuse_own(&config.inner())
     }
 
     pub fn started_at_boot(config: &NodeConfig) -> Vec<(String, String)> {
-        latido_node::resource::started_at_boot(&config.inner())
+        latido_resource::started_at_boot(&config.inner())
     }
 }
 
@@ -317,10 +317,11 @@ pub mod sync {
 #[doc(hidden)]
 pub mod tell {
     pub use latido_api::{Level, Names};
-    pub use latido_node::logging::{History, Notice, NoticeSender, call, event, start, stderr};
+    pub use latido_node::hooks::call;
+    pub use latido_node::logging::{History, Notice, NoticeSender, event, start, stderr};
 
     renamed! {
-        Calls = latido_node::logging::HookSettings;
+        Calls = latido_node::hooks::HookSettings;
         Tongue = latido_node::logging::NoticeSender;
         Past = latido_node::logging::PastEvent;
         Sentence = latido_node::logging::LogMessage;

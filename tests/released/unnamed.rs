@@ -37,14 +37,14 @@ pub(crate) use latido_engine::control::own_links::LinkInterface;
 pub(crate) use latido_messages::{
     Argument, Language, Message, MessageSource, MessageTable, Template, TextPiece,
 };
-pub(crate) use latido_node::balance::Balancer;
-pub(crate) use latido_node::logging::NotifyCall;
-pub(crate) use latido_node::resource::{CheckAnswer, CheckStatus};
+pub(crate) use latido_node::hooks::NotifyCall;
 pub(crate) use latido_platform::changes::WatchedDirs;
 pub(crate) use latido_platform::ipvs::{
     Forwarding, IpvsServer, IpvsService, Persistence, SchedulerFlags, ServiceKey,
 };
 pub(crate) use latido_platform::netlink::DropRoute;
+pub(crate) use latido_resource::balance::Balancer;
+pub(crate) use latido_resource::{CheckAnswer, CheckStatus};
 
 default!(Answer);
 signature!(Answer::is_final: fn(Answer) -> bool);

@@ -214,7 +214,7 @@ fn renamed_in_firewall(config: &NodeConfig) -> Vec<String> {
 /// The groups whose addresses are on this machine. Those without addresses are as in `owned`.
 pub(super) fn by_addresses(config: &NodeConfig, mut owned: GroupSet) -> Result<GroupSet, String> {
     for (id, group) in GroupId::all().zip(&config.groups).filter(|it| it.1.has_address()) {
-        owned.set(id, latido_node::resource::has_addresses_of(group)?);
+        owned.set(id, latido_resource::has_addresses_of(group)?);
     }
     Ok(owned)
 }

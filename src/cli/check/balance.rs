@@ -1,8 +1,8 @@
 //! Load balancing in `latido check`: its summary, and what this kernel lacks for it.
 use super::local_machine::HostFinding;
 use latido_config::NodeConfig;
-use latido_node::balance::{forwarding_problem, obstacle, real_server_problem};
 use latido_platform::netlink::NetlinkSocket;
+use latido_resource::balance::{forwarding_problem, obstacle, real_server_problem};
 
 pub(super) fn look(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     let (balance, name, mut found) = (&config.balance, &config.nodes[node], Vec::new());

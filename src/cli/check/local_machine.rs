@@ -6,9 +6,9 @@ use super::{
 use crate::setup::old_daemons::{self, OldDaemon};
 use latido_config::{Diagnostic, Medium, NodeConfig, ResourceSpec, Severity, about};
 use latido_messages::ids;
-use latido_node::resource::Inspection;
-use latido_node::{fence, link, resource};
+use latido_node::{fence, link};
 use latido_platform::netlink::Lifetime;
+use latido_resource::Inspection;
 
 /// A finding, and the word in the configuration that it refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,7 +63,7 @@ fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     let text = std::fs::read_to_string(config.source.path()).unwrap_or_default();
     let mut found = Vec::new();
     for group in config.groups.iter().filter(|group| group.prefer.contains(&node)) {
-        let look = |how| resource::obstacles(group, &config.groups, how);
+        let look = |how| latido_resource::obstacles(group, &config.groups, how);
         for obstacle in look(Inspection::Files).into_iter().chain(look(Inspection::Programs)) {
             let resource = &group.resources[obstacle.resource];
             // Heartbeat scripts were already checked during parsing.
@@ -124,7 +124,7 @@ pub(in crate::cli) fn look(
 ) -> (Vec<Diagnostic>, Vec<String>) {
     let mut found = Vec::new();
     let mut notes = Vec::new();
-    let own = match resource::find_own_address(config) {
+    let own = match latido_resource::find_own_address(config) {
         Ok(own) => {
             own.map(|own| HostFinding::warning(&own.address.to_string(), own.problem(), own.cure))
         }
@@ -162,7 +162,7 @@ pub(in crate::cli) fn look(
     if !config.source.is_heartbeat() {
         found.extend(ocf::look(config));
     }
-    for (group, name) in resource::started_at_boot(config) {
+    for (group, name) in latido_resource::started_at_boot(config) {
         let message =
             format!("{name} of group {group} is also enabled at boot: it would run on two nodes");
         let cure = format!("run `systemctl disable {name}` on every node: Latido starts it");

@@ -2,7 +2,6 @@
 //! unknown and missing parameters, and time limits that are too short.
 use super::local_machine::HostFinding;
 use latido_config::{NodeConfig, Ocf, Resource, ResourceSpec, format_duration, suggest};
-use latido_node::resource;
 use std::time::Duration;
 
 /// Parameters that `ocf-shellfuncs` reads for every agent, and what Pacemaker gives to `monitor`.
@@ -23,7 +22,7 @@ pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
         if let ResourceSpec::Ocf(ocf) = &resource.kind
             // A missing agent has already been reported.
-            && let Some(text) = resource::described(ocf)
+            && let Some(text) = latido_resource::described(ocf)
         {
             found.extend(compare(resource, ocf, &AgentMetadata::read(&text)));
         }

@@ -3,9 +3,9 @@ use super::local_machine::HostFinding;
 use latido_config::monitor::{AlertBy, MonitorBy};
 use latido_config::{NodeConfig, Question};
 use latido_messages::msg;
-use latido_node::resource::server_check_obstacle;
 use latido_platform::permissions::{reject_untrusted, reject_untrusted_command, untrusted_in_path};
 use latido_platform::user::User;
+use latido_resource::server_check_obstacle;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -98,7 +98,7 @@ pub(super) fn of_groups(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
     for program in config.groups.iter().flat_map(|group| config.notify_programs(group, node)) {
         examine(
             &program.command,
-            latido_node::resource::notify_obstacle(program),
+            latido_resource::notify_obstacle(program),
             "repair this node or correct `notify`",
         );
     }

@@ -100,7 +100,7 @@ fn send(request: &SendArpArgs) -> std::io::Result<()> {
         if number > 0 {
             std::thread::sleep(request.interval);
         }
-        latido_node::resource::announce(&socket, link.index, mac, request.address, &mut kernel)?;
+        latido_resource::announce(&socket, link.index, mac, request.address, &mut kernel)?;
     }
     Ok(())
 }

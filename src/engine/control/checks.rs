@@ -2,7 +2,7 @@
 use latido_api::checks::{CheckId, PlacedCheck};
 use latido_config::NodeConfig;
 use latido_core::id::GroupId;
-use latido_node::resource::ResourceTable;
+use latido_resource::ResourceTable;
 use std::time::Duration;
 
 /// All of them.

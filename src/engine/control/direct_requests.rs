@@ -10,8 +10,8 @@ use latido_core::id::{GroupId, GroupSet};
 use latido_core::io::Command;
 use latido_core::time::Duration;
 use latido_messages::msg;
-use latido_node::resource::{CheckAnswer, CheckStatus};
 use latido_platform::clock;
+use latido_resource::{CheckAnswer, CheckStatus};
 
 /// The longest duration accepted in a request.
 const LONGEST: u64 = 366 * 86_400_000;

@@ -15,7 +15,7 @@ use latido_core::id::NodeId;
 use latido_core::limits::LINKS_MAX;
 use latido_core::time::Instant;
 use latido_messages::{Message, MessageTable, msg};
-use latido_node::{fence as devices, reachability, resource};
+use latido_node::{fence as devices, reachability};
 use latido_platform::gate::Ungated;
 use latido_platform::health::Unfit;
 use latido_platform::watchdog;
@@ -83,11 +83,11 @@ pub struct Facts {
     /// The tracked checks of this node.
     pub tracked: Vec<latido_config::TrackedCheck>,
     /// What is known of each resource here.
-    pub resource_board: resource::ResourceTable,
+    pub resource_board: latido_resource::ResourceTable,
     /// What would make a takeover fail here, and the other observations about the groups.
     pub obstacles: crate::observations::Observations,
     /// Where what people want of a resource goes.
-    pub orders: Option<resource::Orders>,
+    pub orders: Option<latido_resource::Orders>,
     /// What is asked of resources while they run here.
     pub checks: Vec<PlacedCheck>,
     /// What cannot be written or used here.
@@ -101,7 +101,7 @@ pub struct Facts {
     /// What the companions `sync` and `uplink` tell.
     pub told: CompanionReports,
     /// The load balancer, if it is configured.
-    pub balancer: Option<std::sync::Arc<latido_node::balance::Balancer>>,
+    pub balancer: Option<std::sync::Arc<latido_resource::balance::Balancer>>,
     /// The messages of the texts in `gate` and `realtime`.
     pub messages: MessageTable,
 }
@@ -244,7 +244,7 @@ impl Facts {
             conditions: Conditions::default(),
             tracked: Vec::new(),
             needs: config.groups.iter().map(|it| (it.name.clone(), it.conditions())).collect(),
-            resource_board: resource::ResourceTable::default(),
+            resource_board: latido_resource::ResourceTable::default(),
             obstacles: Default::default(),
             orders: None,
             checks: checks::placed(config),

@@ -12,8 +12,8 @@ use latido_core::io::{GroupStatus, NodeState, Phase, Status};
 use latido_core::observations::Observation;
 use latido_messages::{Message, MessageTable, msg};
 use latido_node::logging::stamp_at;
-use latido_node::resource::{CheckStatus, ResourceHealth, ResourceStatus};
 use latido_platform::clock;
+use latido_resource::{CheckStatus, ResourceHealth, ResourceStatus};
 
 /// The resources of a group, with what is known of them here.
 pub(super) fn report(

@@ -1,6 +1,6 @@
 //! Handling of a peer's request to mark this node's disk as outdated.
 use latido_core::outdating::{Answer, Request};
-use latido_node::resource::drbd::{self, DrbdPeer, DrbdResource};
+use latido_resource::drbd::{self, DrbdPeer, DrbdResource};
 
 /// What is known besides DRBD's state.
 #[derive(Clone, Copy, Debug, Default)]
@@ -79,7 +79,7 @@ fn by_metadata(printed: &str) -> Option<Answer> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use latido_node::resource::drbd::DrbdState;
+    use latido_resource::drbd::DrbdState;
 
     fn data(role: &str, disk: &str, connection: &str, peer_disk: &str) -> DrbdResource {
         let mut picture = DrbdState::default();

@@ -8,7 +8,7 @@ use latido_api::report::Report;
 use latido_config::Rule;
 use latido_core::io::{NodeState, Phase, Proof};
 use latido_core::outdating::{Answer, DiskReply};
-use latido_node::resource::drbd::{DrbdResource, UNFENCED};
+use latido_resource::drbd::{DrbdResource, UNFENCED};
 use std::time::{Duration, Instant};
 
 const INCONSISTENT: u8 = 3;

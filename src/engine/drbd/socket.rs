@@ -4,7 +4,7 @@
 //! daemon. It gets one line: DRBD's exit code, a space, and the reason.
 use latido_api::Level;
 use latido_node::logging::Logger;
-use latido_node::resource::drbd::HANDLER_SOCKET;
+use latido_resource::drbd::HANDLER_SOCKET;
 use rustix::fd::{AsFd, BorrowedFd};
 use std::fs;
 use std::io::{self, BufRead, BufReader, Read, Write};

@@ -3,8 +3,8 @@
 use super::{FloatingAddress, NetworkState};
 use latido_config::{Durability, StateFile};
 use latido_messages::{Message, msg};
-use latido_node::resource::is_own_address;
 use latido_platform::netlink::{Lifetime, TableRoute};
+use latido_resource::is_own_address;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::PathBuf;

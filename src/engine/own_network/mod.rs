@@ -18,11 +18,11 @@ use latido_core::id::GroupId;
 use latido_core::observations::Observation;
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, msg};
-use latido_node::resource::{ExpectedAddress, ExpectedAddresses, ResourceHealth};
 use latido_platform::mailbox::Sender;
 use latido_platform::netlink::{IfAddress, Interface, NetlinkMonitor, NetlinkSocket, TableRoute};
 use latido_platform::process::wait_readable;
 use latido_platform::{clock, thread};
+use latido_resource::{ExpectedAddress, ExpectedAddresses, ResourceHealth};
 use other_cards::OtherCards;
 use std::collections::BTreeMap;
 use std::io;
@@ -294,7 +294,7 @@ impl NetworkWatcher {
             Some(problem) => (latido_api::Level::Warning, problem.clone()),
             None => (latido_api::Level::Notice, msg!(network_back)),
         };
-        latido_node::logging::log_event(level, &self.facts.node, &text);
+        latido_api::event_log::log_event(level, &self.facts.node, &text);
         // Cannot fail, unless hundreds of conditions are set.
         let _ = self.facts.conditions.set(CONDITION, problem.is_some(), &text, None);
         let what = (Observation::NotReady, Observer::Network);

@@ -4,8 +4,8 @@
 //! learn the Wi-Fi card for an address that is on the wired one. IPv6 needs nothing of the kind.
 use super::{FloatingAddress, NetworkState};
 use latido_config::{Durability, StateFile};
-use latido_node::resource::is_own_address;
 use latido_platform::netlink::{IfAddress, Interface, Ipv4Setting, NetlinkSocket};
+use latido_resource::is_own_address;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;

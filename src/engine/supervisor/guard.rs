@@ -7,7 +7,6 @@ use super::{Release, SupervisorHooks};
 use latido_api::Level;
 use latido_config::lease::Silencer;
 use latido_config::{NodeConfig, Rule};
-use latido_node::resource;
 use latido_node::run_dir::{NotedService, ProcessOwner, SharedDeadlines, noted_services};
 use latido_platform::clock;
 use latido_platform::gate::Tag;
@@ -82,7 +81,7 @@ pub fn services(config: &NodeConfig) -> Vec<NotedService> {
         let ahead = group.kill_times().0 / 4;
         let lease = config.lease(group, Silencer::Gate).total;
         for resource in &group.resources {
-            let Some((family, unit)) = resource::processes_of(resource) else { continue };
+            let Some((family, unit)) = latido_resource::processes_of(resource) else { continue };
             let whose = [Some(ProcessOwner::Family(family)), unit.map(ProcessOwner::Unit)];
             let noted = |whose| NotedService { group: place, lease, ahead, whose };
             services.extend(whose.into_iter().flatten().map(noted));

@@ -1,7 +1,7 @@
 //! Self-fencing of this machine: by a command that was prepared at the start, or without one by a
 //! reset.
-use crate::logging::log_node_event;
 use latido_api::Level;
+use latido_api::event_log::log_node_event;
 use latido_config::SelfFence;
 use latido_messages::msg;
 use latido_platform::prepared_command::Prepared;

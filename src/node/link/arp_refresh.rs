@@ -3,10 +3,10 @@
 //! Linux answers ARP on every card for all of its addresses. A peer may thus have learned the Wi-Fi
 //! card for our wired address, and its frames would miss a socket that is bound to the wired card.
 //! An ordinary request would correct that too, but its replies could spoil our entry for the peer.
-use crate::resource::{announce, is_own_address};
 use latido_platform::netlink::NetlinkSocket;
 use latido_platform::packet::PacketSocket;
 use latido_platform::thread;
+use latido_resource::{announce, is_own_address};
 use std::error::Error;
 use std::net::IpAddr;
 use std::time::Duration;

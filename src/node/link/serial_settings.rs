@@ -1,6 +1,6 @@
 //! The restoration of a serial port's settings. Exclusive access does not keep root from changing
 //! them, as `stty` in a boot script or a probe for modems does.
-use crate::logging::log_node_event;
+use latido_api::event_log::log_node_event;
 use latido_messages::msg;
 use latido_platform::tty;
 use rustix::fd::BorrowedFd;

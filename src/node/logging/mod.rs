@@ -3,29 +3,25 @@
 //! The engine hands over [`Notice`]s, small `Copy` values, through a bounded queue; one thread
 //! makes sentences of them and writes them wherever the configuration says. Nobody who has
 //! something to say ever waits: what does not fit is counted, and the count is told.
-mod event_log;
 mod groups;
 mod health;
 mod heartbeat;
-mod hooks;
 mod keys;
 mod limit;
 mod nodes;
-mod notify_programs;
 mod record;
 mod sink;
 pub mod systemd;
 mod text;
 mod thread;
 
-pub use event_log::log_event;
-pub(crate) use event_log::{log_about, log_node_event};
 pub use heartbeat::{daemon as heartbeat_line, link_word};
-pub use hooks::{HookSettings, call};
 pub use keys::{origin, other_cluster};
-pub use notify_programs::NotifyCall;
+pub(crate) use record::EventNames;
 pub use sink::{LogSettings, stderr};
 pub use sink::{ago, short_date, stamp_at};
+#[cfg(test)]
+pub(crate) use text::samples;
 pub use text::{LogMessage, event};
 pub use thread::{History, Logger, NoticeSender, PastEvent, start};
 

@@ -13,15 +13,15 @@ use latido_core::time::Instant;
 use latido_messages::Message;
 
 /// The names of what an event is about.
-pub(super) struct EventNames {
-    pub(super) group: Option<String>,
+pub(crate) struct EventNames {
+    pub(crate) group: Option<String>,
     /// The other node, or a witness.
-    pub(super) peer: Option<String>,
-    pub(super) link: Option<String>,
+    pub(crate) peer: Option<String>,
+    pub(crate) link: Option<String>,
 }
 
 impl EventNames {
-    pub(super) fn of(event: Event, names: &Names) -> EventNames {
+    pub(crate) fn of(event: Event, names: &Names) -> EventNames {
         let (group, peer, link) = match event.subject() {
             Subject::Node(peer) => (None, Some(peer), None),
             Subject::Path(peer, link) => (None, Some(peer), Some(link)),

@@ -157,7 +157,7 @@ pub(super) fn source(notice: Notice) -> u64 {
 }
 
 #[cfg(test)]
-pub(super) use tests::samples;
+pub(crate) use tests::samples;
 
 #[cfg(test)]
 mod tests {
@@ -217,7 +217,7 @@ mod tests {
     }
 
     /// One event of each kind, with each payload variant.
-    pub(in super::super) fn samples() -> Vec<Event> {
+    pub(crate) fn samples() -> Vec<Event> {
         let (peer, me, group) = (node(0), node(1), GroupId::default());
         let witness = latido_core::Config::witness(0).expect("the first");
         let (link, serial) = (LinkId::default(), LinkId::new(1).expect("in range"));

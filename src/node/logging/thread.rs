@@ -1,14 +1,14 @@
 //! The thread that writes the log, and the two queues that lead to it.
 use super::Notice;
 use super::heartbeat::{HeartbeatLine, HeartbeatLog};
-use super::hooks::{HookSender, HookSettings};
 use super::limit::{RateDecision, RateLimiter};
 use super::record::RecordBuilder;
 use super::sink::{LogLine, LogSettings, Sinks};
 use super::text::{self, LogMessage};
+use crate::hooks::{HookSender, HookSettings};
 use heapless::spsc::{Consumer, Producer, Queue};
 use latido_api::history::Journal;
-use latido_api::{Level, Names};
+use latido_api::{Level, Names, event_log};
 use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, MessageSource};
 use latido_platform::thread;
@@ -132,7 +132,7 @@ impl Logger {
         self.send(LogRecord { keep, cause, subject: node, ..LogRecord::new(level, message) });
     }
 
-    pub(super) fn event(&self, level: Level, label: Option<&str>, message: Message) {
+    fn event(&self, level: Level, label: Option<&str>, message: Message) {
         let subject = label.map(str::to_owned);
         self.send(LogRecord { keep: true, subject, ..LogRecord::new(level, message) });
     }
@@ -188,7 +188,8 @@ impl Logger {
     /// Makes this the receiver of the [`log`] macros. Once for each process; later calls are void.
     pub fn receive_log(&self, debug: u8) {
         if log::set_boxed_logger(Box::new(self.clone())).is_ok() {
-            let _ = super::event_log::LOGGER.set(self.clone());
+            let logger = self.clone();
+            event_log::set_receiver(move |level, label, text| logger.event(level, label, text));
             log::set_max_level(match debug {
                 0 => log::LevelFilter::Info,
                 1 => log::LevelFilter::Debug,

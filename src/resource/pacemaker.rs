@@ -83,7 +83,7 @@ impl ResourcesShared {
         if !tools.join(TOOLS[TOOLS.len() - 1]).exists()
             && let Err(error) = link(&tools)
         {
-            crate::logging::log_node_event(
+            latido_api::event_log::log_node_event(
                 latido_api::Level::Warning,
                 msg!(ocf_no_tools, tools, error),
             );

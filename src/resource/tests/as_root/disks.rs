@@ -1,7 +1,7 @@
 //! Mounts, routes and source addresses: each test in namespaces of its own.
 use super::*;
-use crate::resource::native::{ActionDeadline, MountContext, NativeState};
-use crate::resource::{mount, route, source};
+use crate::native::{ActionDeadline, MountContext, NativeState};
+use crate::{mount, route, source};
 use latido_config::{Mount, Route};
 use latido_platform::namespace::new_machine;
 use latido_testing::{TempDir, write_script};

@@ -243,7 +243,7 @@ impl Worker {
 
     /// Logs a failure whose text names the resource, and returns it for the reply.
     fn tell(&self, label: &str, failure: Message) -> String {
-        crate::logging::log_about(latido_api::Level::Error, label, failure.clone());
+        latido_api::event_log::log_about(latido_api::Level::Error, label, failure.clone());
         failure.into()
     }
 }

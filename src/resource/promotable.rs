@@ -246,7 +246,7 @@ impl Worker {
     fn unpromoted_failed(&mut self, index: usize, why: &Message) {
         let resource = &self.group.resources[index];
         let (label, monitoring) = (self.label(resource), resource.monitoring.clone());
-        crate::logging::log_about(
+        latido_api::event_log::log_about(
             latido_api::Level::Warning,
             &label,
             msg!(promotable_failed, label, why),

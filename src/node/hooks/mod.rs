@@ -5,9 +5,11 @@
 //! hangs or fails delays only the events after it.
 //!
 //! The groups' notify programs have a runner of their own: `notify_programs.rs`.
-use super::Notice;
-use super::record::EventNames;
-use super::text::LogMessage;
+mod notify_programs;
+
+pub use notify_programs::NotifyCall;
+
+use crate::logging::{EventNames, LogMessage, Notice};
 use latido_api::Names;
 use latido_core::io::{Event, LinkState, Proof, Reason, StopReason};
 use latido_platform::output::ScriptOutput;
@@ -51,7 +53,7 @@ pub struct HookSettings {
     pub node: String,
     /// If there are any, the runner makes these calls instead of running `program`.
     #[serde(default)]
-    pub notify: Vec<super::NotifyCall>,
+    pub notify: Vec<NotifyCall>,
 }
 
 /// An event, as the program finds it on its standard input.
@@ -321,7 +323,7 @@ pub fn call() {
     let lock = std::fs::File::create(&calls.lock);
     let _ = lock.as_ref().map(|file| flock(file, FlockOperation::LockExclusive));
     if calls.program.is_empty() {
-        return super::notify_programs::serve(calls, &mut lines);
+        return notify_programs::serve(calls, &mut lines);
     }
     for line in lines {
         let told: HookEvent = serde_json::from_str(&line).unwrap_or_default();
@@ -345,7 +347,7 @@ fn call_once(calls: &HookSettings, told: &HookEvent) -> Result<(), String> {
 }
 
 /// Waits for a program, and kills it after `timeout`. An error includes its last line of output.
-pub(super) fn await_exit(
+fn await_exit(
     (mut child, pipe): (Child, OwnedFd),
     program: &str,
     timeout: Duration,
@@ -444,7 +446,7 @@ mod tests {
 
     #[test]
     fn every_name_of_an_event_is_one_that_the_configuration_knows() {
-        let samples = crate::logging::text::samples();
+        let samples = crate::logging::samples();
         let mut found: Vec<&str> = samples.into_iter().filter_map(name).collect();
         found.sort_unstable();
         found.dedup();

@@ -1,7 +1,7 @@
 //! The state of a service, from the properties of its unit and of the units that it consists of.
 use super::{LOOK_UP, UnitProperties, show, show_command};
-use crate::resource::liveness::DAEMON_AGE;
-use crate::resource::script::{controls_daemon, knows_status};
+use crate::liveness::DAEMON_AGE;
+use crate::script::{controls_daemon, knows_status};
 use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;
 use latido_platform::process_tree::Family;
@@ -19,7 +19,7 @@ const QUOTE_MAX: usize = 400;
 
 /// What systemd says of a service that should be running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::resource) enum UnitState {
+pub(crate) enum UnitState {
     /// Also a one-shot unit that has done its work, and an idle one whose socket listens.
     Running,
     /// It is starting or restarting.
@@ -29,7 +29,7 @@ pub(in crate::resource) enum UnitState {
 
 /// A unit with the units that decide whether it serves.
 #[derive(Debug)]
-pub(in crate::resource) struct SystemdService {
+pub(crate) struct SystemdService {
     /// The unit itself, and then its parts. Debian's `postfix` and `postgresql` run nothing
     /// themselves.
     units: Vec<UnitProperties>,
@@ -39,17 +39,17 @@ pub(in crate::resource) struct SystemdService {
 
 impl SystemdService {
     /// The command whose output [`SystemdService::from_output`] takes.
-    pub(in crate::resource) fn command(unit: &str) -> Command {
+    pub(crate) fn command(unit: &str) -> Command {
         show_command(PROPERTIES, &[unit])
     }
 
     /// `None`: systemd does not answer.
-    pub(in crate::resource) fn query(unit: &str) -> Option<SystemdService> {
+    pub(crate) fn query(unit: &str) -> Option<SystemdService> {
         SystemdService::from_output(printed_by(SystemdService::command(unit), LOOK_UP)?.as_bytes())
     }
 
     /// Queries the related units too, if there are any. `None`: systemd does not answer.
-    pub(in crate::resource) fn from_output(printed: &[u8]) -> Option<SystemdService> {
+    pub(crate) fn from_output(printed: &[u8]) -> Option<SystemdService> {
         let unit = UnitProperties::of(&String::from_utf8_lossy(printed));
         unit.values("ActiveState").next()?;
         let mut units = parts_of(&unit)?;
@@ -62,37 +62,37 @@ impl SystemdService {
     }
 
     /// The names of the unit and of its parts.
-    pub(in crate::resource) fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         self.units.iter().map(|unit| unit.value("Id").to_owned()).collect()
     }
 
     /// Their processes.
-    pub(in crate::resource) fn families(&self) -> Vec<Family> {
+    pub(crate) fn families(&self) -> Vec<Family> {
         self.units.iter().filter_map(|unit| Family::at(unit.value("ControlGroup"))).collect()
     }
 
     /// Whether nothing of it runs.
-    pub(in crate::resource) fn is_stopped(&self) -> bool {
+    pub(crate) fn is_stopped(&self) -> bool {
         !self.units.iter().any(is_live)
     }
 
     /// Whether systemd has queued a start or a stop of it.
-    pub(in crate::resource) fn has_job(&self) -> bool {
+    pub(crate) fn has_job(&self) -> bool {
         self.units.iter().any(|unit| !unit.value("Job").is_empty())
     }
 
     /// Whether systemd has recorded a failure since the last start.
-    pub(in crate::resource) fn has_crashed(&self) -> bool {
+    pub(crate) fn has_crashed(&self) -> bool {
         self.units.iter().any(has_crashed)
     }
 
     /// Whether systemd has left the unit itself out because of a `Condition…=`.
-    pub(in crate::resource) fn was_skipped(&self) -> bool {
+    pub(crate) fn was_skipped(&self) -> bool {
         self.units.first().is_some_and(was_skipped)
     }
 
     /// The state of its worst unit.
-    pub(in crate::resource) fn state(&self) -> UnitState {
+    pub(crate) fn state(&self) -> UnitState {
         self.units.iter().map(|unit| self.state_of(unit)).max().unwrap_or(UnitState::Down)
     }
 
@@ -112,7 +112,7 @@ impl SystemdService {
     }
 
     /// Why it is [`UnitState::Down`], in its own words if it has exited with an error.
-    pub(in crate::resource) fn reason(&self) -> Option<Message> {
+    pub(crate) fn reason(&self) -> Option<Message> {
         let unit = self.units.iter().find(|unit| self.state_of(unit) == UnitState::Down)?;
         let (name, result) = (unit.value("Id"), unit.value("Result"));
         if !has_crashed(unit) {
@@ -129,7 +129,7 @@ impl SystemdService {
 
 /// What earlier answers add: failures that a unit's present state does not show.
 #[derive(Debug, Default)]
-pub(in crate::resource) struct ServiceHistory {
+pub(crate) struct ServiceHistory {
     /// systemd's count of restarts at the beginning of the present period, and that time.
     restarts: Option<(u32, Instant)>,
     /// When a forking unit was first seen with processes.
@@ -138,11 +138,7 @@ pub(in crate::resource) struct ServiceHistory {
 
 impl ServiceHistory {
     /// Records an answer. Returns why the service has failed, although its state may be good.
-    pub(in crate::resource) fn note(
-        &mut self,
-        service: &SystemdService,
-        now: Instant,
-    ) -> Option<Message> {
+    pub(crate) fn note(&mut self, service: &SystemdService, now: Instant) -> Option<Message> {
         let unit = service.units.first()?;
         let name = unit.value("Id");
         let counts = service.units.iter().filter_map(|it| it.value("NRestarts").parse().ok());

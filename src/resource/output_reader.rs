@@ -18,7 +18,7 @@ use std::process::Command;
 const FILE_MAX: u64 = 64 << 10;
 
 /// A reader that has been started, and reads only when this was dropped, in whatever way.
-pub(crate) struct OutputReader {
+pub struct OutputReader {
     process: Child,
     /// The reader begins when this is closed.
     _turn: OwnedFd,
@@ -29,7 +29,7 @@ impl OutputReader {
     ///
     /// # Errors
     /// No process or no descriptor is to be had.
-    pub(crate) fn appoint(
+    pub fn appoint(
         dir: &Path,
         (group, resource): (&str, &str),
         pipe: &OwnedFd,
@@ -43,7 +43,7 @@ impl OutputReader {
     }
 
     /// Lets it read from now on.
-    pub(crate) fn take_over(self) -> Child {
+    pub fn take_over(self) -> Child {
         self.process
     }
 }

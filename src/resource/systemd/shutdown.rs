@@ -10,7 +10,7 @@ use std::process::Command;
 /// Makes systemd's stop of a service wait for Latido's. Returns false if systemd refuses.
 ///
 /// It also keeps the unit loaded, so that systemd remembers how its start has ended.
-pub(in crate::resource) fn hold_at_shutdown(unit: &str) -> bool {
+pub(crate) fn hold_at_shutdown(unit: &str) -> bool {
     let groups = std::fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
     let Some(own) = own_unit(&groups) else { return true };
     let stem = unit.trim_end_matches(".service").replace('@', "-");
@@ -39,7 +39,7 @@ pub(in crate::resource) fn hold_at_shutdown(unit: &str) -> bool {
 /// for the unit's parts, and at a shutdown it would wait for Latido's own end.
 ///
 /// A shell decides this, because the worker must be free to kill the group when its lease ends.
-pub(in crate::resource) fn stop_command(unit: &str, usual: &Command) -> Command {
+pub(crate) fn stop_command(unit: &str, usual: &Command) -> Command {
     const SCRIPT: &str = r#"set -f; unit=$1 mode=; shift
         parts=$(systemctl show --property=ConsistsOf --value -- "$unit")
         [ "$(systemctl is-system-running)" != stopping ] || mode=--job-mode=ignore-dependencies

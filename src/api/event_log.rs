@@ -1,12 +1,19 @@
 //! Log lines of resources and fence devices that are events, too: `status`, the page and the
 //! history show them.
-use super::Logger;
-use latido_api::Level;
+use crate::Level;
 use latido_messages::{Message, msg};
 use std::sync::OnceLock;
 
+type EventReceiver = Box<dyn Fn(Level, Option<&str>, Message) + Send + Sync>;
+
 /// The daemon's logger; a command that starts or fences something has none.
-pub(super) static LOGGER: OnceLock<Logger> = OnceLock::new();
+static RECEIVER: OnceLock<EventReceiver> = OnceLock::new();
+
+/// Sends this process's events, with their labels, to `receiver` instead of the `log` facade. Only
+/// the first call has an effect.
+pub fn set_receiver(receiver: impl Fn(Level, Option<&str>, Message) + Send + Sync + 'static) {
+    let _ = RECEIVER.set(Box::new(receiver));
+}
 
 /// Logs `label: message` as an event. The label names a resource (`web/nginx`), a group, or a fence
 /// device.
@@ -15,18 +22,18 @@ pub fn log_event(level: Level, label: &str, message: &Message) {
 }
 
 /// The same for a message that has the label in its own text.
-pub(crate) fn log_about(level: Level, label: &str, message: Message) {
+pub fn log_about(level: Level, label: &str, message: Message) {
     log(level, Some(label), message);
 }
 
 /// The same for what concerns the whole node.
-pub(crate) fn log_node_event(level: Level, message: Message) {
+pub fn log_node_event(level: Level, message: Message) {
     log(level, None, message);
 }
 
 fn log(level: Level, label: Option<&str>, message: Message) {
-    match (LOGGER.get(), level) {
-        (Some(logger), _) => logger.event(level, label, message),
+    match (RECEIVER.get(), level) {
+        (Some(receiver), _) => receiver(level, label, message),
         (None, Level::Error) => log::error!("{message}"),
         (None, Level::Warning) => log::warn!("{message}"),
         (None, _) => log::info!("{message}"),

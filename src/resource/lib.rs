@@ -1,5 +1,7 @@
 //! Starting, stopping and probing of resources, outside the engine's thread.
 //!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
 //! Every group has a worker thread that does its jobs one after the other; a stop aborts a start
 //! or a probe that is under way, and is never called off itself. One more thread, the keeper,
 //! renews the lifetimes of the addresses, repeats their announcements and withdraws them when the
@@ -9,6 +11,7 @@ mod address;
 mod address_events;
 mod address_upkeep;
 mod announce;
+pub mod balance;
 mod claim;
 pub mod drbd;
 mod environment;
@@ -61,8 +64,7 @@ pub use leftover::{Leftovers, is_same};
 pub use native::act;
 pub use ocf::described;
 pub use orders::Orders;
-pub(crate) use output_reader::OutputReader;
-pub use output_reader::read_on;
+pub use output_reader::{OutputReader, read_on};
 pub use own_address::{ExpectedAddress, ExpectedAddresses, is_own_address};
 pub use pacemaker::{CrmView, answer};
 pub use partial_change::{GroupChange, GroupChanger};
@@ -70,8 +72,7 @@ pub use preflight::{
     find_own_address, has_addresses_of, missing, own_address, processes_of, refuse_own,
     started_at_boot,
 };
-pub use prerequisites::prepare_units;
-pub(crate) use prerequisites::{QUEUED_START, end_waits};
+pub use prerequisites::{QUEUED_START, end_waits, prepare_units};
 pub use promotable::Roles;
 pub use readiness::{Inspection, Obstacle, notify_obstacle, obstacles, server_check_obstacle};
 pub use recover::RepeatedFailure;
@@ -261,7 +262,7 @@ impl Resources {
         let name = name.replace('\0', "");
         let thread = latido_platform::thread::start(name, STACK, move || {
             if let Some(Err(error)) = priority.map(sched::realtime) {
-                crate::logging::log_node_event(
+                latido_api::event_log::log_node_event(
                     latido_api::Level::Warning,
                     msg!(resource_no_priority, error = error.to_string()),
                 );

@@ -1,15 +1,15 @@
-//! The groups' notify programs, as the runner process of `hooks.rs` calls them.
+//! The groups' notify programs, as the hooks' runner process calls them.
 //!
 //! Each group has a thread, so its programs run in order and delay no other group's. The last role
 //! is kept in the runtime directory: a new engine repeats it, and that must call nothing.
-use super::hooks::{HookSettings, await_exit};
-use crate::resource::{OutputReader, QUEUED_START, end_waits};
+use super::{HookSettings, await_exit};
 use latido_config::{NodeConfig, name_hash};
 use latido_core::tracking::GroupRole;
 use latido_platform::process::{Child, Launch, spawn_as};
 use latido_platform::thread::{self, lock};
 use latido_platform::user::User;
 use latido_platform::{permissions, user_program};
+use latido_resource::{OutputReader, QUEUED_START, end_waits};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! The drain counters on disk. A separate thread writes them, so a slow disk delays no takeover.
 use super::drains::DrainCounters;
-use crate::logging::log_node_event;
 use latido_api::Level;
+use latido_api::event_log::log_node_event;
 use latido_config::StateFile;
 use latido_messages::{Message, msg};
 use latido_platform::thread;

@@ -527,6 +527,6 @@ impl Worker {
 
     /// Logs an event of a resource.
     pub(super) fn log(&self, level: Level, index: usize, message: &Message) {
-        crate::logging::log_event(level, &self.label(&self.group.resources[index]), message);
+        latido_api::event_log::log_event(level, &self.label(&self.group.resources[index]), message);
     }
 }

@@ -13,7 +13,7 @@ use std::process::Command;
 use std::time::Duration;
 
 /// A start that takes longer may be waiting for a target.
-pub(crate) const QUEUED_START: Duration = Duration::from_millis(300);
+pub const QUEUED_START: Duration = Duration::from_millis(300);
 /// Targets that provide nothing, and only wait: for every configured port, or for the Internet.
 const WAITING_TARGETS: [&str; 2] = ["network-online.target", "time-sync.target"];
 /// Services that every node may run. Any other one might belong on the owner alone.
@@ -142,7 +142,7 @@ pub fn prepare_units(group: &GroupConfig, all: &[GroupConfig], request: bool) ->
 
 /// If the start of `unit` is queued, or else of any service, declares the [`WAITING_TARGETS`] that
 /// are pending as reached. Returns a warning for each.
-pub(crate) fn end_waits(unit: Option<&str>) -> Vec<Message> {
+pub fn end_waits(unit: Option<&str>) -> Vec<Message> {
     if !Path::new(SYSTEMD_RUNS).exists() {
         return Vec::new();
     }

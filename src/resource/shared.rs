@@ -108,7 +108,7 @@ impl ResourcesShared {
     ) -> io::Result<Self> {
         let packets = packet::PacketSocket::sender()
             .inspect_err(|error| {
-                crate::logging::log_node_event(
+                latido_api::event_log::log_node_event(
                     latido_api::Level::Error,
                     msg!(address_no_packet_socket, error),
                 );

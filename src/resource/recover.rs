@@ -219,7 +219,11 @@ impl Worker {
         if self.slots.stop_waits() || self.slots.quits() {
             return Ok(());
         }
-        crate::logging::log_event(Level::Error, &self.group.name, &msg!(resource_left_as_is, why));
+        latido_api::event_log::log_event(
+            Level::Error,
+            &self.group.name,
+            &msg!(resource_left_as_is, why),
+        );
         self.shared.board.explain((self.id.index(), place), &why, true);
         for place in index..=place {
             self.watched[place].begin(&self.group.resources[place]);

@@ -1,5 +1,5 @@
 //! Init scripts that hand over to systemd, as those of Debian's packages do.
-use crate::resource::script::text_of;
+use crate::script::text_of;
 use std::path::Path;
 
 /// Part of `/lib/lsb/init-functions`: it passes each action of a script in /etc/init.d to systemd.
@@ -8,7 +8,7 @@ const REDIRECTION: &str = "/lib/lsb/init-functions.d/40-systemd";
 const LEVELS_MAX: u8 = 3;
 
 /// The unit that a script in /etc/init.d passes its actions to.
-pub(in crate::resource) fn unit_of_script(path: &Path) -> Option<String> {
+pub(crate) fn unit_of_script(path: &Path) -> Option<String> {
     let name = path.file_name()?.to_str()?;
     (Path::new(REDIRECTION).exists() && hands_over(path, LEVELS_MAX)?)
         .then(|| name.strip_suffix(".sh").unwrap_or(name).to_owned())

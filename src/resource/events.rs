@@ -1,6 +1,6 @@
 //! Warnings and errors of resources, which are kept among the events.
-use crate::logging::log_event;
 use latido_api::Level;
+use latido_api::event_log::log_event;
 use latido_messages::Message;
 use latido_platform::netlink::NetlinkError;
 
