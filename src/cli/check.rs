@@ -34,8 +34,9 @@ pub use crate::released::program::cli_check::*;
 use latido_config::lease::KERNEL_LIFETIME;
 use latido_config::{
     ConfigSource, Diagnostic, Failback, Link, LinkMismatch, Loaded, Medium, NodeConfig, Rule,
-    Severity, about, colours, deaf_links, describe, disagreements, format_duration, load_as,
+    Severity, about, colours, deaf_links, describe, disagreements, format_duration,
 };
+use latido_import::load_as;
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
 use std::fmt::Write as _;

@@ -5,8 +5,9 @@ use crate::setup::{detect, named};
 use latido_api::Client;
 use latido_config::{
     ConfigSource, GroupConfig, HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, NodeConfig, ServicePort,
-    Transport, load, load_for_another,
+    Transport, load_for_another,
 };
+use latido_import::load;
 use latido_node::run_dir::DEFAULT_DIR;
 use std::collections::BTreeSet;
 use std::io::ErrorKind;

@@ -1,6 +1,7 @@
 //! The `--keepalived` option of `latido migrate`.
 use super::keygen;
-use latido_config::{KEYS_FILE, KeepalivedNode, LocalFiles, convert_keepalived, print_all};
+use latido_config::{KEYS_FILE, print_all};
+use latido_import::{KeepalivedNode, LocalFiles, convert_keepalived};
 use std::path::Path;
 use std::process::ExitCode;
 

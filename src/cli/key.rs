@@ -175,7 +175,7 @@ impl KeyTarget {
 
     /// The heartbeat interval.
     fn interval(&self) -> Duration {
-        let config = latido_config::load(&self.source).config;
+        let config = latido_import::load(&self.source).config;
         config.map_or(Duration::from_secs(1), |config| config.timing.interval)
     }
 

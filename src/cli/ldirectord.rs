@@ -1,8 +1,7 @@
 //! The `--ldirectord` option of `latido check`, `migrate` and `balance rules`.
 use super::check::{plural, verdict};
-use latido_config::{
-    BalanceConfig, NodeConfig, colours, print_all, read_ldirectord_cf, system_lookup,
-};
+use latido_config::{BalanceConfig, NodeConfig, colours, print_all};
+use latido_import::{read_ldirectord_cf, system_lookup};
 use std::path::Path;
 use std::process::ExitCode;
 

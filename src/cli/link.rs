@@ -237,7 +237,7 @@ fn configuration(
         Err(_) => return Ok(None),
     };
     let node = args.node.as_deref().or(running.map(|report| report.node.as_str()));
-    let loaded = latido_config::load_as(&source, node);
+    let loaded = latido_import::load_as(&source, node);
     let Some(config) = loaded.config else {
         let errors = loaded.diagnostics.iter();
         let mut errors = errors.filter(|found| found.severity == latido_config::Severity::Error);

@@ -4,9 +4,10 @@ pub use crate::released::program::cli_migrate::*;
 
 use super::keygen;
 use latido_config::{
-    ConfigSource, HA_DIR, KEYS_FILE, Loaded, NodeConfig, ResourceSpec, Severity, key_file, load,
+    ConfigSource, HA_DIR, KEYS_FILE, Loaded, NodeConfig, ResourceSpec, Severity, key_file,
     migrate_with_keys, print_all,
 };
+use latido_import::load;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 

@@ -1,5 +1,6 @@
 //! `latido page user`: user accounts for the status page.
-use latido_config::{ConfigSource, Durability, NewFile, Page, load_without_keys};
+use latido_config::{ConfigSource, Durability, NewFile, Page};
+use latido_import::load_without_keys;
 use latido_platform::terminal;
 use latido_web::hash;
 use std::path::PathBuf;

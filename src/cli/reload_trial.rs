@@ -16,7 +16,7 @@ pub(super) fn refusal(runtime_dir: &Path) -> Result<Option<ControlReply>, Client
     let running = if status.balance.is_some() { client.balance()?.services } else { Vec::new() };
     let source = latido_config::source_of(&status.config.source);
     // The daemon reports an invalid file.
-    let Some(new) = latido_config::load_as(&source, Some(&status.node)).config else {
+    let Some(new) = latido_import::load_as(&source, Some(&status.node)).config else {
         return Ok(None);
     };
     let conflict = old_daemons::conflict(&OldDaemon::all(), &new);

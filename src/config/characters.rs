@@ -6,7 +6,7 @@
 
 /// The syntax of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Syntax {
+pub enum Syntax {
     /// `latido.toml`: quoted strings, which may contain any character.
     Toml,
     /// Whitespace-separated words; `#` starts a comment anywhere.
@@ -28,7 +28,7 @@ pub(super) struct PlainText {
 }
 
 /// The name of a look-alike or invisible character, and the intended character, if any.
-pub(super) fn odd(c: char) -> Option<(&'static str, Option<char>)> {
+pub fn odd(c: char) -> Option<(&'static str, Option<char>)> {
     const CYRILLIC: [(char, char); 20] = [
         ('а', 'a'),
         ('е', 'e'),

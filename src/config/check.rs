@@ -70,7 +70,7 @@ pub(super) fn ends_by_kill(script: &str) -> bool {
 }
 
 /// Checks a configuration; `None` if there is any error, now or reported before.
-pub(super) fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
+pub fn check(mut raw: Raw, report: &mut Diagnostics) -> Option<NodeConfig> {
     check_nodes(&raw, report);
     check_timing(&raw.timing, report);
     serial::complete_buses(&mut raw);
@@ -624,7 +624,7 @@ pub(super) fn default_timeout(kind: &ResourceSpec, replaces: Option<&str>) -> Du
 }
 
 /// The display name of a resource.
-pub(super) fn resource_name(kind: &ResourceSpec) -> String {
+pub fn resource_name(kind: &ResourceSpec) -> String {
     match kind {
         ResourceSpec::Address(AddressConfig { address, prefix, .. }) => {
             format_prefixed(*address, *prefix)

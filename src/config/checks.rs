@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
 /// In the check of a real server: its port.
-pub(super) const EACH_PORT: &str = "{port}";
+pub const EACH_PORT: &str = "{port}";
 
 /// A question that is asked again and again while a resource runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -172,7 +172,7 @@ fn byte_of(text: &str, index: usize) -> usize {
 
 /// A place in one of a [`Diagnostics`]'s files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct At {
+pub struct At {
     file: usize,
     /// Bytes of the file's text; `None`: all of it.
     span: Option<(usize, usize)>,
@@ -180,17 +180,17 @@ pub(super) struct At {
 
 impl At {
     /// The file as a whole.
-    pub(super) fn file(file: usize) -> Self {
+    pub fn file(file: usize) -> Self {
         At { file, span: None }
     }
 
     /// The bytes `start..end` of a file.
-    pub(super) fn span(file: usize, start: usize, end: usize) -> Self {
+    pub fn span(file: usize, start: usize, end: usize) -> Self {
         At { file, span: Some((start, end)) }
     }
 
     /// A part of it: `length` bytes from its byte `offset` on.
-    pub(super) fn part(self, offset: usize, length: usize) -> Self {
+    pub fn part(self, offset: usize, length: usize) -> Self {
         let span = self.span.map(|(start, end)| {
             let from = (start + offset).min(end);
             (from, (from + length).min(end))
@@ -201,13 +201,16 @@ impl At {
 
 /// A value and where it was written.
 #[derive(Clone, Debug)]
-pub(super) struct Located<T> {
-    pub(super) value: T,
-    pub(super) at: At,
+pub struct Located<T> {
+    /// The parsed value.
+    pub value: T,
+    /// Its location.
+    pub at: At,
 }
 
 impl<T> Located<T> {
-    pub(super) fn new(value: T, at: At) -> Self {
+    /// Attaches a location to a value.
+    pub fn new(value: T, at: At) -> Self {
         Located { value, at }
     }
 }
@@ -220,7 +223,7 @@ struct SourceFile {
 
 /// Files that were read, and what is to be said about them.
 #[derive(Default)]
-pub(super) struct Diagnostics {
+pub struct Diagnostics {
     files: Vec<SourceFile>,
     items: Vec<(At, Diagnostic)>,
     errors: usize,
@@ -230,13 +233,13 @@ pub(super) struct Diagnostics {
 
 impl Diagnostics {
     /// Registers a file; `text` is shown in diagnostics. Returns its number.
-    pub(super) fn file(&mut self, path: &Path, text: &str) -> usize {
+    pub fn file(&mut self, path: &Path, text: &str) -> usize {
         self.files.push(SourceFile { path: path.to_path_buf(), text: text.to_string() });
         self.files.len() - 1
     }
 
     /// Blanks a place out, from now on: it holds a secret.
-    pub(super) fn hide(&mut self, at: At) {
+    pub fn hide(&mut self, at: At) {
         let Some(file) = self.files.get_mut(at.file) else { return };
         let Some((start, end)) = at.span else { return };
         let hidden = |(place, c): (usize, char)| {
@@ -246,16 +249,18 @@ impl Diagnostics {
         file.text = file.text.char_indices().map(hidden).collect();
     }
 
-    pub(super) fn error(&mut self, at: At, message: impl Into<String>, cure: impl Into<String>) {
+    /// Reports an error with its fix.
+    pub fn error(&mut self, at: At, message: impl Into<String>, cure: impl Into<String>) {
         self.add((Severity::Error, false), at, message.into(), cure.into());
     }
 
-    pub(super) fn warning(&mut self, at: At, message: impl Into<String>, cure: impl Into<String>) {
+    /// Reports a warning with its fix.
+    pub fn warning(&mut self, at: At, message: impl Into<String>, cure: impl Into<String>) {
         self.add((Severity::Warning, false), at, message.into(), cure.into());
     }
 
     /// A warning with [`Diagnostic::stops_group`].
-    pub(super) fn stops_group(
+    pub fn stops_group(
         &mut self,
         at: At,
         message: impl std::fmt::Display,
@@ -266,25 +271,25 @@ impl Diagnostics {
     }
 
     /// A warning that is kept however many there are.
-    pub(super) fn essential_warning(&mut self, at: At, message: &str, cure: &str) {
+    pub fn essential_warning(&mut self, at: At, message: &str, cure: &str) {
         let others = std::mem::take(&mut self.items);
         self.warning(at, message, cure);
         self.items.extend(others);
     }
 
     /// Removes the warnings about exactly this place.
-    pub(super) fn withdraw_warnings(&mut self, at: At) {
+    pub fn withdraw_warnings(&mut self, at: At) {
         self.items.retain(|(place, found)| *place != at || found.is_error());
     }
 
     /// The numbers of files and errors so far, for [`Self::confine_errors`].
-    pub(super) fn progress(&self) -> (usize, usize) {
+    pub fn progress(&self) -> (usize, usize) {
         (self.files.len(), self.errors)
     }
 
     /// Turns the errors in the files registered since [`Self::progress`] into warnings with
     /// [`Diagnostic::stops_group`]. Returns whether there were any.
-    pub(super) fn confine_errors(&mut self, (files, errors): (usize, usize)) -> bool {
+    pub fn confine_errors(&mut self, (files, errors): (usize, usize)) -> bool {
         for (at, found) in &mut self.items {
             if at.file >= files && found.is_error() {
                 (found.severity, found.stops_group) = (Severity::Warning, true);
@@ -294,23 +299,23 @@ impl Diagnostics {
     }
 
     /// How many errors there are so far.
-    pub(super) fn errors(&self) -> usize {
+    pub fn errors(&self) -> usize {
         self.errors
     }
 
     /// The line number of a place, from 1; for messages that name an earlier line.
-    pub(super) fn line(&self, at: At) -> usize {
+    pub fn line(&self, at: At) -> usize {
         self.locate(at).0
     }
 
     /// What stands at a place.
-    pub(super) fn text(&self, at: At) -> &str {
+    pub fn text(&self, at: At) -> &str {
         let text = self.files.get(at.file).map_or("", |file| &file.text);
         at.span.and_then(|(start, end)| text.get(start..end)).unwrap_or("")
     }
 
     /// Everything that was reported: file by file, errors first, each in the order of the lines.
-    pub(super) fn finish(mut self) -> Vec<Diagnostic> {
+    pub fn finish(mut self) -> Vec<Diagnostic> {
         self.items.sort_by_key(|(at, found)| (at.file, !found.is_error(), at.span));
         if let Some((_, last)) = self.items.last_mut().filter(|_| self.omitted > 0) {
             let more = self.omitted;

@@ -14,7 +14,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(10);
 /// Default number of attempts per device.
 pub const TRIES: u32 = 1;
 /// Default interval between self-tests.
-pub(super) const TEST_EVERY: Duration = Duration::from_secs(600);
+pub const TEST_EVERY: Duration = Duration::from_secs(600);
 /// Default for the longest time that the self-fence command takes.
 pub(super) const TAKES: Duration = Duration::from_secs(1);
 /// Default for how long a node keeps running on stored energy after a power cut.
@@ -143,20 +143,24 @@ pub struct SelfFence {
 }
 
 /// The fencing configuration before validation.
-pub(super) struct RawFencing {
-    pub(super) devices: Vec<RawDevice>,
+pub struct RawFencing {
+    /// The devices, in the order in which they are tried.
+    pub devices: Vec<RawDevice>,
     /// Some devices could not be read; their errors have been reported.
-    pub(super) unread: bool,
-    pub(super) delay: Option<Located<Duration>>,
-    pub(super) own: Option<SelfFence>,
+    pub unread: bool,
+    /// The fencing delay, if set.
+    pub delay: Option<Located<Duration>>,
+    /// The self-fencing method, if set.
+    pub own: Option<SelfFence>,
     /// The source locations of `stop_failure` and `rule`.
-    pub(super) stop_failure_at: At,
-    pub(super) rule_at: At,
+    pub stop_failure_at: At,
+    /// The location of the quorum rule.
+    pub rule_at: At,
 }
 
 impl RawFencing {
     /// No fencing at all.
-    pub(super) fn none(at: At) -> Self {
+    pub fn none(at: At) -> Self {
         RawFencing {
             devices: Vec::new(),
             unread: false,
@@ -169,16 +173,18 @@ impl RawFencing {
 }
 
 /// A device as written.
-pub(super) struct RawDevice {
-    pub(super) at: At,
-    pub(super) nodes: Vec<Located<String>>,
+pub struct RawDevice {
+    /// Its location.
+    pub at: At,
+    /// The nodes that it fences.
+    pub nodes: Vec<Located<String>>,
     /// Its `nodes` are not resolved yet.
-    pub(super) device: FenceDevice,
+    pub device: FenceDevice,
 }
 
 /// The default `stop_failure`: it upholds the rule's guarantee with the means available on this
 /// machine.
-pub(super) fn default_stop_failure(rule: Rule, self_fence: bool) -> StopFailure {
+pub fn default_stop_failure(rule: Rule, self_fence: bool) -> StopFailure {
     match rule {
         Rule::AssumeDead => StopFailure::Release,
         Rule::Fencing => StopFailure::Fence,

@@ -9,27 +9,27 @@ use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
 /// Largest configuration file, in bytes.
-pub(super) const FILE_MAX: u64 = 1 << 17;
+pub const FILE_MAX: u64 = 1 << 17;
 
 /// The message for a file of secrets with unsafe permissions; its mode follows.
 pub(super) const NOT_PRIVATE: &str = "other users can read or modify this file";
 
 /// A file's content and its permission bits.
-pub(super) struct Content {
+pub struct Content {
     /// UTF-8 or a single-byte encoding, with LF line endings.
-    pub(super) bytes: Vec<u8>,
+    pub bytes: Vec<u8>,
     pub(super) mode: u32,
     /// It was saved as UTF-16.
-    pub(super) converted: bool,
+    pub converted: bool,
 }
 
 /// Reads a file. The error is a sentence without the path.
-pub(super) fn read(path: &Path) -> Result<Content, String> {
+pub fn read(path: &Path) -> Result<Content, String> {
     read_up_to(path, FILE_MAX)
 }
 
 /// Reads a file of at most `largest` bytes.
-pub(super) fn read_up_to(path: &Path, largest: u64) -> Result<Content, String> {
+pub fn read_up_to(path: &Path, largest: u64) -> Result<Content, String> {
     let say = |error: std::io::Error| match error.kind() {
         std::io::ErrorKind::NotFound => "the file does not exist".to_string(),
         std::io::ErrorKind::PermissionDenied => {
@@ -55,7 +55,7 @@ pub(super) fn read_up_to(path: &Path, largest: u64) -> Result<Content, String> {
 
 /// Reads a text file and registers its original text. Returns normalised text of the same length,
 /// and reports invisible characters that affect the meaning.
-pub(super) fn text(
+pub fn text(
     report: &mut Diagnostics,
     path: &Path,
     syntax: Syntax,
@@ -91,7 +91,7 @@ pub(super) fn text_up_to(
 }
 
 /// Warns of a file that is saved as UTF-16: Latido reads it, but other programs may not.
-pub(super) fn say_converted(report: &mut Diagnostics, file: usize, content: &Content) {
+pub fn say_converted(report: &mut Diagnostics, file: usize, content: &Content) {
     if content.converted {
         let cure = "save it as UTF-8: other programs and older Latido versions cannot read it";
         report.warning(
@@ -103,7 +103,7 @@ pub(super) fn say_converted(report: &mut Diagnostics, file: usize, content: &Con
 }
 
 /// Normalises text for the parsers, and reports hidden characters.
-pub(super) fn plain(report: &mut Diagnostics, file: usize, text: &str, syntax: Syntax) -> String {
+pub fn plain(report: &mut Diagnostics, file: usize, text: &str, syntax: Syntax) -> String {
     let found = characters::plain(text, syntax);
     let line_of = |at: usize| {
         let start = text[..at].rfind('\n').map_or(0, |at| at + 1);

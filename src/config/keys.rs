@@ -65,7 +65,7 @@ fn key_for(purpose: &[u8], frame_key: &[u8; 32]) -> [u8; 32] {
 }
 
 /// The publicly known key of an unauthenticated cluster.
-pub(super) fn unauthenticated() -> ClusterKeys {
+pub fn unauthenticated() -> ClusterKeys {
     ClusterKeys {
         authenticated: false,
         active: UNAUTHENTICATED_ID,

@@ -3,30 +3,28 @@
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
 //! Higher layers read only [`NodeConfig`], which is the same whether it came from `latido.toml` or
-//! from Heartbeat's `ha.cf`, `haresources` and `authkeys`.
+//! from Heartbeat's `ha.cf`, `haresources` and `authkeys`. `latido-import` parses the files of
+//! other programs, with the help of the public modules here.
 mod announcing;
-mod balance;
+pub mod authkeys;
+pub mod balance;
 mod borrowing;
-mod characters;
-mod check;
+pub mod characters;
+pub mod check;
 mod checks;
 mod compare;
-mod copiers;
 mod ddns;
-mod diagnostic;
+pub mod diagnostic;
 mod digest;
 mod encoding;
-mod fence;
+pub mod fence;
 mod fence_agents;
-mod files;
+pub mod files;
 mod health;
-mod heartbeat;
 mod hooks;
 mod identity;
-mod keepalived;
-mod keys;
+pub mod keys;
 mod latido;
-mod ldirectord;
 pub mod lease;
 pub mod line;
 mod loading;
@@ -40,8 +38,8 @@ mod outline;
 mod outside;
 mod panel;
 mod programs;
-mod raw;
-mod references;
+pub mod raw;
+pub mod references;
 mod regex;
 mod replace;
 mod resource_kinds;
@@ -53,8 +51,8 @@ mod sync;
 mod tracking;
 mod uplink;
 mod url;
-mod values;
-mod watchdog;
+pub mod values;
+pub mod watchdog;
 mod web;
 mod witness;
 mod write;
@@ -64,10 +62,9 @@ pub use balance::{BalanceConfig, ConnectionSync, IpvsPart, RealServer, VirtualSe
 pub use borrowing::ToNodeConfig;
 pub use check::SERVICE_TIMEOUT;
 pub use check::{CONDITION_NAME, is_condition};
-pub use checks::{Check, CheckOptions, Protocol, Question};
+pub use checks::{EACH_PORT, Check, CheckOptions, Protocol, Question};
 pub use compare::{Disagreement, LinkMismatch, deaf_links, differences, disagreements};
 pub use compare::{describe, other_spelling, rule_name};
-pub use copiers::{Copied, Copier, read_copier};
 pub use ddns::{Ddns, DdnsFamily, DdnsProvider, TsigAlgorithm};
 pub use diagnostic::colours;
 pub use diagnostic::{Diagnostic, Severity, log_all, print_all};
@@ -81,19 +78,15 @@ pub use health::HealthLimits;
 pub use hooks::EVENTS;
 pub use hooks::Hooks;
 pub use identity::{HA_DIR, LATIDO_TOML, position_of};
-pub use keepalived::{HostFiles, KeepalivedConversion, KeepalivedNode, LocalFiles};
-pub use keepalived::{convert_keepalived, keepalived_addresses};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
 pub use keys::{desk_key, monitor_key, sync_key};
 pub use latido::add_witness::add_witness;
-pub use latido::per_node::{key_file_of, per_node_value, rename_ports};
+pub use latido::per_node::{key_file_of, per_node_value, rename_ports, toml_key};
 pub use latido::witness::is_witness_file;
-pub use latido::{ETHERTYPE, PORT, link_of, plan_of, virtual_services_of};
-pub use ldirectord::{HostLookup, read_ldirectord_cf, remember_host_names, system_lookup};
+pub use latido::{ETHERTYPE, PORT, link_of, load_text, own_place, parse_route, plan_of, virtual_services_of};
 pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
-use loading::KeyRing;
 pub use loading::{
-    Loaded, check_keys, load, load_as, load_draft, load_for_another, load_without_keys,
+    KeyRing, Loaded, check_keys, load_draft, load_for_another, load_toml,
 };
 pub use locate::about;
 pub use mac::Mac;
@@ -117,7 +110,7 @@ pub use rotation::source_of;
 pub use settings::core_config;
 pub use settings::{micros, settings, span};
 pub use state_file::StateFile;
-pub use suggest::suggest;
+pub use suggest::{did_you_mean, suggest};
 pub use sync::SYNC_DOOR;
 pub use sync::{FileSync, SYNC_PORT, WhenUnsure};
 pub use tracking::{Track, TrackedCheck};

@@ -42,18 +42,22 @@ impl References {
 
 /// The references before validation; unset durations have defaults.
 #[derive(Default)]
-pub(super) struct RawReferences {
+pub struct RawReferences {
     /// Their source location, if they are configured.
-    pub(super) at: Option<At>,
-    pub(super) hosts: Vec<Vec<Located<String>>>,
-    pub(super) interval: Option<Located<Duration>>,
-    pub(super) dead: Option<Located<Duration>>,
-    pub(super) settle: Settle,
+    pub at: Option<At>,
+    /// The hosts of each reference.
+    pub hosts: Vec<Vec<Located<String>>>,
+    /// The time between pings, if set.
+    pub interval: Option<Located<Duration>>,
+    /// The silence after which a reference is unreachable, if set.
+    pub dead: Option<Located<Duration>>,
+    /// When groups move to a node that reaches more references.
+    pub settle: Settle,
 }
 
 /// When groups move to a node that reaches more references.
 #[derive(Default)]
-pub(super) enum Settle {
+pub enum Settle {
     /// After the default time.
     #[default]
     Usual,
@@ -192,7 +196,7 @@ fn useless(host: &str, groups: &[RawGroup]) -> Option<String> {
 }
 
 /// Whether addresses are probed before a takeover by default.
-pub(super) fn probe_by_default(rule: Rule) -> bool {
+pub fn probe_by_default(rule: Rule) -> bool {
     rule == Rule::AssumeDead
 }
 

@@ -3,7 +3,7 @@
 use super::characters::{self, Syntax};
 use super::diagnostic::Diagnostics;
 use super::{
-    ClusterKeys, ConfigSource, Durability, HA_DIR, NewFile, Severity, files, heartbeat, keys,
+    ClusterKeys, ConfigSource, Durability, HA_DIR, NewFile, Severity, authkeys, files, keys,
 };
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -232,7 +232,7 @@ fn read(path: &Path, form: KeyFileFormat) -> Result<(String, ClusterKeys), Strin
     let keys = match form {
         KeyFileFormat::Latido => keys::read(&mut report, path),
         // The cluster name does not affect the syntax.
-        KeyFileFormat::Authkeys => heartbeat::authkeys::read(path, "", &mut report),
+        KeyFileFormat::Authkeys => authkeys::read(path, "", &mut report),
     };
     let found = report.finish();
     if let Some(error) = found.iter().find(|found| found.severity == Severity::Error) {

@@ -33,7 +33,7 @@ fn host(name: &str) -> &str {
 }
 
 /// `did you mean …?` with what [`suggest`] finds, or else `otherwise`.
-pub(super) fn did_you_mean(word: &str, candidates: &[&str], otherwise: &str) -> String {
+pub fn did_you_mean(word: &str, candidates: &[&str], otherwise: &str) -> String {
     match suggest(word, candidates.iter().copied()) {
         Some(candidate) => format!("did you mean `{candidate}`?"),
         None => otherwise.to_string(),

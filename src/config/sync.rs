@@ -104,7 +104,7 @@ impl FileSync {
     }
 
     /// The table as `latido.toml` has it.
-    pub(super) fn table(&self) -> String {
+    pub fn table(&self) -> String {
         TomlEntries::default()
             .changed("group", &*self.group, "")
             .put("paths", &self.paths)

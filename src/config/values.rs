@@ -11,7 +11,7 @@ pub(super) const INTERFACE_MAX: usize = 15;
 /// Longest name of a node, in bytes (HOST_NAME_MAX).
 pub(super) const NODE_MAX: usize = 64;
 /// Syslog facilities by name, syslog(3).
-pub(super) const FACILITIES: [&str; 20] = [
+pub const FACILITIES: [&str; 20] = [
     "local0", "local1", "local2", "local3", "local4", "local5", "local6", "local7", "daemon",
     "user", "auth", "authpriv", "cron", "ftp", "kern", "lpr", "mail", "news", "syslog", "uucp",
 ];
@@ -20,7 +20,7 @@ pub(super) const FACILITIES: [&str; 20] = [
 ///
 /// A number without a unit means seconds if `bare_seconds`, and is an error otherwise. The error
 /// suggests a fix.
-pub(crate) fn duration(text: &str, bare_seconds: bool) -> Result<Duration, String> {
+pub fn duration(text: &str, bare_seconds: bool) -> Result<Duration, String> {
     const UNITS: &str = "write a number and a unit: `100ms`, `1s`, `1.5s`, `2m` or `1h`";
     let text = text.trim();
     let digits = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
@@ -82,7 +82,7 @@ fn decimal(value: u128, places: u32) -> String {
 }
 
 /// Validates an interface name, slightly more strictly than the kernel. The error suggests a fix.
-pub(super) fn interface(name: &str) -> Result<(), String> {
+pub fn interface(name: &str) -> Result<(), String> {
     if name.is_empty() {
         return Err("specify an interface, such as `eth0`".to_string());
     }
@@ -107,7 +107,7 @@ pub(super) fn interface(name: &str) -> Result<(), String> {
 }
 
 /// Validates a node name. The error suggests a fix.
-pub(super) fn node_name(name: &str) -> Result<(), String> {
+pub fn node_name(name: &str) -> Result<(), String> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_' || c == '.';
     if name.is_empty() || name.len() > NODE_MAX {
         return Err(format!("a node name has 1 to {NODE_MAX} bytes, as `uname -n` prints it"));
@@ -126,7 +126,7 @@ pub(super) fn node_name(name: &str) -> Result<(), String> {
 }
 
 /// Validates a unicast peer: an address or a host name. The error suggests a fix.
-pub(super) fn peer(name: &str) -> Result<(), String> {
+pub fn peer(name: &str) -> Result<(), String> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_' || c == '.';
     let numbers = name.chars().all(|c| c.is_ascii_digit() || c == '.');
     if name.parse::<IpAddr>().is_ok() {
@@ -144,7 +144,7 @@ pub(super) fn peer(name: &str) -> Result<(), String> {
 }
 
 /// Whether it is an IPv4 address, not a name.
-pub(super) fn is_ipv4(text: &str) -> bool {
+pub fn is_ipv4(text: &str) -> bool {
     text.parse::<Ipv4Addr>().is_ok()
 }
 
@@ -174,7 +174,7 @@ pub(super) fn address_meant(text: &str) -> Option<String> {
 }
 
 /// Explains why an address with leading zeros is invalid, and gives the correct form.
-pub(super) fn explain_zeros(text: &str) -> Option<String> {
+pub fn explain_zeros(text: &str) -> Option<String> {
     let address = text.split('/').next()?;
     let zero = |part: &str| part.len() > 1 && part.starts_with('0');
     if !looks_numeric(address) || !address.split('.').any(zero) {
@@ -187,14 +187,14 @@ pub(super) fn explain_zeros(text: &str) -> Option<String> {
 }
 
 /// Whether a string starts like an IPv4 address, with two numbers and dots. No service name does.
-pub(super) fn looks_numeric(text: &str) -> bool {
+pub fn looks_numeric(text: &str) -> bool {
     let number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let mut parts = text.split('.');
     parts.next().is_some_and(number) && parts.next().is_some_and(number) && parts.next().is_some()
 }
 
 /// Parses a prefix length or netmask (`255.255.255.0`) for `address`. The error suggests a fix.
-pub(super) fn prefix(text: &str, address: IpAddr) -> Result<u8, String> {
+pub fn prefix(text: &str, address: IpAddr) -> Result<u8, String> {
     let most = if address.is_ipv4() { 32 } else { 128 };
     if let (Ok(mask), true) = (text.parse::<Ipv4Addr>(), address.is_ipv4()) {
         let bits = u32::from(mask);
@@ -223,7 +223,7 @@ pub(super) fn hosts(address: IpAddr, prefix: Option<u8>) -> Option<(Ipv4Addr, Ip
 }
 
 /// Warns if the directory of a log file does not exist.
-pub(super) fn directory_of_log(path: &str, at: At, report: &mut Diagnostics) {
+pub fn directory_of_log(path: &str, at: At, report: &mut Diagnostics) {
     let dir = Path::new(path).parent().unwrap_or(Path::new("/"));
     if path.starts_with('/') && !dir.is_dir() {
         let message = format!("directory {} does not exist on this machine", dir.display());

@@ -38,9 +38,11 @@ impl Default for WatchdogConfig {
 }
 
 /// The watchdog configuration before validation.
-pub(super) struct RawWatchdog {
-    pub(super) at: At,
-    pub(super) watchdog: WatchdogConfig,
+pub struct RawWatchdog {
+    /// Its location.
+    pub at: At,
+    /// Its settings.
+    pub watchdog: WatchdogConfig,
 }
 
 impl NodeConfig {

@@ -112,7 +112,7 @@ pub(super) fn is_kept(runtime_dir: &Path) -> bool {
 pub(super) fn recall(source: &ConfigSource, runtime: &RuntimeDir) -> Option<NodeConfig> {
     let (file, _) = paths(runtime);
     let text = text_file(file.clone()).load()?;
-    let mut config = latido_config::load(&ConfigSource::Latido(file)).config?;
+    let mut config = latido_import::load(&ConfigSource::Latido(file)).config?;
     config.shared_digest =
         text.strip_prefix(DIGEST_LINE).and_then(|rest| rest.lines().next()?.parse().ok());
     config.source = source.clone();
@@ -136,7 +136,7 @@ pub(super) fn compare(config: &NodeConfig, me: usize, runtime_dir: &Path) -> io:
     let (config, runtime_dir) = (config.clone(), runtime_dir.to_owned());
     let look = move || {
         let path = config.source.path().display();
-        match latido_config::load_as(&config.source, config.nodes.get(me).map(String::as_str))
+        match latido_import::load_as(&config.source, config.nodes.get(me).map(String::as_str))
             .config
         {
             None => log::warn!(

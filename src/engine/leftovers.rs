@@ -186,7 +186,7 @@ fn read(place: &Path) -> Vec<GroupConfig> {
     if text.is_empty() || !text.starts_with(&boot()) {
         return Vec::new();
     }
-    let loaded = latido_config::load(&ConfigSource::Latido(file.clone()));
+    let loaded = latido_import::load(&ConfigSource::Latido(file.clone()));
     if loaded.config.is_none() {
         let file = file.display();
         log::error!("{file} is damaged: check for running services that are no longer configured");
@@ -211,7 +211,7 @@ mod tests {
     fn config(dir: &Path, groups: &str) -> NodeConfig {
         let file = dir.join("latido.toml");
         std::fs::write(&file, format!("{FILE_TEXT}{groups}")).expect("written");
-        let loaded = latido_config::load(&ConfigSource::Latido(file));
+        let loaded = latido_import::load(&ConfigSource::Latido(file));
         loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
     }
 

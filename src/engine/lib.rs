@@ -109,7 +109,7 @@ pub fn run(options: &EngineOptions) -> u8 {
     // It was started as /proc/self/exe, and `pgrep`, `top` and `killall` would know it as "exe".
     let _ = rustix::thread::set_name(c"latido");
     let again = supervisor::is_started_again();
-    latido_config::remember_host_names(&options.state_dir);
+    latido_import::remember_host_names(&options.state_dir);
     // Before the directory is touched: a first engine whose file is bad leaves no trace.
     let read = if again { None } else { read_first(options) };
     if read.is_none() && !again && !goes_on(options) {
@@ -213,7 +213,7 @@ fn read_first(options: &EngineOptions) -> Option<NodeConfig> {
 
 /// Reads the configuration file; `None`: it is invalid, and the errors were printed.
 fn read_file(options: &EngineOptions) -> Option<NodeConfig> {
-    let loaded = latido_config::load_as(&options.source, options.node.as_deref());
+    let loaded = latido_import::load_as(&options.source, options.node.as_deref());
     latido_config::print_all(&loaded.diagnostics);
     loaded.config
 }

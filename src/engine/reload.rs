@@ -63,8 +63,8 @@ impl Reload {
         if let Some(now) = self.next.lock().ok().and_then(|mut next| next.take()) {
             self.config = now;
         }
-        let loaded = latido_config::load_as(&self.options.source, self.options.node.as_deref());
-        let loaded = loaded.for_reload(&self.config);
+        let loaded = latido_import::load_as(&self.options.source, self.options.node.as_deref());
+        let loaded = latido_import::for_reload(loaded, &self.config);
         latido_config::log_all(&loaded.diagnostics);
         let Some(new) = loaded.config else {
             let error = |found: &&latido_config::Diagnostic| {

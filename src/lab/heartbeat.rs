@@ -294,7 +294,7 @@ fn read(dirs: &[PathBuf]) -> LabResult<[[String; 3]; 2]> {
 
 /// Parses a directory as the daemon does. Key file permissions are ignored: the copy is private.
 fn understand(dir: &Path) -> LabResult<NodeConfig> {
-    let loaded = latido_config::load_without_keys(&ConfigSource::Heartbeat(dir.to_owned()));
+    let loaded = latido_import::load_without_keys(&ConfigSource::Heartbeat(dir.to_owned()));
     loaded.config.ok_or_else(|| {
         let found = loaded.diagnostics.into_iter().find(Diagnostic::is_error);
         LabError::new(found.map_or_else(|| dir.display().to_string(), |found| found.to_string()))

@@ -10,8 +10,8 @@ pub use node::{NodeConfig, deaf_links, differences, disagreements, migrate, migr
 pub use sync::{Copied, FileSync, read_copier};
 
 pub use latido_config::{
-    AddressConfig, Announcing, Bus, BusTiming, Check, ClusterKeys, ConfigSource, Copier, Cost,
-    Ddns, DdnsFamily, DdnsProvider, DeviceKind, DeviceOptions, Diagnostic, Direction, Disagreement,
+    AddressConfig, Announcing, Bus, BusTiming, Check, ClusterKeys, ConfigSource, Cost, Ddns,
+    DdnsFamily, DdnsProvider, DeviceKind, DeviceOptions, Diagnostic, Direction, Disagreement,
     ETHERTYPE, Failback, FenceDevice, Fencing, Flow, GroupConfig, HA_DIR, HealthLimits, Hooks,
     InlinedFile, KEYS_FILE, KeyFile, LATIDO_TOML, Link, LinkMismatch, Log, Login, Mac, Mail,
     Medium, Method, Metrics, Modem, Monitoring, Mount, Mqtt, Notify, NotifyMethod, Ocf, PAGE_PORT,
@@ -23,6 +23,7 @@ pub use latido_config::{
     interface_of, key_file, link_of, log_all, name_hash, parse_duration, plan_of, print_all,
     tag_of,
 };
+pub use latido_import::Copier;
 
 #[doc(hidden)]
 pub use latido_config::{

@@ -133,7 +133,8 @@ resources = [
 mod tests {
     use super::*;
     use crate::setup::all;
-    use latido_config::{ConfigSource, load};
+    use latido_config::ConfigSource;
+    use latido_import::load;
     use latido_testing::TempDir;
     use std::fs;
     use std::os::unix::fs::PermissionsExt;

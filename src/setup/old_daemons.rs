@@ -1,8 +1,8 @@
 //! Detection of keepalived, ucarp and Heartbeat. They cannot hear Latido, so an address that both
 //! manage gets two owners.
-use latido_config::{
-    ConfigSource, HA_DIR, HostFiles, KeepalivedNode, LocalFiles, NodeConfig, keepalived_addresses,
-    load_without_keys,
+use latido_config::{ConfigSource, HA_DIR, NodeConfig};
+use latido_import::{
+    HostFiles, KeepalivedNode, LocalFiles, keepalived_addresses, load_without_keys,
 };
 use latido_messages::{Message, msg};
 use latido_platform::process::printed_by;

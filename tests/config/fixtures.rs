@@ -133,7 +133,7 @@ fn web_two_routers() {
     let dir = Dir::fixture("web-two-routers");
     let keys = dir.write("keys", latido_config::key_file(&config.keys));
     let text = format!("{ways}\n{}", latido_config::migrate_with_keys(config, &keys));
-    let again = latido_config::load(&ConfigSource::Latido(dir.write("new.toml", text)));
+    let again = latido_import::load(&ConfigSource::Latido(dir.write("new.toml", text)));
     assert_eq!(good(&again).uplinks.len(), 2);
 }
 

@@ -1,6 +1,7 @@
 //! The meaning of an `ldirectord.cf`, and `--ldirectord` of `check` and `migrate`.
 use super::*;
-use latido_config::{BalanceConfig, read_ldirectord_cf, system_lookup};
+use latido_config::BalanceConfig;
+use latido_import::{read_ldirectord_cf, system_lookup};
 
 pub(crate) const WEB: &str = "virtual=10.1.1.5:80\n\treal=10.1.1.31:80 gate\n";
 

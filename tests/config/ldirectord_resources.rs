@@ -3,6 +3,7 @@ use super::ldirectord::{WEB, fixture, latido, sorted};
 use super::written::is_written_whole;
 use super::*;
 use latido_config::{identity, subject};
+use latido_import::for_reload;
 use proptest::prelude::*;
 use proptest::sample::select;
 
@@ -64,15 +65,15 @@ fn without_ldirectord_a_bad_file_allows_a_start_but_no_reload() {
     let dir = cluster("alpha 10.1.1.5 ldirectord::ldirectord.cf\n", WEB);
     let active = good(&dir.load()).clone();
     assert!(active.balance.is_used(), "this test requires that ldirectord is not installed");
-    assert_eq!(good(&dir.load().for_reload(&active)), &active);
+    assert_eq!(good(&for_reload(dir.load(), &active)), &active);
 
     let file = dir.write("ldirectord.cf", format!("{WEB} sheduler=rr"));
     assert!(!good(&dir.load()).balance.is_used() && find(&dir.load(), "sheduler").stops_group);
-    only_error(&dir.load().for_reload(&active), 3, "unknown directive", "`scheduler`");
+    only_error(&for_reload(dir.load(), &active), 3, "unknown directive", "`scheduler`");
 
     fs::remove_file(file).unwrap();
     assert!(!good(&dir.load()).balance.is_used());
-    only_error(&dir.load().for_reload(&active), 1, "missing or invalid", "ldirectord.cf");
+    only_error(&for_reload(dir.load(), &active), 1, "missing or invalid", "ldirectord.cf");
 }
 
 const HEADS: &[&str] = &[

@@ -34,9 +34,10 @@ mod written;
 use latido::cli::{check, keygen, migrate};
 use latido_config::{
     ConfigSource, Diagnostic, Failback, Loaded, Medium, NodeConfig, ResourceSpec, Rule, Severity,
-    StopFailure, UNAUTHENTICATED_KEY, derive, differences, key_file, load, migrate as to_toml,
+    StopFailure, UNAUTHENTICATED_KEY, derive, differences, key_file, migrate as to_toml,
     migrate_with_keys,
 };
+use latido_import::load;
 use latido_testing::TempDir;
 use std::fs;
 use std::net::IpAddr;

@@ -1,6 +1,7 @@
 //! Values that differ between the nodes of one file.
 use super::*;
-use latido_config::{KeyFile, load_as, rename_ports};
+use latido_config::{KeyFile, rename_ports};
+use latido_import::load_as;
 
 const UNLIKE: &str = r#"realtime = { pi = 5, laptop = false }
 [cluster]

@@ -16,7 +16,7 @@ fn digests_are_those_of_the_released_version() {
         assert_eq!((config.digest(), config.voters_digest()), (digest, voters), "{name}");
     }
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/config/released.toml");
-    let loaded = latido_config::load(&ConfigSource::Latido(path));
+    let loaded = latido_import::load(&ConfigSource::Latido(path));
     let config = good(&loaded);
     assert_eq!((config.digest(), config.voters_digest()), (3_364_768_750, 1_461_155_377));
     // What decides whether two files mean the same group, and the same references.

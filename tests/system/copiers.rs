@@ -1,6 +1,6 @@
 //! Tests that each option of rsync, scp, lsyncd and incron is converted or reported. The lists of
 //! options come from the real programs.
-use latido_config::{Copied, Copier, read_copier};
+use latido_import::{Copied, Copier, read_copier};
 use latido_testing::TempDir;
 use std::process::Command;
 

@@ -40,7 +40,7 @@ fn companions_see_the_engine_only_through_the_api() {
     for companion in COMPANIONS {
         let used = dependencies(companion);
         assert!(used.contains("latido-api"), "{companion}: {used:?}");
-        for name in ["latido-engine", "latido-node", "latido-resource"] {
+        for name in ["latido-engine", "latido-import", "latido-node", "latido-resource"] {
             assert!(!used.contains(name), "{companion} depends on {name}");
         }
     }

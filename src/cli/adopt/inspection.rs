@@ -6,11 +6,10 @@ use crate::cli::remote::agent::output_of;
 use crate::cli::remote::{ConfigDraft, Transaction, encode, wait_until};
 use crate::setup::old_daemons::{OldDaemon, OldProgram};
 use latido_checks::CheckError;
-use latido_config::{
-    ConfigSource, HA_DIR, HostFiles, LocalFiles, NodeConfig, Resource, ResourceSpec, load, migrate,
-};
+use latido_config::{ConfigSource, HA_DIR, NodeConfig, Resource, ResourceSpec, migrate};
 use latido_core::id::{GroupId, GroupSet};
 use latido_engine::Adoption;
+use latido_import::{HostFiles, LocalFiles, load};
 use latido_platform::netlink::Interface;
 use latido_platform::process_list::ListedProcess;
 use latido_platform::virtual_mac;

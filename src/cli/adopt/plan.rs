@@ -6,11 +6,11 @@ use crate::cli::remote::{AgentSession, ConfigDraft, FileContents, PROGRAM, progr
 use crate::setup::card::{SYSUSERS, UNIT};
 use crate::setup::old_daemons::OldProgram;
 use latido_config::{
-    GroupConfig, HA_DIR, HostFiles, KEYS_FILE, LATIDO_TOML, NodeConfig, Rule, convert_keepalived,
-    identity, print_all,
+    GroupConfig, HA_DIR, KEYS_FILE, LATIDO_TOML, NodeConfig, Rule, identity, print_all,
 };
 use latido_core::id::GroupId;
 use latido_engine::Adoption;
+use latido_import::{HostFiles, convert_keepalived};
 use std::path::Path;
 
 /// One node's part.

@@ -426,7 +426,7 @@ mod tests {
         let temp = TempDir::new();
         let file = temp.path("latido.toml");
         std::fs::write(&file, text).expect("written");
-        let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file.clone()));
+        let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file.clone()));
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let found = look(&config, &here()).into_iter();
         found.map(|one| format!("{}; {}", one.message, one.cure)).collect()

@@ -55,7 +55,7 @@ mod tests {
         let temp = TempDir::new();
         let file = temp.path("latido.toml");
         std::fs::write(&file, text).expect("written");
-        let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file.clone()));
+        let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file.clone()));
         let config = loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics));
         let cures: Vec<String> = slow(&config).into_iter().map(|one| one.cure).collect();
         assert_eq!(cures.len(), 2, "{cures:?}");

@@ -271,7 +271,7 @@ fn parameter(report: &Report, words: &ClStatusArgs<'_>) -> CommandOutput {
         true => ConfigSource::Heartbeat(file.into()),
         false => ConfigSource::Latido(file.into()),
     };
-    let loaded = || latido_config::load_without_keys(&source).config;
+    let loaded = || latido_import::load_without_keys(&source).config;
     match written.or_else(|| in_force(&loaded()?, name)) {
         Some(value) => {
             words.say(0, &value, &format!("Heartbeat parameter {name}'s value: {value}"))

@@ -62,7 +62,7 @@ fn write(args: &VoteKeyArgs, config: &NodeConfig) -> Result<String, String> {
 
 fn config_of(target: &KeyTarget) -> Result<NodeConfig, String> {
     let node = target.client.as_ref().map(|(_, report)| report.node.as_str());
-    let loaded = latido_config::load_as(&target.source, node);
+    let loaded = latido_import::load_as(&target.source, node);
     let error = loaded.diagnostics.iter().find(|found| found.is_error());
     loaded.config.ok_or_else(|| error.map(ToString::to_string).unwrap_or_default())
 }

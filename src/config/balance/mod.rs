@@ -1,5 +1,5 @@
 //! Settings of load balancing: `[[balance]]` and `[ipvs]`.
-pub(super) mod validate;
+pub mod validate;
 mod write;
 
 use super::{Check, Protocol, Question};
@@ -8,9 +8,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 /// Maximum number of real servers in all services.
-pub(super) const SERVERS_MAX: usize = 2000;
+pub const SERVERS_MAX: usize = 2000;
 /// Maximum number of virtual services.
-pub(super) const SERVICES_MAX: usize = 256;
+pub const SERVICES_MAX: usize = 256;
 /// The default scheduler.
 pub(super) const SCHEDULER: &str = "wlc";
 /// The default interval and timeout of a server's check. Clients fail until it does.

@@ -1,9 +1,9 @@
 //! Validation of virtual services, whichever file they were read from.
-use super::super::diagnostic::{At, Diagnostics};
-use super::super::raw::{Raw, RawGroup, RawResource};
-use super::super::suggest::did_you_mean;
-use super::super::{Check, Medium, Monitoring, ResourceSpec, files, name_hash};
 use super::{BalanceConfig, ConnectionSync, IpvsPart, SERVERS_MAX, SERVICES_MAX, VirtualService};
+use crate::diagnostic::{At, Diagnostics};
+use crate::raw::{Raw, RawGroup, RawResource};
+use crate::suggest::did_you_mean;
+use crate::{Check, Medium, Monitoring, ResourceSpec, files, name_hash};
 use latido_platform::ipvs::{Forwarding, IpvsServer, ServiceKey};
 use std::path::{Path, PathBuf};
 
@@ -15,31 +15,39 @@ const TEXT_MAX: usize = files::FILE_MAX as usize * 3 / 4;
 
 /// Load balancing as written.
 #[derive(Default)]
-pub(crate) struct RawBalance {
-    pub(crate) services: Vec<RawVirtualService>,
-    pub(crate) sync: SyncChoice,
+pub struct RawBalance {
+    /// The virtual services.
+    pub services: Vec<RawVirtualService>,
+    /// Where connections are synchronised.
+    pub sync: SyncChoice,
     /// `None`: derived from the cluster's name.
-    pub(crate) sync_id: Option<u8>,
-    pub(crate) maintenance_dir: Option<PathBuf>,
+    pub sync_id: Option<u8>,
+    /// ldirectord's `maintenancedir`: a file in it drains a server.
+    pub maintenance_dir: Option<PathBuf>,
 }
 
 /// Where the connection sync daemons run.
 #[derive(Default)]
-pub(crate) enum SyncChoice {
+pub enum SyncChoice {
+    /// Nowhere.
     #[default]
     Off,
     /// On the best heartbeat interface, if there are virtual services.
     Automatic,
+    /// On this interface.
     On(String),
 }
 
 /// A virtual service with its locations. An empty `group` is the one that has its address.
-pub(crate) struct RawVirtualService {
-    pub(crate) service: VirtualService,
-    pub(crate) at: At,
-    pub(crate) scheduler_at: At,
+pub struct RawVirtualService {
+    /// Its settings.
+    pub service: VirtualService,
+    /// The location of the service.
+    pub at: At,
+    /// The location of its scheduler.
+    pub scheduler_at: At,
     /// Of each server, and then of the fallback.
-    pub(crate) servers_at: Vec<At>,
+    pub servers_at: Vec<At>,
 }
 
 /// Validates the services and assigns them to their groups, each of which gets an `ipvs` resource.
@@ -127,7 +135,7 @@ fn join_group(written: &mut RawVirtualService, groups: &mut [RawGroup], report: 
 }
 
 /// Validates services regardless of their groups. The messages suit every file format.
-pub(crate) fn check_services(all: &[RawVirtualService], report: &mut Diagnostics) {
+pub fn check_services(all: &[RawVirtualService], report: &mut Diagnostics) {
     let (mut servers, mut bytes) = (0, 0);
     for (index, written) in all.iter().enumerate() {
         let key = written.service.rule.key;

@@ -1,7 +1,7 @@
 //! Serialisation of load balancing as `[[balance]]` and `[ipvs]`.
-use super::super::Check;
-use super::super::write::{OrFalse, RawToml, ToToml, TomlEntries, entry};
 use super::{BalanceConfig, VirtualService, server_check};
+use crate::Check;
+use crate::write::{OrFalse, RawToml, ToToml, TomlEntries, entry};
 use latido_platform::ipvs::{Forwarding, IpvsServer, ServiceKey};
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! Validation of direct links (a cable from machine to machine).
-use super::super::diagnostic::{At, Diagnostics};
-use super::super::raw::Raw;
-use super::super::{Link, Medium, ResourceSpec};
+use crate::diagnostic::{At, Diagnostics};
+use crate::raw::Raw;
+use crate::{Link, Medium, ResourceSpec};
 use std::net::IpAddr;
 
 const CURE: &str = "remove `direct = true`: it is for a cable without a switch";

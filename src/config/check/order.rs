@@ -1,8 +1,8 @@
 //! The order of a group's resources: disks come before what uses them.
-use super::super::diagnostic::Diagnostics;
-use super::super::raw::{RawGroup, RawResource};
-use super::super::{ConfigSource, ResourceSpec};
 use super::DISKS;
+use crate::diagnostic::Diagnostics;
+use crate::raw::{RawGroup, RawResource};
+use crate::{ConfigSource, ResourceSpec};
 
 /// Scripts and agents that neither need nor provide storage.
 const HELPERS: [&str; 10] = [

@@ -1,7 +1,7 @@
 //! Validation that each pin has one role.
-use super::super::DeviceKind;
-use super::super::diagnostic::{At, Diagnostics};
-use super::super::raw::Raw;
+use crate::DeviceKind;
+use crate::diagnostic::{At, Diagnostics};
+use crate::raw::Raw;
 
 /// The display name of a role, and the fence device that it belongs to.
 type PinRole = (String, Option<usize>);

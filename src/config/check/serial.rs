@@ -1,9 +1,9 @@
 //! Validation that serial lines can carry the configured traffic.
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::line::frame_on_line;
-use super::super::raw::Raw;
-use super::super::values::format_duration;
-use super::super::{Flow, Medium};
+use crate::diagnostic::{Diagnostics, Located};
+use crate::line::frame_on_line;
+use crate::raw::Raw;
+use crate::values::format_duration;
+use crate::{Flow, Medium};
 
 /// Fills in the number of nodes on each RS-485 bus, and their typical frame length.
 pub(super) fn complete_buses(raw: &mut Raw) {
@@ -31,10 +31,10 @@ pub(super) fn check(link: &Located<Medium>, raw: &Raw, report: &mut Diagnostics)
                 "{shown}: with {} nodes at {baud} baud, each sends once every {}: dead ({}) must \
                  exceed four such cycles",
                 pace.stations,
-                format_duration(super::super::lease::whole_ms(pace.turn())),
+                format_duration(crate::lease::whole_ms(pace.turn())),
                 format_duration(dead)
             );
-            let least = super::super::lease::whole_ms(pace.least_dead());
+            let least = crate::lease::whole_ms(pace.least_dead());
             let cure = format!(
                 "raise the baud rate on all nodes, shorten `slot`, or set dead above {}",
                 format_duration(least)

@@ -2,8 +2,8 @@
 //!
 //! Interface and device names may differ, and a node may have extra links. Ports, multicast groups
 //! and baud rates must match.
-use super::super::{Link, Medium, NodeConfig, format_duration};
 use super::Disagreement;
+use crate::{Link, Medium, NodeConfig, format_duration};
 use std::mem::discriminant;
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
 //! The edit that gives a cluster its first witness.
-use super::super::characters::{self, Syntax};
-use super::super::toml_string;
+use crate::characters::{self, Syntax};
+use crate::toml_string;
 use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};

@@ -1,7 +1,7 @@
 //! `reannounce`, `announce_check` and `neighbours`, of a group or of one of its addresses.
-use super::super::announcing::{Announcing, NEIGHBOURS_MAX};
-use super::super::diagnostic::{At, Diagnostics, Located};
 use super::table::TomlTable;
+use crate::announcing::{Announcing, NEIGHBOURS_MAX};
+use crate::diagnostic::{At, Diagnostics, Located};
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 use toml::de::DeValue;

@@ -1,11 +1,11 @@
 //! The reader of `[[balance]]` and `[ipvs]`.
-use super::super::balance::validate::{RawBalance, RawVirtualService, SyncChoice};
-use super::super::balance::{RealServer, SCHEDULER, VirtualService, default_check};
-use super::super::diagnostic::{At, Diagnostics, Located};
-use super::super::suggest::did_you_mean;
-use super::super::{IpvsPart, ResourceSpec, values};
 use super::checks;
 use super::table::{TomlTable, TomlValue, keys_of};
+use crate::balance::validate::{RawBalance, RawVirtualService, SyncChoice};
+use crate::balance::{RealServer, SCHEDULER, VirtualService, default_check};
+use crate::diagnostic::{At, Diagnostics, Located};
+use crate::suggest::did_you_mean;
+use crate::{IpvsPart, ResourceSpec, values};
 use latido_platform::ipvs::{
     Forwarding, IpvsServer, IpvsService, Persistence, SchedulerFlags, ServiceKey,
 };

@@ -1,10 +1,10 @@
 //! A resource's `check = { http = "http://192.168.0.20/" }`: one check or a list.
-use super::super::balance::server_check;
-use super::super::checks::EACH_PORT;
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::monitor::EACH_HOST;
-use super::super::{Check, CheckOptions, PerlRegex, Protocol, Question, values};
 use super::table::TomlTable;
+use crate::balance::server_check;
+use crate::checks::EACH_PORT;
+use crate::diagnostic::{Diagnostics, Located};
+use crate::monitor::EACH_HOST;
+use crate::{Check, CheckOptions, PerlRegex, Protocol, Question, values};
 use std::time::Duration;
 use toml::de::DeValue;
 

@@ -1,12 +1,12 @@
 //! `[[ddns]]`.
-use super::super::ddns::{Ddns, DdnsFamily, DdnsProvider, TsigAlgorithm};
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::suggest::did_you_mean;
-use super::super::url::UrlParts;
-use super::super::web::Login;
 use super::table::{TomlTable, keys_of};
 use super::web::{enclosed, group_names, path, word};
 use super::webhook::warn_of_unsent_parts;
+use crate::ddns::{Ddns, DdnsFamily, DdnsProvider, TsigAlgorithm};
+use crate::diagnostic::{Diagnostics, Located};
+use crate::suggest::did_you_mean;
+use crate::url::UrlParts;
+use crate::web::Login;
 use std::time::Duration;
 
 /// Sanity limit on the number of host names.

@@ -1,12 +1,12 @@
 //! `[[fence]]` and `[self_fence]`.
-use super::super::diagnostic::{At, Diagnostics, Located};
-use super::super::fence::{
-    self, DeviceKind, DeviceOptions, FenceDevice, Method, Parameters, RawDevice, Relay, SelfFence,
-};
-use super::super::files;
-use super::super::suggest::did_you_mean;
 use super::panel;
 use super::table::{TomlTable, keys_of};
+use crate::diagnostic::{At, Diagnostics, Located};
+use crate::fence::{
+    self, DeviceKind, DeviceOptions, FenceDevice, Method, Parameters, RawDevice, Relay, SelfFence,
+};
+use crate::files;
+use crate::suggest::did_you_mean;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -126,7 +126,7 @@ fn limit(
 ) -> Duration {
     let Some(limit) = table.duration(key, report) else { return default };
     if limit.value < Duration::from_millis(10) || limit.value > most {
-        let range = format!("from 10ms to {}", super::super::format_duration(most));
+        let range = format!("from 10ms to {}", crate::format_duration(most));
         report.error(limit.at, format!("`{key}` is out of range"), range);
     }
     limit.value
@@ -152,7 +152,7 @@ fn read_relay(table: &TomlTable, report: &mut Diagnostics) -> Option<DeviceKind>
     let (pulse, settle) = (span("pulse"), span("settle"));
     let settle = settle.unwrap_or(fence::SETTLE);
     if let Some(pulse) = pulse.filter(|pulse| *pulse < settle) {
-        let show = super::super::format_duration;
+        let show = crate::format_duration;
         let message = format!("a pulse of {} ends before the node loses power", show(pulse));
         report.error(
             table.at("pulse"),

@@ -1,11 +1,11 @@
 //! `[[group]]` and its resources.
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::raw::{RawGroup, RawResource};
-use super::super::suggest::did_you_mean;
-use super::super::{AddressConfig, Failback, Monitoring, ResourceSpec, announcing, values};
 use super::announcing::RawAnnouncing;
 use super::table::{TomlTable, keys_of};
 use super::{checks, monitoring, resource_kinds, tracking};
+use crate::diagnostic::{Diagnostics, Located};
+use crate::raw::{RawGroup, RawResource};
+use crate::suggest::did_you_mean;
+use crate::{AddressConfig, Failback, Monitoring, ResourceSpec, announcing, values};
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;

@@ -1,7 +1,7 @@
 //! `[health]`.
-use super::super::HealthLimits;
-use super::super::diagnostic::Diagnostics;
 use super::table::{TomlTable, keys_of};
+use crate::HealthLimits;
+use crate::diagnostic::Diagnostics;
 use std::time::Duration;
 use toml::de::DeValue;
 

@@ -1,9 +1,9 @@
 //! `[hooks]`.
-use super::super::Hooks;
-use super::super::diagnostic::Diagnostics;
-use super::super::hooks::EVENTS;
-use super::super::suggest::did_you_mean;
 use super::table::{TomlTable, keys_of};
+use crate::Hooks;
+use crate::diagnostic::Diagnostics;
+use crate::hooks::EVENTS;
+use crate::suggest::did_you_mean;
 use std::time::Duration;
 use toml::de::DeValue;
 

@@ -1,11 +1,11 @@
 //! `[[link]]`.
 mod serial;
 
-use super::super::diagnostic::{At, Diagnostics, Located};
-use super::super::suggest::did_you_mean;
-use super::super::{Mac, Medium, Wire, values};
 use super::panel;
 use super::table::{TomlTable, keys_of};
+use crate::diagnostic::{At, Diagnostics, Located};
+use crate::suggest::did_you_mean;
+use crate::{Mac, Medium, Wire, values};
 use std::net::IpAddr;
 use std::path::PathBuf;
 

@@ -37,10 +37,10 @@ use super::{
 pub use balance::virtual_services_of;
 pub use link::{ETHERTYPE, PORT};
 pub use monitor::plan_of;
-pub(super) use resource_kinds::parse_route;
+pub use resource_kinds::parse_route;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-pub(super) use sync::own_place;
+pub use sync::own_place;
 use table::{TOP, TomlTable, keys_of};
 use toml::de::{DeTable, DeValue};
 
@@ -60,8 +60,8 @@ pub(super) fn load(
     load_text(path, (file, &text), node, ring, report)
 }
 
-/// As [`load`], for normalised text that is the first file of `report`.
-pub(super) fn load_text(
+/// Validates the normalised text of a `latido.toml`, which is the first file of `report`.
+pub fn load_text(
     path: &Path,
     (file, text): (usize, &str),
     node: Option<&str>,

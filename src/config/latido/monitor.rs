@@ -1,12 +1,12 @@
 //! `[monitor]` and `[[watch]]`: monitored services, configured with mon's keywords.
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::monitor::keywords::{
+use super::checks;
+use super::table::TomlTable;
+use crate::diagnostic::{Diagnostics, Located};
+use crate::monitor::keywords::{
     self, GLOBAL, INHERITED, Keywords, OWN_GLOBAL, OWN_SERVICE, PERIOD, SERVICE, TAG, ValueKind,
     is_tag,
 };
-use super::super::monitor::{MonPlan, MonSettings, Service, Watch, is_variable};
-use super::checks;
-use super::table::TomlTable;
+use crate::monitor::{MonPlan, MonSettings, Service, Watch, is_variable};
 use std::path::Path;
 use toml::de::{DeTable, DeValue};
 

@@ -1,8 +1,8 @@
 //! The monitoring keys of a resource, and their defaults under `[resources]`.
-use super::super::diagnostic::Diagnostics;
-use super::super::suggest::did_you_mean;
-use super::super::{Monitoring, OnFailure, Stray};
 use super::table::{TomlTable, keys_of};
+use crate::diagnostic::Diagnostics;
+use crate::suggest::did_you_mean;
+use crate::{Monitoring, OnFailure, Stray};
 use std::time::Duration;
 use toml::de::DeValue;
 
@@ -86,7 +86,7 @@ fn span<'a>(
 ) -> Option<Duration> {
     let span = table.duration(key, report)?;
     if span.value < shortest || span.value > DAY {
-        let least = super::super::format_duration(shortest);
+        let least = crate::format_duration(shortest);
         report.error(span.at, format!("`{key}` is out of range"), format!("from {least} to 24h"));
     }
     Some(span.value)

@@ -1,7 +1,7 @@
 //! `[panel]` and the syntax of GPIO pins.
-use super::super::Panel;
-use super::super::diagnostic::Diagnostics;
 use super::table::{TomlTable, keys_of};
+use crate::Panel;
+use crate::diagnostic::Diagnostics;
 
 /// Reads `[panel]`.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Panel {

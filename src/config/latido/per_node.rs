@@ -1,11 +1,11 @@
 //! Per-node values: `interface = { pi = "eth0", laptop = "enp0s25" }`.
 //!
 //! They are replaced by one node's values before the rest of the file is read.
-use super::super::characters::{self, Syntax};
-use super::super::diagnostic::{At, Diagnostics};
-use super::super::identity::{host_name, position_of};
-use super::super::suggest::did_you_mean;
-use super::super::toml_string;
+use crate::characters::{self, Syntax};
+use crate::diagnostic::{At, Diagnostics};
+use crate::identity::{host_name, position_of};
+use crate::suggest::did_you_mean;
+use crate::toml_string;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -133,7 +133,8 @@ pub(super) fn select(
     found
 }
 
-pub(crate) fn toml_key(name: &str) -> String {
+/// A name as a TOML key, quoted if necessary.
+pub fn toml_key(name: &str) -> String {
     let bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_');
     if bare { name.to_owned() } else { toml_string(name) }
 }

@@ -1,8 +1,8 @@
 //! `[[program]]` and `[environment]`.
-use super::super::Program;
-use super::super::diagnostic::Diagnostics;
 use super::resource_kinds;
 use super::table::{TomlTable, keys_of};
+use crate::Program;
+use crate::diagnostic::Diagnostics;
 
 /// Reads `[[program]]`.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Vec<Program> {

@@ -1,9 +1,9 @@
 //! `[references]`, and `probe` of `[quorum]`.
-use super::super::Rule;
-use super::super::compare::rule_name;
-use super::super::diagnostic::Diagnostics;
-use super::super::references::{RawReferences, Settle, probe_by_default};
 use super::table::{TomlTable, keys_of};
+use crate::Rule;
+use crate::compare::rule_name;
+use crate::diagnostic::Diagnostics;
+use crate::references::{RawReferences, Settle, probe_by_default};
 use toml::de::DeValue;
 
 /// Reads the references.

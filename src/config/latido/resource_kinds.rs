@@ -1,8 +1,8 @@
 //! The reader for resource types other than address, service and script.
-use super::super::diagnostic::{At, Diagnostics, Located};
-use super::super::resource_kinds::{Mount, Ocf, Route, RunSpec};
-use super::super::{ResourceSpec, values};
 use super::table::TomlTable;
+use crate::diagnostic::{At, Diagnostics, Located};
+use crate::resource_kinds::{Mount, Ocf, Route, RunSpec};
+use crate::{ResourceSpec, values};
 use std::net::IpAddr;
 use std::path::PathBuf;
 use toml::de::DeValue;
@@ -96,7 +96,7 @@ pub(super) fn route(table: &TomlTable, report: &mut Diagnostics) -> Option<Resou
 }
 
 /// Parses the syntax of `ip route add`. The error is a message and a fix.
-pub(in super::super) fn parse_route(text: &str) -> Result<Route, (String, String)> {
+pub fn parse_route(text: &str) -> Result<Route, (String, String)> {
     const CURE: &str =
         "for example \"default via 192.168.1.1 dev eth0\" or \"10.8.0.0/24 via 10.0.0.2\"";
     let wrong = |message: String| (message, CURE.to_owned());

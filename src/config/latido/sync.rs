@@ -1,10 +1,10 @@
 //! `[[sync]]`.
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::raw::RawGroup;
-use super::super::suggest::did_you_mean;
-use super::super::{Failback, FileSync, ResourceSpec, WhenUnsure};
 use super::table::{TomlTable, keys_of};
 use super::web::word;
+use crate::diagnostic::{Diagnostics, Located};
+use crate::raw::RawGroup;
+use crate::suggest::did_you_mean;
+use crate::{Failback, FileSync, ResourceSpec, WhenUnsure};
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ const DAY: Duration = Duration::from_secs(86_400);
 const NOTICED: Duration = Duration::from_secs(1);
 
 /// The machine-specific directory that `path` overlaps, if any.
-pub(in super::super) fn own_place(path: &Path) -> Option<&'static str> {
+pub fn own_place(path: &Path) -> Option<&'static str> {
     let overlaps = |own: &&str| path.starts_with(own) || Path::new(own).starts_with(path);
     OWN.into_iter().find(overlaps)
 }
@@ -119,7 +119,7 @@ fn check_mounts(paths: &[PathBuf], groups: &[RawGroup], report: &mut Diagnostics
 }
 
 fn show(span: Duration) -> String {
-    super::super::format_duration(span)
+    crate::format_duration(span)
 }
 
 /// The index of the group that a table refers to. `group` is optional if there is only one.

@@ -1,5 +1,5 @@
 //! TOML parsing, and diagnosis of common syntax mistakes.
-use super::super::diagnostic::{At, Diagnostics};
+use crate::diagnostic::{At, Diagnostics};
 use toml::Spanned;
 use toml::de::DeTable;
 

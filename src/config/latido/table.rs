@@ -1,7 +1,7 @@
 //! Typed access to the tables of a TOML document, with source locations and error reporting.
-use super::super::diagnostic::{At, Diagnostics, Located};
-use super::super::suggest::suggest;
-use super::super::values;
+use crate::diagnostic::{At, Diagnostics, Located};
+use crate::suggest::suggest;
+use crate::values;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 use toml::Spanned;

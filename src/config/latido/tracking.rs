@@ -1,11 +1,11 @@
 //! `track` and `notify` of a `[[group]]`.
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::raw::RawResource;
-use super::super::suggest::did_you_mean;
-use super::super::tracking::{LABEL_MAX, is_label_character};
-use super::super::{NotifyProgram, Question, ResourceSpec, Track, UrlParts};
 use super::checks;
 use super::table::TomlTable;
+use crate::diagnostic::{Diagnostics, Located};
+use crate::raw::RawResource;
+use crate::suggest::did_you_mean;
+use crate::tracking::{LABEL_MAX, is_label_character};
+use crate::{NotifyProgram, Question, ResourceSpec, Track, UrlParts};
 use latido_core::tracking::GroupRole;
 use std::time::Duration;
 use toml::de::DeValue;

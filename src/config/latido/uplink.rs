@@ -1,10 +1,10 @@
 //! `[[uplink]]`.
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::raw::{RawGroup, RawResource};
-use super::super::suggest::did_you_mean;
-use super::super::{AddressConfig, Monitoring, ResourceSpec, UPLINK_CONDITION, Uplink, values};
 use super::sync::group_of;
 use super::table::{TomlTable, keys_of};
+use crate::diagnostic::{Diagnostics, Located};
+use crate::raw::{RawGroup, RawResource};
+use crate::suggest::did_you_mean;
+use crate::{AddressConfig, Monitoring, ResourceSpec, UPLINK_CONDITION, Uplink, values};
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
@@ -149,7 +149,7 @@ fn read_times(table: &TomlTable, uplink: &mut Uplink, report: &mut Diagnostics) 
     ] {
         let Some(span) = table.duration(key, report) else { continue };
         if span.value < least || span.value > most {
-            let show = super::super::format_duration;
+            let show = crate::format_duration;
             let cure = format!("from {} to {}", show(least), show(most));
             report.error(span.at, format!("`{key}` is out of range"), cure);
         }

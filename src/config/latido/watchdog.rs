@@ -1,8 +1,8 @@
 //! `[watchdog]`.
-use super::super::diagnostic::Diagnostics;
-use super::super::watchdog::{RawWatchdog, WatchdogConfig};
 use super::panel;
 use super::table::{TomlTable, keys_of};
+use crate::diagnostic::Diagnostics;
+use crate::watchdog::{RawWatchdog, WatchdogConfig};
 
 /// Reads `[watchdog]`.
 pub(super) fn read(document: &TomlTable, report: &mut Diagnostics) -> Option<RawWatchdog> {

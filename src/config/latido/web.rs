@@ -1,12 +1,12 @@
 //! `[page]`, `[metrics]` and `[[notify]]`.
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::suggest::did_you_mean;
-use super::super::web::{
+use super::table::{TomlTable, keys_of};
+use super::webhook;
+use crate::diagnostic::{Diagnostics, Located};
+use crate::suggest::did_you_mean;
+use crate::web::{
     InlinedFile, Login, Mail, Metrics, Mqtt, Notify, NotifyMethod, PAGE_PORT, Page, Security, Tls,
     WebConfig,
 };
-use super::table::{TomlTable, keys_of};
-use super::webhook;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -140,7 +140,7 @@ fn notify(table: &TomlTable, document: &TomlTable, report: &mut Diagnostics) -> 
     let mut span = |key: &'static str, longest: Duration| {
         let span = table.duration(key, report)?;
         if span.value > longest {
-            let most = super::super::format_duration(longest);
+            let most = crate::format_duration(longest);
             report.error(span.at, format!("`{key}` is out of range"), format!("at most {most}"));
         }
         Some(span.value)

@@ -1,11 +1,11 @@
 //! `[[notify]]` with `webhook`, and the warnings about those parts of a URL that are not sent.
-use super::super::diagnostic::{Diagnostics, Located};
-use super::super::suggest::did_you_mean;
-use super::super::url::UrlParts;
-use super::super::web::Webhook;
 use super::resource_kinds;
 use super::table::TomlTable;
 use super::web::enclosed;
+use crate::diagnostic::{Diagnostics, Located};
+use crate::suggest::did_you_mean;
+use crate::url::UrlParts;
+use crate::web::Webhook;
 
 /// The built-in templates.
 const TEMPLATES: [&str; 6] = ["ntfy", "gotify", "slack", "discord", "telegram", "json"];

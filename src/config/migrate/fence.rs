@@ -1,7 +1,7 @@
 //! Fencing as `latido.toml` writes it.
-use super::super::fence::{TAKES, TEST_EVERY};
-use super::super::write::{TomlEntries, entry};
-use super::super::{
+use crate::fence::{TAKES, TEST_EVERY};
+use crate::write::{TomlEntries, entry};
+use crate::{
     DeviceKind, DeviceOptions, FenceDevice, Method, NodeConfig, Parameters, SelfFence, TIMEOUT,
     TRIES,
 };

@@ -1,8 +1,8 @@
 //! mon's `auth.cf`: access rules for commands and traps.
-use super::super::diagnostic::{At, Diagnostic, Diagnostics};
-use super::super::files;
-use super::super::suggest::did_you_mean;
 use super::MonPlan;
+use crate::diagnostic::{At, Diagnostic, Diagnostics};
+use crate::files;
+use crate::suggest::did_you_mean;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 

@@ -1,7 +1,7 @@
 //! The monitors that are built in, with the names and the options of mon's own programs.
-use super::super::Protocol;
 use super::options::MonitorOptions;
 use super::pattern::{needs_perl, prompt_needs_perl};
+use crate::Protocol;
 use std::time::Duration;
 
 /// A monitor with its options.

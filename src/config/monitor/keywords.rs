@@ -1,13 +1,13 @@
 //! mon's keywords and Latido's own: where each is allowed, and the syntax of its value.
-use super::super::check::{CONDITION_NAME, is_condition};
-use super::super::diagnostic::{At, Diagnostics};
 use super::pattern::needs_perl;
 use super::{MONITORS_MAX, Moment, MonSettings, depend, period};
+use crate::check::{CONDITION_NAME, is_condition};
+use crate::diagnostic::{At, Diagnostics};
 use std::ops::RangeInclusive;
 
 /// The type of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in super::super) enum ValueKind {
+pub(crate) enum ValueKind {
     Text,
     Count,
     Port,
@@ -30,11 +30,11 @@ pub(in super::super) enum ValueKind {
 use ValueKind::{Alerts, Answered, Command, Count, Depend, Flag, OneOf, Port, Text, Time};
 
 /// Keywords with their kinds.
-pub(in super::super) type Keywords = &'static [(&'static str, ValueKind)];
+pub(crate) type Keywords = &'static [(&'static str, ValueKind)];
 
 const IN_THE_LOG: ValueKind = Answered("these messages go to Latido's log");
 /// mon's global variables.
-pub(in super::super) const GLOBAL: Keywords = &[
+pub(crate) const GLOBAL: Keywords = &[
     ("alertdir", Text),
     ("mondir", Text),
     ("basedir", Text),
@@ -67,7 +67,7 @@ pub(in super::super) const GLOBAL: Keywords = &[
     ("monremote", Answered("the nodes already share what is enabled and disabled")),
 ];
 /// Additional keys of `[monitor]`.
-pub(in super::super) const OWN_GLOBAL: Keywords = &[
+pub(crate) const OWN_GLOBAL: Keywords = &[
     ("mon_cf", Text),
     ("on", Text),
     ("user", Text),
@@ -78,10 +78,10 @@ pub(in super::super) const OWN_GLOBAL: Keywords = &[
     ("nodes", Text),
 ];
 /// Service keywords that `mon.cf` may also set globally, for the services that follow.
-pub(in super::super) const INHERITED: Keywords =
+pub(crate) const INHERITED: Keywords =
     &[("dep_behavior", OneOf(&["a", "m", "hm"])), ("dep_memory", Time), ("unack_summary", Flag)];
 /// Service-only keywords.
-pub(in super::super) const SERVICE: Keywords = &[
+pub(crate) const SERVICE: Keywords = &[
     ("description", Text),
     ("interval", Time),
     ("failure_interval", Time),
@@ -99,10 +99,9 @@ pub(in super::super) const SERVICE: Keywords = &[
     ("hostdepend", Depend),
 ];
 /// Latido's own service keywords. In `mon.cf` they are variables that mon ignores: `LATIDO_ON=all`.
-pub(in super::super) const OWN_SERVICE: Keywords =
-    &[("on", Text), ("condition", ValueKind::Condition)];
+pub(crate) const OWN_SERVICE: Keywords = &[("on", Text), ("condition", ValueKind::Condition)];
 /// Period keywords.
-pub(in super::super) const PERIOD: Keywords = &[
+pub(crate) const PERIOD: Keywords = &[
     ("alert", Alerts),
     ("upalert", Alerts),
     ("startupalert", Alerts),
@@ -120,7 +119,7 @@ pub(in super::super) const PERIOD: Keywords = &[
 /// The longest time, in seconds: ten years.
 const LONGEST: f64 = 3660.0 * 86_400.0;
 /// The hint for an invalid watch or service name.
-pub(in super::super) const TAG: &str = "use ASCII letters, digits, `_`, `.` and `-`";
+pub(crate) const TAG: &str = "use ASCII letters, digits, `_`, `.` and `-`";
 
 /// When a failure counts as a repeat of the last alerted one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -147,23 +146,23 @@ pub enum AlertAfter {
 }
 
 /// The keyword of this name.
-pub(in super::super) fn find(tables: &[Keywords], word: &str) -> Option<(&'static str, ValueKind)> {
+pub(crate) fn find(tables: &[Keywords], word: &str) -> Option<(&'static str, ValueKind)> {
     tables.iter().flat_map(|table| *table).find(|(known, _)| *known == word).copied()
 }
 
 /// All their names.
-pub(in super::super) fn names(tables: &[Keywords]) -> Vec<&'static str> {
+pub(crate) fn names(tables: &[Keywords]) -> Vec<&'static str> {
     tables.iter().flat_map(|table| *table).map(|(name, _)| *name).collect()
 }
 
 /// Whether this is a valid watch or service name.
-pub(in super::super) fn is_tag(text: &str) -> bool {
+pub(crate) fn is_tag(text: &str) -> bool {
     !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c))
 }
 
 impl MonSettings {
     /// Stores a value, or reports why not. Returns whether it was stored.
-    pub(in super::super) fn set(
+    pub(crate) fn set(
         &mut self,
         (keyword, kind): (&'static str, ValueKind),
         value: &str,
@@ -216,7 +215,7 @@ fn unheeded(keyword: &str, value: &str) -> Option<(String, &'static str)> {
 }
 
 /// Validates a value; the error is a hint on how to fix it.
-pub(in super::super) fn judge(kind: ValueKind, value: &str) -> Result<(), String> {
+pub(crate) fn judge(kind: ValueKind, value: &str) -> Result<(), String> {
     let is_command = |line: &str| words(line).is_some_and(|words| !words.is_empty());
     let (valid, cure) = match kind {
         _ if value.contains(|c: char| c.is_control() && c != '\t') => (false, "write one line"),

@@ -10,7 +10,7 @@ pub(super) mod keywords;
 mod m4;
 mod mon_cf;
 mod options;
-pub(super) mod pattern;
+pub mod pattern;
 mod period;
 mod programs;
 mod write;

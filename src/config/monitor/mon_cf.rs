@@ -1,14 +1,14 @@
 //! The `mon.cf` parser. It follows mon(8), and warns where mon 1.3.6 behaves differently.
 //!
 //! An invalid line is reported and skipped, so that the other services are still monitored.
-use super::super::characters::Syntax;
-use super::super::diagnostic::{At, Diagnostic, Diagnostics, Severity};
-use super::super::files;
-use super::super::suggest::did_you_mean;
 use super::keywords::{
     self, GLOBAL, INHERITED, OWN_SERVICE, PERIOD, SERVICE, TAG, ValueKind, is_tag,
 };
 use super::{MonPlan, MonSettings, Period, Service, Watch, depend, m4};
+use crate::characters::Syntax;
+use crate::diagnostic::{At, Diagnostic, Diagnostics, Severity};
+use crate::files;
+use crate::suggest::did_you_mean;
 use latido_platform::permissions;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -380,7 +380,7 @@ impl MonCfParser {
 
 impl Service {
     /// Adds a period. An invalid time specification means always.
-    pub(in super::super) fn add_period(
+    pub(crate) fn add_period(
         &mut self,
         (name, mut when): (&str, &str),
         at: At,
@@ -434,7 +434,7 @@ fn list(text: &str) -> Vec<String> {
 }
 
 /// Whether this is a valid variable name for monitors and alerts.
-pub(in super::super) fn is_variable(name: &str) -> bool {
+pub(crate) fn is_variable(name: &str) -> bool {
     let fits = |c: char| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_';
     name.starts_with(|c: char| !c.is_ascii_digit()) && name.chars().all(fits)
 }

@@ -4,7 +4,7 @@
 //! monitors. Each `skip` function returns the text after one element; `None`: that needs Perl.
 
 /// Whether a regular expression must be left to Perl.
-pub(crate) fn needs_perl(pattern: &str) -> bool {
+pub fn needs_perl(pattern: &str) -> bool {
     let start = pattern.strip_prefix("(?i)").unwrap_or(pattern);
     !std::iter::successors(Some(start), |rest| skip(rest)).any(str::is_empty)
 }

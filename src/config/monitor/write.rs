@@ -1,7 +1,7 @@
 //! Serialisation of a plan as `latido.toml`.
-use super::super::write::{RawToml, ToToml, TomlEntries, entry};
 use super::keywords::{self, GLOBAL, INHERITED, OWN_GLOBAL, PERIOD, SERVICE, ValueKind};
 use super::{MonPlan, MonSettings, Service};
+use crate::write::{RawToml, ToToml, TomlEntries, entry};
 
 impl MonPlan {
     /// `[monitor]` and each `[[watch]]`. Read again, they are this plan.

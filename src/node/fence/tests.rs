@@ -56,7 +56,7 @@ impl Bench {
         );
         let file = self.dir.join("latido.toml");
         fs::write(&file, text).expect("configuration");
-        let loaded = latido_config::load(&ConfigSource::Latido(file));
+        let loaded = latido_import::load(&ConfigSource::Latido(file));
         loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
     }
 
@@ -393,6 +393,6 @@ fn passwords_do_not_show() {
     assert_eq!(config.fencing.devices[0].name(), "fence_ipmilan 10.0.0.5");
     let open = bench.dir.join("latido.toml");
     fs::set_permissions(&open, fs::Permissions::from_mode(0o644)).expect("mode");
-    let loaded = latido_config::load(&ConfigSource::Latido(open));
+    let loaded = latido_import::load(&ConfigSource::Latido(open));
     assert!(loaded.diagnostics.iter().any(|found| found.message.contains("device's password")));
 }

@@ -188,7 +188,7 @@ fn config() -> NodeConfig {
     std::fs::write(&keys, format!("use 1\n1 {}\n", "5a".repeat(32))).expect("written");
     let mode = std::os::unix::fs::PermissionsExt::from_mode(0o600);
     std::fs::set_permissions(&keys, mode).expect("mode");
-    let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file));
+    let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file));
     loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
 }
 

@@ -17,7 +17,7 @@ impl Loaded {
     /// `ldirectord.cf`, but a reload must not end load balancing because of one.
     #[must_use]
     pub fn for_reload(self, active: &NodeConfig) -> Loaded {
-        latido_config::Loaded::from(self).for_reload(&active.inner()).into()
+        latido_import::for_reload(self.into(), &active.inner()).into()
     }
 }
 
@@ -45,7 +45,7 @@ impl From<latido_config::Loaded> for Loaded {
 /// Reads and checks a configuration: all of it, whatever is wrong with a part. A key for which
 /// [`NodeConfig`] has no field is an error, even if the `latido` program accepts it.
 pub fn load(source: &ConfigSource) -> Loaded {
-    latido_config::load(source).into()
+    latido_import::load(source).into()
 }
 
 /// Reads and checks a `latido.toml` that is meant for another machine: with `keys` as the key file

@@ -115,7 +115,7 @@ pub struct Copied {
 }
 
 conversions! {
-    Copied = latido_config::Copied {
+    Copied = latido_import::Copied {
         diagnostics
     }
     lists { syncs }
@@ -124,13 +124,13 @@ conversions! {
 impl Copied {
     /// The tables in `latido.toml` syntax. The owner of `group` has the authoritative copy.
     pub fn tables(&self, group: Option<&str>) -> String {
-        latido_config::Copied::from(self.clone()).tables(group)
+        latido_import::Copied::from(self.clone()).tables(group)
     }
 }
 
 /// Reads and converts an incron or lsyncd configuration.
 pub fn read_copier(copier: Copier, path: &Path) -> Copied {
-    Copied::try_from(latido_config::read_copier(copier, path)).unwrap_or_else(|new| {
+    Copied::try_from(latido_import::read_copier(copier, path)).unwrap_or_else(|new| {
         let refusal = Diagnostic::whole(Severity::Error, path, &new.to_string(), NewKey::CURE);
         Copied { syncs: Vec::new(), diagnostics: vec![refusal] }
     })

@@ -4,7 +4,7 @@ mod meaning;
 mod reading;
 
 use super::*;
-use latido_config::{HostFiles, KeepalivedConversion, KeepalivedNode, convert_keepalived};
+use latido_import::{HostFiles, KeepalivedConversion, KeepalivedNode, convert_keepalived};
 
 /// Files by their path. All programs exist, except in `/usr/local`, `/usr/sbin` and `/missing`.
 struct MemoryFiles<'a>(&'a [(&'a str, &'a str)]);
@@ -123,6 +123,6 @@ fn the_number_of_nodes_matters_but_not_their_order() {
 #[test]
 fn addresses_are_found_even_in_a_file_that_cannot_be_converted() {
     let text = instance("~SEQ(i, 2) x", "virtual_ipaddress_excluded { dev eth1 fd00::1/64 }");
-    let found = latido_config::keepalived_addresses(&node("a", &MemoryFiles(&[("/k", &text)])));
+    let found = latido_import::keepalived_addresses(&node("a", &MemoryFiles(&[("/k", &text)])));
     assert_eq!(format!("{found:?}"), "[10.0.0.20, fd00::1]");
 }

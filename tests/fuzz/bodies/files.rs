@@ -1,7 +1,6 @@
 //! Fuzz targets for the configuration parsers. Input is passed in files, as in production.
-use latido_config::{
-    ConfigSource, Copier, Loaded, differences, load, migrate_with_keys, monitor, read_copier,
-};
+use latido_config::{ConfigSource, Loaded, differences, migrate_with_keys, monitor};
+use latido_import::{Copier, load, read_copier};
 use latido_testing::TempDir;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -74,7 +73,7 @@ pub(crate) fn ldirectord_cf(data: &[u8]) {
     with_scratch(|dir| {
         let path = dir.write("ldirectord.cf", data);
         let lookup = |name: &str, _| vec![[10, 0, 0, name.len() as u8].into()];
-        let (balance, found) = latido_config::read_ldirectord_cf(&path, lookup);
+        let (balance, found) = latido_import::read_ldirectord_cf(&path, lookup);
         assert!(found.iter().all(|one| !one.render(true).is_empty() && !one.cure.is_empty()));
         assert_eq!(balance.is_none(), found.iter().any(|one| one.is_error()), "{found:?}");
         let Some(mut balance) = balance else { return };

@@ -1,5 +1,5 @@
 //! The fuzz target for `keepalived.conf`. Files are in memory, because the input can name any path.
-use latido_config::{HostFiles, KeepalivedNode, convert_keepalived, keepalived_addresses};
+use latido_import::{HostFiles, KeepalivedNode, convert_keepalived, keepalived_addresses};
 use std::path::Path;
 
 /// The parts of the input between form feeds are the files `a`, `b` and `c` of every directory.

@@ -1,9 +1,9 @@
 //! The reader for a serial line's wiring: `flow`, `mode`, `direction`, `slot`, `modem_lines`.
-use super::super::super::diagnostic::Diagnostics;
-use super::super::super::suggest::did_you_mean;
-use super::super::super::{Bus, Direction, Flow, Modem, SerialLine};
-use super::super::table::TomlTable;
 use super::refuse;
+use crate::diagnostic::Diagnostics;
+use crate::latido::table::TomlTable;
+use crate::suggest::did_you_mean;
+use crate::{Bus, Direction, Flow, Modem, SerialLine};
 use std::time::Duration;
 
 /// Reads everything but the device and its speed.

@@ -151,7 +151,7 @@ fn what_the_pages_tell_each_other() {
         let temp = TempDir::new();
         let file = temp.path("latido.toml");
         std::fs::write(&file, text).expect("written");
-        let loaded = latido_config::load(&latido_config::ConfigSource::Latido(file.clone()));
+        let loaded = latido_import::load(&latido_config::ConfigSource::Latido(file.clone()));
         loaded.config.unwrap_or_else(|| panic!("{:?}", loaded.diagnostics))
     };
     let cures = |config: &NodeConfig, tables: &[FirewallTable]| -> Vec<String> {

@@ -1,0 +1,100 @@
+//! Recognition of home-made dual-uplink scripts: `pingcheck` pings the router, `failcase` and
+//! `backnormal` change the default route, and `newdns` updates dynamic DNS. Latido has these
+//! functions built in, and suggests an equivalent configuration.
+use latido_config::diagnostic::{Diagnostics, Located};
+use latido_config::raw::{RawGroup, RawResource};
+use latido_config::{AddressConfig, ResourceSpec};
+use std::net::{IpAddr, Ipv4Addr};
+
+/// Scripts that manage the uplink.
+const WAYS: [&str; 4] = ["pingcheck", "checkoldping", "failcase", "backnormal"];
+/// The script that updates dynamic DNS.
+const NAMES: &str = "newdns";
+
+/// Warns about these scripts. `hosts` are the reference hosts, usually routers; `interface` faces
+/// the clients.
+pub(super) fn name(
+    groups: &[RawGroup],
+    hosts: &[Vec<Located<String>>],
+    interface: Option<&str>,
+    report: &mut Diagnostics,
+) {
+    for group in groups {
+        for resource in &group.resources {
+            let Some(script) = script(resource) else { continue };
+            if script == NAMES {
+                let message =
+                    format!("`{script}` may no longer be needed: Latido updates dynamic DNS");
+                let table = "ddns = [{ provider = \"noip\", names = [\"www.example.org\"], user = \
+                             \"…\", password_file = \"/etc/latido/noip\" }]";
+                let cure = "in the latido.toml that `latido migrate` prints, write at the top";
+                report.warning(resource.at, message, format!("{cure}: `{table}`"));
+            } else if WAYS.contains(&script) {
+                let message = format!(
+                    "`{script}` may no longer be needed: Latido checks the uplinks and uses the \
+                     best working one"
+                );
+                let cure = format!(
+                    "in the latido.toml that `latido migrate` prints, leave out {script}, and \
+                     write at the top, best first: `uplink = [{}]`",
+                    ways(group, hosts, interface).join(", ")
+                );
+                report.warning(resource.at, message, cure);
+            }
+        }
+    }
+}
+
+/// The resource's script name.
+fn script(resource: &RawResource) -> Option<&str> {
+    match &resource.kind {
+        ResourceSpec::Service { name, .. } => Some(name),
+        ResourceSpec::Script { script, .. } => script.file_name()?.to_str(),
+        _ => None,
+    }
+}
+
+/// One uplink per known router, plus one for an address outside all their networks.
+fn ways(group: &RawGroup, hosts: &[Vec<Located<String>>], interface: Option<&str>) -> Vec<String> {
+    let address = group.resources.iter().find_map(|resource| match &resource.kind {
+        ResourceSpec::Address(address) => v4(address),
+        _ => None,
+    });
+    let own = address.as_ref().and_then(|(_, _, interface)| interface.clone());
+    let interface = own.unwrap_or_else(|| interface.unwrap_or("eth0").to_owned());
+    let routers = hosts.iter().flatten().filter_map(|host| host.value.parse::<Ipv4Addr>().ok());
+    let mut address = address.map(|(address, bits, _)| (address, bits));
+    let mut ways: Vec<String> = Vec::new();
+    let way = |number: usize, rest: String| {
+        let name = ["first", "second", "third"].get(number).unwrap_or(&"other");
+        format!("{{ name = \"{name}\", interface = \"{interface}\"{rest} }}")
+    };
+    let said = |(address, bits): (Ipv4Addr, u8)| format!(", address = \"{address}/{bits}\"");
+    for router in routers.filter(Ipv4Addr::is_private).take(3) {
+        let near =
+            address.take_if(|(address, bits)| network(*address, *bits) == network(router, *bits));
+        let rest = format!(", gateway = \"{router}\"{}", near.map(said).unwrap_or_default());
+        ways.push(way(ways.len(), rest));
+    }
+    // The router is usually the first host in the network.
+    let usual = |(address, bits): (Ipv4Addr, u8)| {
+        let first = Ipv4Addr::from_bits((network(address, bits) << (32 - u32::from(bits))) + 1);
+        format!(", gateway = \"{first}\"{}", said((address, bits)))
+    };
+    let odd = |bits: u8| !(8..=30).contains(&bits);
+    let last = address.map(|own| if odd(own.1) { said(own) } else { usual(own) });
+    ways.extend(last.map(|rest| way(ways.len(), rest)));
+    ways
+}
+
+/// An address, the length of its prefix, and its interface.
+fn v4(address: &AddressConfig) -> Option<(Ipv4Addr, u8, Option<String>)> {
+    let IpAddr::V4(own) = address.address else { return None };
+    let label = address.label.as_ref().and_then(|label| label.split(':').next());
+    let interface = address.interface.clone().or_else(|| label.map(str::to_owned));
+    Some((own, address.prefix.unwrap_or(24), interface))
+}
+
+fn network(address: Ipv4Addr, bits: u8) -> u32 {
+    address.to_bits().checked_shr(32 - u32::from(bits.min(32))).unwrap_or(0)
+}

@@ -1,0 +1,174 @@
+//! The conversion of `virtual_ipaddress` and `virtual_routes` to resources.
+use super::host::KeepalivedHost;
+use super::instance::VrrpInstance;
+use super::syntax::ConfStatement;
+use super::tables::NodeTable;
+use latido_config::parse_route;
+use latido_platform::neighbour;
+use std::net::{IpAddr, Ipv4Addr};
+
+pub(super) const LISTS: &[&str] = &["virtual_ipaddress", "virtual_ipaddress_excluded"];
+const OPTIONS_LOST: &[&str] = &[
+    "brd",
+    "broadcast",
+    "scope",
+    "peer",
+    "preferred_lft",
+    "track_group",
+    "home",
+    "-nodad",
+    "mngtmpaddr",
+    "noprefixroute",
+    "autojoin",
+    "no_track",
+];
+const OPTIONS_WITH_VALUE: &[&str] =
+    &["dev", "label", "brd", "broadcast", "scope", "peer", "preferred_lft", "track_group"];
+
+fn prefixed(word: &str) -> Option<(IpAddr, u8)> {
+    let (address, bits) = word.split_once('/').unwrap_or((word, ""));
+    let address: IpAddr = address.parse().ok()?;
+    let whole = if address.is_ipv4() { 32 } else { 128 };
+    Some((address, bits.parse().ok().filter(|bits| *bits <= whole).unwrap_or(whole)))
+}
+
+/// The address of an entry, its prefix length, and the index of its word.
+pub(super) fn address_in(line: &ConfStatement) -> Option<(IpAddr, u8, usize)> {
+    let mut index = 0;
+    while OPTIONS_WITH_VALUE.contains(&line.word(index)) {
+        index += 2;
+    }
+    prefixed(line.word(index)).map(|(address, bits)| (address, bits, index))
+}
+
+/// Adds the addresses and routes to an instance.
+pub(super) fn read(instance: &mut VrrpInstance) {
+    let (host, block) = (instance.host, instance.block);
+    if let Some(line) = block.last("use_vmac") {
+        let problem = "the virtual MAC address stays the same, but its interface gets a name that \
+                       starts with `latido`";
+        let fix = "update firewall rules and services that use the old name";
+        host.notes.warn(line.at, problem, fix);
+    }
+    for &list in LISTS {
+        host.items(block, list).into_iter().for_each(|line| address(instance, line));
+    }
+    for line in host.items(block, "virtual_routes") {
+        match route(instance, line) {
+            Some(table) => instance.routes.push(table),
+            None => {
+                let problem = format!("the route `{}` is not converted", line.text);
+                let fix = "Latido's routes have `via`, `dev`, `src`, `metric` and a numeric \
+                           `table`; add it with a `script` resource";
+                host.notes.loss(line.at, problem, fix);
+            }
+        }
+    }
+}
+
+/// Whether this is the name of the instance's macvlan interface.
+fn is_vmac(instance: &VrrpInstance, name: &str) -> bool {
+    instance.block.last("use_vmac").is_some_and(|line| match line.word(1) {
+        "" => name == format!("vrrp.{}", instance.id),
+        own => name == own,
+    })
+}
+
+fn address<'a>(instance: &mut VrrpInstance<'a>, line: &'a ConfStatement) {
+    let (host, block) = (instance.host, instance.block);
+    let Some((address, bits, own)) = address_in(line) else { return host.invalid(line) };
+    let mut table = NodeTable::new(host, &address.to_string(), line.at);
+    let (mut device, mut label, mut broadcast) = (instance.interface, "", String::new());
+    let (mut has_vmac, mut index) = (block.has("use_vmac_addr"), 0);
+    while let Some(word) = line.words.get(index) {
+        match (word.as_str(), line.word(index + 1), address) {
+            _ if index == own => {}
+            ("dev", name, _) if is_vmac(instance, name) => {}
+            ("dev", name, _) => device = name,
+            ("label", name, _) => label = name,
+            ("brd" | "broadcast", "+", IpAddr::V4(address)) => {
+                let hosts = u32::MAX.checked_shr(bits.into()).filter(|hosts| *hosts > 1);
+                let last = hosts.map(|hosts| Ipv4Addr::from(address.to_bits() | hosts));
+                broadcast = last.map(|last| last.to_string()).unwrap_or_default();
+            }
+            ("brd" | "broadcast", value, _) if value != "-" => broadcast = value.to_owned(),
+            ("scope", "global", _) | ("nodad", ..) => {}
+            ("use_vmac", ..) => has_vmac = true,
+            _ if OPTIONS_LOST.contains(&word.as_str()) => lose_option(host, &table, word),
+            _ => report_extra_word(host, line, word),
+        }
+        index += 1 + usize::from(OPTIONS_WITH_VALUE.contains(&word.as_str()));
+    }
+    if instance.interface.is_empty() {
+        instance.interface = device;
+    }
+    instance.addresses.push(address);
+    table.text("address", &format!("{}/{bits}", table.subject));
+    table.text("interface", device);
+    table.text("broadcast", &broadcast);
+    has_vmac |= block.has("use_vmac") && device == instance.interface;
+    if has_vmac {
+        // RFC 5798, section 7.3.
+        let usual = [0, 0, 0x5e, 0, 1 + u8::from(instance.is_ipv6()), instance.id];
+        table.text("virtual_mac", &neighbour::show(usual));
+    }
+    if !has_vmac && address.is_ipv4() && label.starts_with(&format!("{device}:")) {
+        table.text("label", label);
+    } else if !label.is_empty() && label != device {
+        let problem = format!("the label {label} is not converted");
+        let fix = "Latido's labels have the form INTERFACE:NAME, and are for IPv4 addresses \
+                   without a virtual MAC";
+        host.notes.warn(line.at, problem, fix);
+    }
+    let refresh = host.millis(&host.globals, "vrrp_garp_master_refresh");
+    let refresh = host.millis(block, "garp_master_refresh").or(refresh);
+    table.millis("reannounce", refresh.unwrap_or(60_000).max(1000), 60_000);
+    instance.resources.push(table);
+}
+
+pub(super) fn report_extra_word(host: &KeepalivedHost, line: &ConfStatement, word: &str) {
+    let problem = format!("keepalived ignores the `{word}` on this line");
+    host.notes.warn(line.at, problem, "remove it; each address needs its own line");
+}
+
+fn lose_option(host: &KeepalivedHost, table: &NodeTable, option: &str) {
+    let problem = format!("{} is converted without `{option}`", table.subject);
+    host.notes.loss(table.at, problem, "if you need that option, use a `script` resource");
+}
+
+/// `None`: Latido has no such route.
+fn route<'a>(instance: &VrrpInstance<'a>, line: &ConfStatement) -> Option<NodeTable<'a>> {
+    let (mut kind, mut to, mut options) = ("", "", String::new());
+    let mut is_ipv6 = line.word(0) == "inet6";
+    let words = line.words.iter().map(String::as_str);
+    let mut words =
+        words.filter(|&word| !matches!(word, "to" | "inet" | "inet6" | "unicast" | "no_track"));
+    while let Some(word) = words.next() {
+        match word {
+            "blackhole" | "unreachable" | "prohibit" => kind = word,
+            "0.0.0.0/0" => to = "default",
+            "default6" | "::/0" => (to, is_ipv6) = ("default", true),
+            _ if to.is_empty() && (word == "default" || prefixed(word).is_some()) => to = word,
+            _ => match (word, words.next()?) {
+                // The scope follows from `via`.
+                ("scope", "link" | "global") | ("table", "main") => {}
+                ("dev", name) if is_vmac(instance, name) => {}
+                ("gw", value) => options += &format!(" via {value}"),
+                (_, value) => options += &format!(" {word} {value}"),
+            },
+        }
+    }
+    let mut route = parse_route(format!("{kind} {to}{options}").trim_ascii()).ok()?;
+    // Latido takes the IP version of a default route from its gateway.
+    if is_ipv6 && route.to.is_none() && route.via.is_none() {
+        return None;
+    }
+    let prefix = if route.via.is_some_and(|via| via.is_ipv6()) { "IPv6 route" } else { "route" };
+    let text = route.text();
+    // The nodes' variants of a route could not all be added.
+    (route.via, route.dev, route.src) = (None, None, None);
+    let subject = format!("{prefix} {}", route.text());
+    let mut table = NodeTable::new(instance.host, &subject, line.at);
+    table.text("route", &text);
+    Some(table)
+}

@@ -1,0 +1,126 @@
+//! One node's files and the values in their statements.
+use super::notes::ConversionNotes;
+use super::syntax::{self, ConfStatement, KeywordSet};
+use super::{KeepalivedNode, lines};
+use latido_config::files;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+/// The most names that are read of one directory.
+pub(super) const NAMES_MAX: usize = 4096;
+/// The most entries of one kind in a block.
+const ITEMS_MAX: usize = 256;
+
+/// Access to the files and users of a node, which may be another machine.
+pub trait HostFiles {
+    /// The content of a file.
+    ///
+    /// # Errors
+    /// Why it cannot be read, without the path.
+    fn read(&self, path: &Path) -> Result<Vec<u8>, String>;
+    /// The names in a directory, in any order; empty if there is no such directory.
+    fn list(&self, dir: &Path) -> Vec<String>;
+    /// Whether this is an executable file.
+    fn is_program(&self, path: &Path) -> bool;
+    /// Whether this user exists.
+    fn has_user(&self, name: &str) -> bool;
+}
+
+/// The files of this machine. It reads only regular files of up to 128 KiB.
+pub struct LocalFiles;
+
+impl HostFiles for LocalFiles {
+    fn read(&self, path: &Path) -> Result<Vec<u8>, String> {
+        files::read(path).map(|content| content.bytes)
+    }
+
+    fn list(&self, dir: &Path) -> Vec<String> {
+        let Ok(entries) = std::fs::read_dir(dir) else { return Vec::new() };
+        let entries = entries.take(NAMES_MAX + 1).flatten();
+        entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect()
+    }
+
+    fn is_program(&self, path: &Path) -> bool {
+        path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
+    }
+
+    fn has_user(&self, name: &str) -> bool {
+        latido_platform::user::User::lookup(name, None).is_ok()
+    }
+}
+
+pub(super) struct KeepalivedHost<'a> {
+    /// The node's name in lower case.
+    pub(super) name: String,
+    pub(super) files: &'a dyn HostFiles,
+    pub(super) notes: &'a ConversionNotes,
+    pub(super) root: ConfStatement,
+    /// The content of all `global_defs`.
+    pub(super) globals: ConfStatement,
+}
+
+impl<'a> KeepalivedHost<'a> {
+    pub(super) fn read(node: &KeepalivedNode<'a>, notes: &'a ConversionNotes) -> Self {
+        let mut root = syntax::nest(lines::read(node, notes), notes);
+        let mut globals = ConfStatement::default();
+        for block in root.body.iter_mut().filter(|block| block.is("global_defs")) {
+            globals.body.append(&mut block.body);
+            block.mark_read();
+        }
+        Self { name: node.name.to_ascii_lowercase(), files: node.files, notes, root, globals }
+    }
+
+    pub(super) fn invalid(&self, line: &ConfStatement) {
+        let problem =
+            format!("keepalived ignores the invalid `{}`, and so does the conversion", line.text);
+        self.notes.warn(line.at, problem, "correct or remove it");
+    }
+
+    /// The last valid whole number of one of the `keywords`.
+    pub(super) fn number(
+        &self,
+        block: &ConfStatement,
+        keywords: impl KeywordSet,
+        (least, most): (u32, u32),
+    ) -> Option<u32> {
+        let mut found = None;
+        for line in block.all(keywords) {
+            match line.word(1).parse() {
+                Ok(number) if (least..=most).contains(&number) => found = Some(number),
+                _ => self.invalid(line),
+            }
+        }
+        found
+    }
+
+    /// The last valid time of up to a day, in milliseconds. Zero stands for the default.
+    pub(super) fn millis(&self, block: &ConfStatement, keywords: impl KeywordSet) -> Option<u32> {
+        let mut found = None;
+        for line in block.all(keywords) {
+            match line.word(1).parse::<f64>() {
+                Ok(seconds @ 0.0..=86_400.0) => found = Some((seconds * 1000.0 + 0.5) as u32),
+                _ => self.invalid(line),
+            }
+        }
+        found.filter(|millis| *millis > 0)
+    }
+
+    /// The entries of all lists with one of the `keywords`.
+    pub(super) fn items<'s>(
+        &self,
+        block: &'s ConfStatement,
+        keywords: impl KeywordSet,
+    ) -> Vec<&'s ConfStatement> {
+        let mut items = Vec::new();
+        for list in block.all(keywords) {
+            list.mark_read();
+            items.extend(&list.body);
+            if items.len() > ITEMS_MAX {
+                let problem = format!("`{}` has more than 256 entries", list.word(0));
+                self.notes.error(list.at, problem, "remove some");
+                return Vec::new();
+            }
+        }
+        items
+    }
+}

@@ -1,0 +1,117 @@
+//! The errors, warnings and losses of a conversion.
+use latido_config::diagnostic::{At, Diagnostic, Diagnostics};
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+/// The most notes of each kind.
+const NOTES_MAX: usize = 60;
+/// The same including repetitions, each of which costs a search for its line number.
+const ATTEMPTS_MAX: usize = 4000;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum NoteKind {
+    Error,
+    Loss,
+    Warning,
+}
+
+#[derive(Default)]
+pub(super) struct ConversionNotes(RefCell<CollectedNotes>);
+
+#[derive(Default)]
+struct CollectedNotes {
+    report: Diagnostics,
+    by_kind: BTreeMap<NoteKind, NoteTally>,
+    losses: Vec<String>,
+    unneeded: Vec<String>,
+}
+
+#[derive(Default)]
+struct NoteTally {
+    /// Line numbers and problems, so that what is in all nodes' files is reported once.
+    reported: BTreeSet<(usize, String)>,
+    attempts: usize,
+}
+
+/// Appends `item` unless the list has it. For lists that are shown in the order of their input.
+pub(super) fn add_once(list: &mut Vec<String>, item: &str) {
+    if list.iter().all(|known| known != item) {
+        list.push(item.to_owned());
+    }
+}
+
+/// Text that can neither end a comment nor control a terminal.
+fn printable(text: &str) -> String {
+    text.chars().take(400).map(|c| if c.is_control() { ' ' } else { c }).collect()
+}
+
+impl ConversionNotes {
+    pub(super) fn file(&self, name: &str, text: &str) -> usize {
+        self.0.borrow_mut().report.file(Path::new(&printable(name)), text)
+    }
+
+    pub(super) fn error(&self, at: At, problem: impl AsRef<str>, fix: impl AsRef<str>) {
+        self.add(NoteKind::Error, at, problem.as_ref(), fix.as_ref());
+    }
+
+    /// A warning about a change in who owns a group or in what clients get.
+    pub(super) fn loss(&self, at: At, problem: impl AsRef<str>, fix: impl AsRef<str>) {
+        self.add(NoteKind::Loss, at, problem.as_ref(), fix.as_ref());
+    }
+
+    pub(super) fn warn(&self, at: At, problem: impl AsRef<str>, fix: impl AsRef<str>) {
+        self.add(NoteKind::Warning, at, problem.as_ref(), fix.as_ref());
+    }
+
+    fn add(&self, kind: NoteKind, at: At, mut problem: &str, mut fix: &str) {
+        let notes = &mut *self.0.borrow_mut();
+        let tally = notes.by_kind.entry(kind).or_default();
+        tally.attempts = tally.attempts.saturating_add(1);
+        if tally.reported.len() > NOTES_MAX || tally.attempts > ATTEMPTS_MAX {
+            return;
+        } else if tally.reported.len() == NOTES_MAX || tally.attempts == ATTEMPTS_MAX {
+            problem = "more messages are not shown";
+            fix = "correct the others, and convert again";
+        }
+        let (problem, fix) = (printable(problem), printable(fix));
+        if !tally.reported.insert((notes.report.line(at), problem.clone())) {
+            return;
+        }
+        if kind == NoteKind::Loss {
+            add_once(&mut notes.losses, &problem);
+        }
+        match kind {
+            NoteKind::Error => notes.report.error(at, problem, fix),
+            NoteKind::Loss | NoteKind::Warning => notes.report.warning(at, problem, fix),
+        }
+    }
+
+    /// Records a keyword that has no purpose in Latido.
+    pub(super) fn unneeded(&self, keyword: &str) {
+        add_once(&mut self.0.borrow_mut().unneeded, &printable(keyword));
+    }
+
+    pub(super) fn has_errors(&self) -> bool {
+        self.0.borrow().report.errors() > 0
+    }
+
+    /// The comments at the top of the converted file.
+    pub(super) fn header(&self) -> String {
+        let notes = self.0.borrow();
+        let mut text =
+            "# Converted from keepalived.conf. Use the same file on every node.\n".to_owned();
+        for keywords in notes.unneeded.chunks(4) {
+            text += &format!("# Not needed: {}\n", keywords.join(", "));
+        }
+        for loss in &notes.losses {
+            text += &format!("# Warning: {loss}\n");
+        }
+        text
+    }
+
+    pub(super) fn finish(self) -> (Vec<Diagnostic>, Vec<String>) {
+        let notes = self.0.into_inner();
+        (notes.report.finish(), notes.losses)
+    }
+}

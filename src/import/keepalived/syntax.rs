@@ -1,0 +1,248 @@
+//! Statements and their nesting. As in keepalived, the keyword opens a block, not the brace.
+use super::notes::ConversionNotes;
+use latido_config::diagnostic::At;
+use std::cell::Cell;
+
+/// The keywords that open a block at the top level.
+const TOP_LEVEL_BLOCKS: &[&str] = &[
+    "global_defs",
+    "vrrp_instance",
+    "vrrp_sync_group",
+    "vrrp_script",
+    "vrrp_track_process",
+    "track_file",
+    "vrrp_track_file",
+    "virtual_server",
+    "virtual_server_group",
+    "static_ipaddress",
+    "static_routes",
+    "static_rules",
+    "track_group",
+    "garp_group",
+    "linkbeat_interfaces",
+    "interface_up_down_delays",
+    "bfd_instance",
+    "SSL",
+];
+
+/// For kinds of blocks, the keywords that open another in them. No kind leads back to itself, which
+/// limits the depth.
+const INNER_BLOCKS: &[(&[&str], &[&str])] = &[
+    (&["global_defs"], &["notification_email"]),
+    (&["vrrp_sync_group", "track_group", "garp_group"], &["group", "interfaces"]),
+    (
+        &["vrrp_instance", "vrrp_sync_group"],
+        &["track_script", "track_interface", "track_process", "track_file", "track_bfd"],
+    ),
+    (
+        &["vrrp_instance"],
+        &[
+            "authentication",
+            "unicast_peer",
+            "virtual_ipaddress",
+            "virtual_ipaddress_excluded",
+            "virtual_routes",
+            "virtual_rules",
+        ],
+    ),
+    (&["virtual_server"], &["real_server"]),
+    (
+        &["real_server"],
+        &[
+            "TCP_CHECK",
+            "HTTP_GET",
+            "SSL_GET",
+            "MISC_CHECK",
+            "SMTP_CHECK",
+            "DNS_CHECK",
+            "PING_CHECK",
+            "UDP_CHECK",
+            "FILE_CHECK",
+            "BFD_CHECK",
+        ],
+    ),
+    (&["HTTP_GET", "SSL_GET"], &["url"]),
+    (&["SMTP_CHECK"], &["host"]),
+];
+
+/// A keyword, or an array or slice of alternatives. Words are compared exactly.
+pub(super) trait KeywordSet: Copy {
+    fn includes(self, word: &str) -> bool;
+}
+
+impl KeywordSet for &str {
+    fn includes(self, word: &str) -> bool {
+        self == word
+    }
+}
+
+impl KeywordSet for &[&str] {
+    fn includes(self, word: &str) -> bool {
+        self.contains(&word)
+    }
+}
+
+impl<const N: usize> KeywordSet for [&str; N] {
+    fn includes(self, word: &str) -> bool {
+        self.contains(&word)
+    }
+}
+
+/// A keyword with its words and its block, or an entry of a list.
+#[derive(Default)]
+pub(super) struct ConfStatement {
+    pub(super) text: String,
+    pub(super) words: Vec<String>,
+    /// The significant bytes of an `auth_pass`, which are in neither `text` nor `words`.
+    pub(super) password: Vec<u8>,
+    pub(super) at: At,
+    /// Its position among all statements of the node.
+    pub(super) position: usize,
+    pub(super) body: Vec<ConfStatement>,
+    pub(super) was_read: Cell<bool>,
+}
+
+/// Splits text into words. Only commands know single quotes and backslashes.
+pub(super) fn split_words(text: &str, is_command: bool) -> Vec<String> {
+    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut chars = text.chars();
+    while let Some(c) = chars.next() {
+        if quote.is_none() && c.is_ascii_whitespace() {
+            words.extend(word.take());
+            continue;
+        }
+        let word = word.get_or_insert_default();
+        match c {
+            _ if quote == Some(c) => quote = None,
+            '"' | '\'' if quote.is_none() && (is_command || c == '"') => quote = Some(c),
+            '\\' if is_command => word.push(match chars.next().unwrap_or(c) {
+                'n' => '\n',
+                'r' => '\r',
+                't' => '\t',
+                other => other,
+            }),
+            _ => word.push(c),
+        }
+    }
+    words.extend(word);
+    words
+}
+
+impl ConfStatement {
+    pub(super) fn new(text: &str, at: At, position: usize) -> Self {
+        // Not within quotes, where it belongs to a command.
+        let keyword = text.find("auth_pass").filter(|place| {
+            let before = &text[..*place];
+            !before.contains('"') && before.bytes().last().is_none_or(|c| c <= b' ')
+        });
+        let (text, secret) = text.split_at(keyword.map_or(text.len(), |it| it + "auth_pass".len()));
+        let mut password =
+            split_words(secret, false).first().cloned().unwrap_or_default().into_bytes();
+        password.truncate(8);
+        let words = split_words(text, false);
+        Self { text: text.to_owned(), words, password, at, position, ..Self::default() }
+    }
+
+    /// The keyword is word 0. A missing word is empty.
+    pub(super) fn word(&self, index: usize) -> &str {
+        self.words.get(index).map_or("", String::as_str)
+    }
+
+    pub(super) fn is(&self, keywords: impl KeywordSet) -> bool {
+        keywords.includes(self.word(0))
+    }
+
+    /// The statements of this block that have one of the keywords. They now count as read.
+    pub(super) fn all(&self, keywords: impl KeywordSet) -> Vec<&Self> {
+        self.all_where(|keyword| keywords.includes(keyword))
+    }
+
+    /// Like [`Self::all`], for the keywords that pass a test.
+    pub(super) fn all_where(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<&Self> {
+        let found = self.body.iter().filter(|line| is_wanted(line.word(0)));
+        found.inspect(|line| line.was_read.set(true)).collect()
+    }
+
+    pub(super) fn last(&self, keywords: impl KeywordSet) -> Option<&Self> {
+        self.all(keywords).pop()
+    }
+
+    pub(super) fn has(&self, keywords: impl KeywordSet) -> bool {
+        self.last(keywords).is_some()
+    }
+
+    /// The word after the last of these keywords.
+    pub(super) fn value(&self, keywords: impl KeywordSet) -> Option<&str> {
+        Some(self.last(keywords)?.word(1)).filter(|word| !word.is_empty())
+    }
+
+    /// A keyword that may be followed by `on` or `off`.
+    pub(super) fn switch(&self, keywords: impl KeywordSet) -> Option<bool> {
+        Some(!matches!(self.last(keywords)?.word(1), "off" | "false" | "no"))
+    }
+
+    /// The first block of this kind and name.
+    pub(super) fn named(&self, keywords: impl KeywordSet, name: &str) -> Option<&Self> {
+        let found = self.body.iter().find(|block| block.word(1) == name && block.is(keywords));
+        found.inspect(|block| block.was_read.set(true))
+    }
+
+    /// Counts it as read, with everything in it.
+    pub(super) fn mark_read(&self) {
+        self.was_read.set(true);
+        self.body.iter().for_each(Self::mark_read);
+    }
+}
+
+/// Moves statements into the blocks that they belong to.
+pub(super) fn nest(mut root: ConfStatement, notes: &ConversionNotes) -> ConfStatement {
+    root.body.reverse();
+    root.body = body_of(None, &mut root.body, notes);
+    root
+}
+
+/// Whether `line` opens a block within `parent`, or at the top level if there is none.
+fn opens_block(line: &ConfStatement, parent: Option<&ConfStatement>) -> bool {
+    match parent {
+        None => line.is(TOP_LEVEL_BLOCKS),
+        Some(parent) => {
+            INNER_BLOCKS.iter().any(|&(outer, inner)| parent.is(outer) && line.is(inner))
+        }
+    }
+}
+
+/// `rest` has the next statement at its end.
+fn body_of(
+    block: Option<&ConfStatement>,
+    rest: &mut Vec<ConfStatement>,
+    notes: &ConversionNotes,
+) -> Vec<ConfStatement> {
+    let mut body = Vec::new();
+    while let Some(mut line) = rest.pop() {
+        if line.is("}") && block.is_some() {
+            return body;
+        } else if line.is(["{", "}"]) {
+            let problem =
+                format!("keepalived ignores this `{}`, so a block may end too early", line.word(0));
+            notes.warn(line.at, problem, "check the braces and the keywords before it");
+            continue;
+        }
+        if opens_block(&line, block) {
+            if rest.pop_if(|next| next.is("{")).is_none() {
+                let problem = format!(
+                    "`{}` has no `{{`, so keepalived takes the lines up to the next `}}` as its \
+                     content",
+                    line.word(0)
+                );
+                notes.warn(line.at, problem, "add the braces");
+            }
+            line.body = body_of(Some(&line), rest, notes);
+        }
+        body.push(line);
+    }
+    if let Some(block) = block {
+        let problem = format!("`{}` has no `}}`, so it ends with the file", block.word(0));
+        notes.warn(block.at, problem, "add the brace");
+    }
+    body
+}
