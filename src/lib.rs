@@ -27,7 +27,5 @@ pub mod cli;
 #[doc(hidden)]
 pub mod linktest;
 mod released;
-#[cfg(feature = "std")]
-mod setup;
 
 pub use released::*;

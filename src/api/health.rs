@@ -159,3 +159,13 @@ pub(super) fn problems(report: &Report) -> impl Iterator<Item = Message> {
         msg!(health_problem, group = name, lasts, why, node)
     })
 }
+
+/// A group's health in a few words: `web is serving on pi`.
+pub fn health_line(group: &crate::report::GroupReport) -> String {
+    let text = format!("{} is {}", group.name, group.health.state);
+    match (&group.owner, group.health.why.as_str()) {
+        (Some(owner), "") => format!("{text} on {owner}"),
+        (None, "") => text,
+        (_, why) => format!("{text} ({why})"),
+    }
+}

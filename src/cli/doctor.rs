@@ -1,24 +1,11 @@
 //! `latido doctor`: problems of this machine, and their fixes.
 use super::complain;
-use crate::setup::doctor::{Finding, FindingLevel, look};
-use crate::setup::{detect, named};
-use latido_api::Client;
-use latido_config::{
-    ConfigSource, GroupConfig, HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, NodeConfig, ServicePort,
-    Transport, load_for_another,
-};
+use latido_config::{ConfigSource, HA_DIR, KEYS_FILE, LATIDO_TOML, Loaded, load_for_another};
 use latido_import::load;
-use latido_node::run_dir::DEFAULT_DIR;
-use std::collections::BTreeSet;
-use std::io::ErrorKind;
-use std::net::{IpAddr, TcpStream};
+use latido_inspect::board::{detect, named};
+use latido_inspect::doctor::{Finding, FindingLevel, closed_on_peers, look};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Duration;
-
-/// The timeout of a connection to a peer, and how many closed ports are waited for.
-const CONNECT: Duration = Duration::from_millis(1_500);
-const CLOSED_MAX: usize = 8;
 
 const HELP: &str = "\
 Checks for consoles on serial ports, and checks the watchdog, clock, realtime scheduling, power,
@@ -80,10 +67,10 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     };
     let mut findings = look(&args.root, profile.as_ref(), config.as_ref());
     if let Some(config) = config.as_ref().filter(|_| args.root == Path::new("/")) {
-        for (what, cure) in super::check::page_obstacles(config) {
+        for (what, cure) in latido_inspect::check::page_obstacles(config) {
             findings.push(Finding { topic: "page", level: FindingLevel::Warning, what, cure });
         }
-        for found in super::check::machine_advice(config) {
+        for found in latido_inspect::check::machine_advice(config) {
             let (what, cure) = (found.message, found.cure);
             findings.push(Finding { topic: "network", level: FindingLevel::Warning, what, cure });
         }
@@ -104,37 +91,6 @@ pub(super) fn run(args: &DoctorArgs) -> ExitCode {
     let shown = super::show(&answer);
     let fault = findings.iter().any(|finding| finding.level == FindingLevel::Fault);
     if fault || !shown { ExitCode::from(super::FAILED) } else { ExitCode::SUCCESS }
-}
-
-/// Connects to the TCP ports of the groups' checks on each peer that the running daemon hears. A
-/// refusal shows that the port is open, and that nothing listens yet.
-fn closed_on_peers(config: &NodeConfig) -> Vec<Finding> {
-    let status = Client::connect(Path::new(DEFAULT_DIR)).and_then(|mut client| client.status());
-    let mut ports = BTreeSet::new();
-    for peer in status.iter().flat_map(|status| &status.nodes).filter(|it| !it.me && it.is_heard())
-    {
-        let Some(address) = peer.address.as_ref().and_then(|it| it.parse::<IpAddr>().ok()) else {
-            continue;
-        };
-        let may_run =
-            |group: &&GroupConfig| group.prefer.iter().any(|node| config.nodes[*node] == peer.name);
-        let public = config.groups.iter().filter(may_run).flat_map(GroupConfig::public_ports);
-        let tcp = public.map(|(port, _)| port).filter(|port| port.transport == Transport::Tcp);
-        ports.extend(tcp.map(|port| (&peer.name, address, port)));
-    }
-    let closed = |(name, address, port): (&String, IpAddr, ServicePort)| {
-        let error = TcpStream::connect_timeout(&(address, port.number).into(), CONNECT).err()?;
-        (error.kind() != ErrorKind::ConnectionRefused).then(|| Finding {
-            topic: "firewall",
-            level: FindingLevel::Warning,
-            what: format!("{port} of {name} cannot be reached from here at {address}: {error}"),
-            cure: format!(
-                "`latido doctor` on {name} prints the command that opens it. If it finds \
-                 nothing, check this machine's outgoing rules"
-            ),
-        })
-    };
-    ports.into_iter().filter_map(closed).take(CLOSED_MAX).collect()
 }
 
 fn at(root: &Path, file: &Path) -> PathBuf {

@@ -1,7 +1,7 @@
 //! `latido image add`: installation on a mounted SD card.
 use super::complain;
-use crate::setup::card::{CardContents, add};
-use crate::setup::named;
+use latido_deploy::card::{CardContents, add};
+use latido_inspect::board::named;
 use std::path::PathBuf;
 use std::process::ExitCode;
 

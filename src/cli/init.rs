@@ -1,7 +1,8 @@
 //! `latido init`: a first latido.toml for this machine.
 use super::complain;
-use crate::setup::{InitialConfig, Profile, detect, first_config, named};
 use latido_config::{Diagnostic, KEYS_FILE, LATIDO_TOML, load_for_another};
+use latido_deploy::initial_config::{InitialConfig, first_config};
+use latido_inspect::board::{Profile, detect, named};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};

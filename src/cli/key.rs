@@ -247,7 +247,9 @@ fn add(
                     "no free key number: remove old keys with `latido key retire`".to_owned(),
                 )
             })?;
-            target.file.new_line(number, &keygen::draw().map_err(CommandError::Failed)?)
+            target
+                .file
+                .new_line(number, &latido_config::random_key().map_err(CommandError::Failed)?)
         }
     };
     let (path, mut number) = (target.file.path().to_owned(), 0);

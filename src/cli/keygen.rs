@@ -1,7 +1,7 @@
 //! `latido keygen`: a new key, in a file that only its owner may read.
 pub use crate::released::program::cli_keygen::*;
 
-use latido_config::{ClusterKeys, Durability, KEYS_FILE, NewFile, directory, key_file};
+use latido_config::{Durability, KEYS_FILE, NewFile, directory, new_key_file};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -44,27 +44,6 @@ pub fn generate(path: &Path, force: bool) -> Result<(), String> {
         ));
     }
     write(path, &new_key_file()?, force)
-}
-
-/// The text of a key file with a new random key.
-pub(super) fn new_key_file() -> Result<String, String> {
-    Ok(key_file(&ClusterKeys { authenticated: true, active: 1, keys: vec![(1, draw()?)] }))
-}
-
-/// 32 random bytes.
-pub(super) fn draw() -> Result<[u8; 32], String> {
-    let mut key = [0; 32];
-    let mut filled = 0;
-    while filled < key.len() {
-        match rustix::rand::getrandom(&mut key[filled..], rustix::rand::GetRandomFlags::empty()) {
-            Ok(count) => filled += count,
-            Err(rustix::io::Errno::INTR) => {}
-            Err(error) => {
-                return Err(format!("cannot get random numbers from the kernel: {error}"));
-            }
-        }
-    }
-    Ok(key)
 }
 
 /// Atomically writes a file that only its owner may read.

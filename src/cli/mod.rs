@@ -37,11 +37,8 @@ mod old_daemon_guard;
 mod page;
 mod pair;
 mod port_test;
-mod prompt;
 mod readiness;
 mod reload;
-mod reload_trial;
-mod remote;
 mod resource;
 mod run;
 mod status;
@@ -60,7 +57,7 @@ pub use run::RunArgs;
 pub use crate::released::program::cli::*;
 
 use clap::{Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
-use std::io::Write as _;
+use latido_platform::terminal::{complain, show};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -254,10 +251,10 @@ pub fn main() -> ExitCode {
         return code;
     }
     match parse() {
-        CliCommand::Pair(args) => pair::run(&args),
-        CliCommand::Adopt(args) => adopt::run(&args),
-        CliCommand::Apply(args) => apply::run(&args),
-        CliCommand::Agent { protocol } => remote::agent::run(protocol),
+        CliCommand::Pair(args) => pair::run(args),
+        CliCommand::Adopt(args) => adopt::run(args),
+        CliCommand::Apply(args) => apply::run(args),
+        CliCommand::Agent { protocol } => latido_deploy::run_agent(protocol),
         CliCommand::PortTest(command) => port_test::run(&command),
         CliCommand::Panic => panic!("`latido panic` was called"),
         #[cfg(feature = "desk")]
@@ -314,23 +311,4 @@ pub fn main() -> ExitCode {
         CliCommand::Witness(args) => witness::run(&args),
         CliCommand::Watchdog(args) => watchdog::run(&args),
     }
-}
-
-/// Prints to stdout; on failure, reports it and returns false. A closed pipe (`| head`) is not a
-/// failure.
-pub(crate) fn show(text: &str) -> bool {
-    let mut out = std::io::stdout().lock();
-    match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
-        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
-            complain(format_args!("cannot write the output: {error}"));
-            false
-        }
-        _ => true,
-    }
-}
-
-/// One line on stderr, `latido: …`.
-fn complain(text: impl std::fmt::Display) {
-    // There is nowhere to report a failure.
-    let _ = writeln!(std::io::stderr(), "latido: {text}");
 }

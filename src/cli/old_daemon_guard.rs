@@ -1,9 +1,9 @@
 //! The daemon's protection against a keepalived, ucarp or Heartbeat that has one of its addresses.
-use crate::setup::old_daemons::{OldDaemon, OldProgram, conflict};
 use latido_api::Client;
 use latido_config::ConfigSource;
 use latido_engine::{Adoption, supervisor};
 use latido_import::load_without_keys;
+use latido_inspect::old_daemons::{OldDaemon, OldProgram, conflict};
 use latido_messages::{Message, msg};
 use latido_platform::thread;
 use std::path::Path;

@@ -1,16 +1,7 @@
-//! `latido pair`: sets up two machines as a cluster over ssh, or replaces a dead node.
-mod discovery;
-mod first_witness;
-mod install;
-mod network_managers;
-mod plan;
-mod second_card;
-mod verification;
-
+//! The options of `latido pair`.
 use super::command::{CommandError, conclude_as};
-use super::prompt;
-use super::remote::{AgentSession, Destination, KnownHosts, finish, lock_all, progress};
-use plan::PairPlan;
+use latido_deploy::Destination;
+use latido_deploy::pair::{self, PairOptions};
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -65,13 +56,6 @@ pub(super) struct PairArgs {
     force: bool,
 }
 
-impl PairArgs {
-    /// The floating address without its prefix length.
-    fn bare_address(&self) -> Option<&str> {
-        self.address.as_ref()?.split('/').next()
-    }
-}
-
 /// An address with an optional prefix length, in its canonical spelling.
 fn address(text: &str) -> Result<String, String> {
     let (address, prefix) = text.split_at(text.find('/').unwrap_or(text.len()));
@@ -82,57 +66,17 @@ fn address(text: &str) -> Result<String, String> {
     Ok(format!("{}{prefix}", address.ok_or("expected an address such as 192.168.0.20/24")?))
 }
 
-pub(super) fn run(args: &PairArgs) -> ExitCode {
-    conclude_as("pair", pair(args).map_err(CommandError::Failed))
-}
-
-/// The other node of the pair that is running on this machine.
-fn present_peer(local: &AgentSession) -> Result<Destination, String> {
-    let status = local.status()?.unwrap_or_default();
-    let peer = status.nodes.iter().find(|node| !node.me);
-    let peer =
-        peer.ok_or("no pair is running here: name the other machine, as in `latido pair pi`")?;
-    KnownHosts::read(local)?.get_or_guess(&peer.name, Some(&status))
-}
-
-fn pair(args: &PairArgs) -> Result<String, String> {
-    // This machine, its peer, and the witness if there is one.
-    let mut machines = vec![AgentSession::open(None, &[])?];
-    let peer = args.host.clone().map_or_else(|| present_peer(&machines[0]), Ok)?;
-    for destination in [&peer].into_iter().chain(&args.witness) {
-        progress(format_args!("Connecting to {destination}"));
-        machines.push(AgentSession::open(Some(destination), &args.program)?);
-    }
-    lock_all(&machines)?;
-    let plan = PairPlan::new(&machines, args)?;
-    plan.show()?;
-    // A check would miss the passwords and scripts that are still to be copied.
-    let check_first = !plan.copies_other_files;
-    if check_first {
-        verification::examine(&plan, args.force)?;
-    }
-    if args.dry_run {
-        return Ok("dry run, nothing was changed".to_owned());
-    }
-    if plan.changes_something() {
-        if !args.yes {
-            prompt::ask()?;
-        }
-        progress(format_args!("Setting up. Ctrl-C undoes all changes."));
-    }
-    let carry_out = || {
-        plan.machines.iter().try_for_each(|it| install::write_files(it, plan.adds_witness))?;
-        if !check_first {
-            verification::examine(&plan, args.force)?;
-        }
-        install::start_all(&plan)?;
-        first_witness::reload_nodes(&plan)?;
-        verification::verify(&plan)?;
-        // Last, so that an unfinished node does not start after a power cut.
-        plan.machines.iter().try_for_each(install::enable)
+pub(super) fn run(args: PairArgs) -> ExitCode {
+    let options = PairOptions {
+        host: args.host,
+        address: args.address,
+        witness: args.witness,
+        cluster: args.cluster,
+        program: args.program,
+        no_serial: args.no_serial,
+        dry_run: args.dry_run,
+        yes: args.yes,
+        force: args.force,
     };
-    let order: Vec<&AgentSession> = plan.start_order().iter().map(|it| it.machine).collect();
-    finish(&order, carry_out())?;
-    KnownHosts::remember(&machines[0], &plan.summaries[1].node, &machines[1]);
-    verification::summary(&plan)
+    conclude_as("pair", pair::run(&options).map_err(CommandError::Failed))
 }

@@ -1,12 +1,13 @@
 //! `latido reload`: reloads the configuration and reports the effect on this node's groups.
+use super::DaemonArgs;
 use super::command::{CommandError, ENGINE_BACK, LOOK, conclude, timed};
-use super::{DaemonArgs, reload_trial};
 use crate::cli::durations;
 use latido_api::orders::{describe_state, is_under_way};
 use latido_api::placement::is_ranked;
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, ControlRequest, Order};
 use latido_core::io::Phase;
+use latido_inspect::reload_trial;
 use latido_messages::ids;
 use std::io::ErrorKind;
 use std::path::Path;

@@ -100,16 +100,6 @@ fn watch(args: &StatusArgs) -> ExitCode {
     }
 }
 
-/// A group's health in a few words: `web is serving on pi`.
-pub(super) fn health_line(group: &latido_api::report::GroupReport) -> String {
-    let text = format!("{} is {}", group.name, group.health.state);
-    match (&group.owner, group.health.why.as_str()) {
-        (Some(owner), "") => format!("{text} on {owner}"),
-        (None, "") => text,
-        (_, why) => format!("{text} ({why})"),
-    }
-}
-
 fn colour() -> bool {
     std::io::stdout().is_terminal()
         && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())

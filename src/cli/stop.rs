@@ -1,14 +1,14 @@
 //! `latido stop`: stops groups, or the daemon of this node.
 use super::command::{CommandError, GroupArgs, LOOK, WaitArgs, conclude, move_groups, timed};
-use super::prompt;
-use crate::setup::doctor::gate;
 use latido_api::orders::{describe_state, forecast, is_copying};
 use latido_api::report::{GroupReport, Report};
 use latido_api::{Client, ClientError, Order};
 use latido_core::io::Phase;
 use latido_engine::remove_left_ways;
+use latido_inspect::doctor::gate;
 use latido_messages::Language;
 use latido_platform::gate::Tag;
+use latido_platform::terminal;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fd::OwnedFd;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
@@ -110,10 +110,10 @@ fn confirm(status: &Report, is_confirmed: bool) -> Result<(), CommandError> {
     for loss in &losses {
         super::complain(format_args!("stop: warning: {}", loss.render(Language::of_locale())));
     }
-    if losses.is_empty() || is_confirmed || !prompt::is_terminal() {
+    if losses.is_empty() || is_confirmed || !terminal::is_interactive() {
         return Ok(());
     }
-    prompt::ask().map_err(CommandError::Failed)
+    terminal::confirm().map_err(CommandError::Failed)
 }
 
 fn end_daemon(patience: &WaitArgs, is_confirmed: bool) -> Result<String, CommandError> {

@@ -229,6 +229,27 @@ fn blank_out(text: &str) -> String {
     shown
 }
 
+/// The text of a key file with a new random key.
+pub fn new_key_file() -> Result<String, String> {
+    Ok(key_file(&ClusterKeys { authenticated: true, active: 1, keys: vec![(1, random_key()?)] }))
+}
+
+/// 32 random bytes.
+pub fn random_key() -> Result<[u8; 32], String> {
+    let mut key = [0; 32];
+    let mut filled = 0;
+    while filled < key.len() {
+        match rustix::rand::getrandom(&mut key[filled..], rustix::rand::GetRandomFlags::empty()) {
+            Ok(count) => filled += count,
+            Err(rustix::io::Errno::INTR) => {}
+            Err(error) => {
+                return Err(format!("cannot get random numbers from the kernel: {error}"));
+            }
+        }
+    }
+    Ok(key)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -62,7 +62,7 @@ pub use balance::{BalanceConfig, ConnectionSync, IpvsPart, RealServer, VirtualSe
 pub use borrowing::ToNodeConfig;
 pub use check::SERVICE_TIMEOUT;
 pub use check::{CONDITION_NAME, is_condition};
-pub use checks::{EACH_PORT, Check, CheckOptions, Protocol, Question};
+pub use checks::{Check, CheckOptions, EACH_PORT, Protocol, Question};
 pub use compare::{Disagreement, LinkMismatch, deaf_links, differences, disagreements};
 pub use compare::{describe, other_spelling, rule_name};
 pub use ddns::{Ddns, DdnsFamily, DdnsProvider, TsigAlgorithm};
@@ -79,15 +79,15 @@ pub use hooks::EVENTS;
 pub use hooks::Hooks;
 pub use identity::{HA_DIR, LATIDO_TOML, position_of};
 pub use keys::{UNAUTHENTICATED_ID, UNAUTHENTICATED_KEY, derive, key_file};
-pub use keys::{desk_key, monitor_key, sync_key};
+pub use keys::{desk_key, monitor_key, new_key_file, random_key, sync_key};
 pub use latido::add_witness::add_witness;
 pub use latido::per_node::{key_file_of, per_node_value, rename_ports, toml_key};
 pub use latido::witness::is_witness_file;
-pub use latido::{ETHERTYPE, PORT, link_of, load_text, own_place, parse_route, plan_of, virtual_services_of};
-pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
-pub use loading::{
-    KeyRing, Loaded, check_keys, load_draft, load_for_another, load_toml,
+pub use latido::{
+    ETHERTYPE, PORT, link_of, load_text, own_place, parse_route, plan_of, virtual_services_of,
 };
+pub use line::{Bus, BusTiming, Direction, Flow, Modem, SerialLine};
+pub use loading::{KeyRing, Loaded, check_keys, load_draft, load_for_another, load_toml};
 pub use locate::about;
 pub use mac::Mac;
 pub use migrate::{KEYS_FILE, link_table, migrate, migrate_with_keys};

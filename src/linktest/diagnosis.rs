@@ -1,10 +1,10 @@
 //! Interpretation of a link test's findings, with advice.
 use super::LinkTest;
-use super::holder::{DeviceHolder, LineLevels};
 use super::probe::Findings;
 use latido_api::span;
 use latido_config::Medium;
 use latido_core::time::Duration;
+use latido_inspect::serial_port::{DeviceHolder, LineLevels};
 use latido_node::link::OpenError;
 use serde::Serialize;
 

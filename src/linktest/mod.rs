@@ -7,23 +7,23 @@
 //!
 //! ```text
 //!  daemon    ─ queries the running daemon if it is using the link
-//!  holder    ─ finds other processes that have the port open
 //!  probe     ─ sends and receives frames: Findings
 //!  diagnosis ─ Findings → LinkVerdict, with an explanation
 //! ```
 mod daemon;
 mod diagnosis;
-pub(crate) mod holder;
 mod probe;
 
 pub use daemon::asked;
 pub use diagnosis::{LinkFault, LinkVerdict};
+pub use latido_deploy::initial_config::serial_link as serial;
 
 pub use crate::released::program::linktest::*;
 
 use diagnosis::TestContext;
 use latido_config::{Link, Medium, NodeConfig, link_of};
 use latido_core::wire::VERSION;
+use latido_inspect::serial_port;
 use latido_node::link::Port;
 use latido_platform::filter::HeaderFilter;
 use probe::{Findings, LinkProbe};
@@ -55,11 +55,11 @@ pub(crate) struct LinkTest {
 pub(crate) fn run(plan: &LinkTest) -> Result<LinkVerdict, String> {
     let mut scene = TestContext::new(plan);
     if let Medium::Serial { device, .. } = &plan.link.medium {
-        if let Some(holder) = holder::of(device) {
+        if let Some(holder) = serial_port::holder(device) {
             return Ok(diagnosis::held(&scene, &holder));
         }
-        scene.console = holder::is_console(device);
-        scene.lines = holder::lines(device);
+        scene.console = serial_port::is_console(device);
+        scene.lines = serial_port::lines(device);
     }
     if let Some(interface) = plan.link.medium.interface() {
         scene.carrier = carrier(interface);
@@ -110,11 +110,6 @@ fn at(device: &Path, baud: u32) -> Result<Link, String> {
 /// Quotes a string for the configuration file; JSON strings are also valid TOML.
 pub fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
-}
-
-/// The configuration section for a serial link.
-pub fn serial(device: &str, baud: u32) -> String {
-    format!("[[link]]\nserial = {}\nbaud = {baud}\n", quoted(device))
 }
 
 impl LinkTest {

@@ -1,4 +1,4 @@
-//! Interactive terminal prompts.
+//! The output and the prompts of commands.
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use std::io::{self, BufRead, IsTerminal, Write};
 
@@ -28,4 +28,39 @@ pub fn ask_secret(question: &str) -> io::Result<String> {
     tcsetattr(io::stdin(), OptionalActions::Flush, &before)?;
     writeln!(io::stderr())?;
     read.map(|_| line.trim_end_matches(['\r', '\n']).to_owned())
+}
+
+/// Prints to stdout; on failure, reports it and returns false. A closed pipe (`| head`) is not a
+/// failure.
+pub fn show(text: &str) -> bool {
+    let mut out = io::stdout().lock();
+    match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
+        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
+            complain(format_args!("cannot write the output: {error}"));
+            false
+        }
+        _ => true,
+    }
+}
+
+/// One line on stderr, `latido: …`.
+pub fn complain(text: impl std::fmt::Display) {
+    // There is nowhere to report a failure.
+    let _ = writeln!(io::stderr(), "latido: {text}");
+}
+
+/// Whether a person can be asked.
+pub fn is_interactive() -> bool {
+    io::stdin().is_terminal() && io::stdout().is_terminal()
+}
+
+/// Asks on standard input. Any answer but yes is an error.
+pub fn confirm() -> Result<(), String> {
+    show("Continue? [y/N] ");
+    let mut answer = String::new();
+    let _ = io::stdin().read_line(&mut answer);
+    match answer.trim().to_lowercase().as_str() {
+        "y" | "yes" | "s" | "si" | "sí" => Ok(()),
+        _ => Err("not confirmed: nothing was changed (--yes skips the question)".to_owned()),
+    }
 }

@@ -26,20 +26,21 @@ mod copying;
 #[cfg(feature = "std")]
 #[doc(hidden)]
 pub mod board {
-    pub use crate::setup::{Gpio, Profile, Uart, all, detect, first_config, named};
+    pub use latido_deploy::initial_config::first_config;
+    pub use latido_inspect::board::{Gpio, Profile, Uart, all, detect, named};
 
-    pub use crate::setup::InitialConfig as Wish;
+    pub use latido_deploy::initial_config::InitialConfig as Wish;
     renamed! {
-        Trap = crate::setup::KnownIssue;
-        Watchdog = crate::setup::BoardWatchdog;
+        Trap = latido_inspect::board::KnownIssue;
+        Watchdog = latido_inspect::board::BoardWatchdog;
     }
 
     pub mod card {
-        pub use crate::setup::card::add;
+        pub use latido_deploy::card::add;
 
-        pub use crate::setup::card::CardSteps as Done;
+        pub use latido_deploy::card::CardSteps as Done;
         renamed! {
-            Cargo<'a> = crate::setup::card::CardContents<'a>;
+            Cargo<'a> = latido_deploy::card::CardContents<'a>;
         }
     }
 
@@ -47,16 +48,16 @@ pub mod board {
         use crate::released::config::NodeConfig;
         use std::path::Path;
 
-        pub use crate::setup::doctor::Finding;
+        pub use latido_inspect::doctor::Finding;
 
-        pub use crate::setup::doctor::FindingLevel as Level;
+        pub use latido_inspect::doctor::FindingLevel as Level;
 
         pub fn look(
             root: &Path,
             profile: Option<&super::Profile>,
             config: Option<&NodeConfig>,
         ) -> Vec<Finding> {
-            crate::setup::doctor::look(root, profile, config.map(NodeConfig::inner).as_ref())
+            latido_inspect::doctor::look(root, profile, config.map(NodeConfig::inner).as_ref())
         }
     }
 }

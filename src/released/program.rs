@@ -9,8 +9,8 @@ pub(crate) mod cli {
 }
 
 pub(crate) mod cli_check {
-    use crate::cli::check::{CheckedConfigs, Tried, check_as};
     use crate::released::config::{ConfigSource, Loaded};
+    use latido_inspect::check::{CheckedConfigs, Tried, check_as};
 
     #[derive(Debug)]
     pub struct ConfigCheck {

@@ -1,7 +1,7 @@
 //! `latido status --check`: one line and an exit code, as a Nagios plugin gives them.
-use super::health_line;
 use latido_api::ClientError;
 use latido_api::health::HealthState;
+use latido_api::health::health_line;
 use latido_api::report::Report;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,11 +2,11 @@
 use super::SyncContext;
 use super::kept::{count, size};
 use crate::cli::command::CommandError;
-use crate::cli::prompt;
 use crate::cli::show;
 use latido_api::CopyReport;
 use latido_core::generation::Relation;
 use latido_core::replica::Integrity;
+use latido_platform::terminal;
 use latido_sync::GroupFiles;
 
 /// Shows what the first copy will do. Returns whether it replaces files on any node.
@@ -62,5 +62,9 @@ fn plan(files: &GroupFiles<'_>) -> bool {
 
 /// Asks at a terminal. A script continues, because nothing is lost by that.
 pub(super) fn confirm() -> Result<(), CommandError> {
-    if prompt::is_terminal() { prompt::ask().map_err(CommandError::Failed) } else { Ok(()) }
+    if terminal::is_interactive() {
+        terminal::confirm().map_err(CommandError::Failed)
+    } else {
+        Ok(())
+    }
 }

@@ -3,9 +3,9 @@ use super::SyncContext;
 use super::kept::{count, plain};
 use super::preview::confirm;
 use crate::cli::command::CommandError;
-use crate::cli::prompt::is_terminal;
 use crate::cli::show;
 use latido_core::replica::Integrity;
+use latido_platform::terminal::is_interactive;
 use latido_sync::{Conflicts, GroupFiles, RestoreStep};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -77,7 +77,7 @@ pub(super) fn run(args: &SyncResolveArgs, runtime: &Path) -> Result<String, Comm
         };
         Ok((done.map_err(CommandError::Failed)?, !run.steps.is_empty()))
     };
-    if !args.dry_run && !args.yes && is_terminal() && decide(true)?.1 {
+    if !args.dry_run && !args.yes && is_interactive() && decide(true)?.1 {
         show(&format!("{} is stopped while its files are changed\n", files.group.name));
         confirm()?;
     }

@@ -1,0 +1,203 @@
+//! `latido adopt`: replaces a running keepalived or Heartbeat on both nodes.
+//!
+//! Latido and the old daemon cannot hear each other, so only one of them may be a candidate for an
+//! address at any time. The standby is replaced first, and claims nothing until it hears Latido on
+//! the owner. Each node's replacement is a single request to its agent, which finishes or reverts
+//! it without the connection. docs/adopt.md has the sequence.
+mod inspection;
+mod plan;
+mod preflight;
+mod replacement;
+mod undo;
+
+pub(super) use inspection::AdoptRequest;
+
+use crate::remote::{
+    AgentSession, Destination, KnownHosts, finish, lock_all, progress, wait_until,
+};
+use inspection::NodeReadiness;
+use latido_api::health::HealthState;
+use latido_api::health::health_line;
+use latido_core::io::Phase;
+use latido_platform::signal::{self, Signals};
+use latido_platform::terminal;
+use plan::{AdoptPlan, AdoptedNode};
+use std::path::PathBuf;
+
+/// Time limits for the nodes to meet, for the groups to run, and for a lost connection to return.
+const MEET_SECONDS: u32 = 20;
+const SERVE_SECONDS: u32 = 90;
+const RECONNECT_SECONDS: u32 = 60;
+
+/// The options of [`run`].
+pub struct AdoptOptions {
+    /// The other node, as for ssh.
+    pub peer: Option<Destination>,
+    /// Return to the old daemon; clients wait while it starts.
+    pub undo: bool,
+    /// Install this latido.toml, such as the edited output of `latido migrate`.
+    pub config: Option<PathBuf>,
+    /// Latido for another processor, or the directory of a release or build.
+    pub program: Vec<PathBuf>,
+    /// Run the tests and show the plan, but change nothing.
+    pub dry_run: bool,
+    /// Do not ask for confirmation.
+    pub yes: bool,
+    /// Continue although a test finds a problem, or the conversion is not exact.
+    pub force: bool,
+}
+
+/// The agents on this node and on its peer.
+type BothNodes = [AgentSession; 2];
+
+/// Replaces or restores the old daemon, and returns the closing message.
+///
+/// # Errors
+/// It was refused or has failed; the message says what was changed.
+pub fn run(args: &AdoptOptions) -> Result<String, String> {
+    let command = if args.undo { undo::run } else { adopt };
+    command(&mut connect(args)?, args)
+}
+
+fn connect(args: &AdoptOptions) -> Result<BothNodes, String> {
+    let local = AgentSession::open(None, &[])?;
+    let peer = args.peer.clone().map_or_else(|| undo::known_peer(&local), Ok)?;
+    progress(format_args!("Connecting to {peer}"));
+    let nodes = [local, AgentSession::open(Some(&peer), &args.program)?];
+    lock_all(&nodes).map(|()| nodes)
+}
+
+/// Replaces a lost connection. Taking the lock waits for the old agent to finish its request.
+fn reconnect(nodes: &mut BothNodes, args: &AdoptOptions) -> Result<(), String> {
+    for node in nodes.iter_mut().filter(|node| node.is_lost()) {
+        progress(format_args!("Lost the connection to {}; connecting again", node.name));
+        wait_until(RECONNECT_SECONDS, &mut || {
+            let opened = AgentSession::open(node.destination.as_ref(), &args.program);
+            Ok(opened
+                .map(|new| *node = new)
+                .err()
+                .inspect(|_| std::thread::sleep(std::time::Duration::from_secs(2))))
+        })?;
+        lock_all(std::slice::from_ref(node))?;
+    }
+    Ok(())
+}
+
+/// From here on, neither Ctrl-C nor a closed terminal leaves the change half done.
+fn ignore_interruptions() -> Option<Signals> {
+    Signals::install(&[signal::HANGUP, signal::INTERRUPT, signal::TERMINATE]).ok()
+}
+
+/// Whether to go ahead with the plan that was shown.
+fn is_confirmed(args: &AdoptOptions) -> Result<bool, String> {
+    if !args.dry_run && !args.yes {
+        terminal::confirm()?;
+    }
+    Ok(!args.dry_run)
+}
+
+const DRY_RUN: &str = "dry run, nothing was changed";
+
+fn both_run_latido(nodes: &BothNodes) -> Result<bool, String> {
+    Ok(nodes[0].status()?.is_some() && nodes[1].status()?.is_some())
+}
+
+fn adopt(nodes: &mut BothNodes, args: &AdoptOptions) -> Result<String, String> {
+    if both_run_latido(nodes)? {
+        progress(format_args!("Both nodes already run Latido; nothing is changed."));
+        return verify(nodes);
+    }
+    let mut plan = AdoptPlan::new(nodes, args)?;
+    let problems = preflight::run(nodes, &mut plan)?;
+    plan.show(nodes);
+    if problems > 0 && !args.force {
+        return Err("nothing was changed: fix the problems above, or add --force".to_owned());
+    }
+    if !is_confirmed(args)? {
+        return Ok(DRY_RUN.to_owned());
+    }
+    KnownHosts::remember(&nodes[0], &plan.nodes[1].draft.node, &nodes[1]);
+    if let Err(why) = plan.prepare(nodes) {
+        finish(&[&nodes[0], &nodes[1]], Err(why))?;
+    }
+    let _uninterrupted = ignore_interruptions();
+    replace(nodes, &plan).and_then(|()| verify(nodes)).or_else(|why| {
+        progress(format_args!("A step has failed. Recovering."));
+        let old = plan.program.name();
+        match recover(nodes, &plan, args) {
+            Ok(Some(finished)) => Ok(finished),
+            Ok(None) => Err(format!("{why}\n  reverted: {old} is in charge on both nodes")),
+            Err(stuck) => Err(undo::unfinished(nodes, &format!("{why}\n  {stuck}"))),
+        }
+    })
+}
+
+fn replace(nodes: &BothNodes, plan: &AdoptPlan) -> Result<(), String> {
+    for owners in [false, true] {
+        let is_due = |(_, it): &(_, &AdoptedNode)| it.adoption.owned.is_empty() != owners;
+        let due = || nodes.iter().zip(&plan.nodes).filter(is_due).rev();
+        // The user may have taken hours to answer, and Heartbeat is busy when its peer has left.
+        for (node, planned) in nodes.iter().zip(&plan.nodes).filter(|it| !owners || is_due(it)) {
+            let request = AdoptRequest::Readiness(plan.program, planned.draft.clone(), false);
+            if node.adopt::<NodeReadiness>(request)?.owned != planned.adoption.owned {
+                return Err(node.error(replacement::MOVED));
+            }
+        }
+        // Two owners are replaced at the same time, or one would take over from the other.
+        for (node, planned) in due() {
+            node.start_adopt(AdoptRequest::Replace(plan.program, planned.adoption))?;
+        }
+        for (node, _) in due() {
+            node.reply::<()>()?;
+            progress(format_args!("{}: Latido has replaced {}", node.name, plan.program.name()));
+        }
+    }
+    Ok(())
+}
+
+/// Goes back to the old daemon, unless only the connection has failed and the work is done.
+fn recover(
+    nodes: &mut BothNodes,
+    plan: &AdoptPlan,
+    args: &AdoptOptions,
+) -> Result<Option<String>, String> {
+    // This discards only the preparations of a node that was not replaced.
+    nodes.iter().for_each(|node| _ = node.roll_back());
+    let was_lost = nodes.iter().any(AgentSession::is_lost);
+    reconnect(nodes, args)?;
+    if was_lost
+        && both_run_latido(nodes)?
+        && let Ok(finished) = verify(nodes)
+    {
+        return Ok(Some(finished));
+    }
+    undo::go_back(nodes, plan.program, args).map(|()| None)
+}
+
+/// Waits until the nodes work together, and returns the closing message.
+fn verify(nodes: &BothNodes) -> Result<String, String> {
+    for node in nodes {
+        wait_until(MEET_SECONDS, &mut || {
+            let is_alone = node.report()?.nodes.iter().any(|it| !it.me && !it.is_heard());
+            let waits = is_alone || node.read(&replacement::awaiting_peer())?.is_some();
+            Ok(waits.then(|| node.error("no heartbeats arrive from the other node")))
+        })?;
+    }
+    wait_until(SERVE_SECONDS, &mut || {
+        let groups = nodes[0].report()?.groups;
+        let mut wanted = groups.iter().filter(|group| !group.stopped_by_hand);
+        Ok(wanted.find(|group| group.state != Phase::Running).map(health_line))
+    })?;
+    // Only for the message: links and checks report within moments.
+    let _ = wait_until(5, &mut || {
+        let mut status = nodes[0].report()?;
+        let unsettled = status.groups.iter().find(|it| it.health.state != HealthState::Serving);
+        Ok(unsettled.map(health_line).or(status.problems.pop()))
+    });
+    let status = nodes[0].report()?;
+    let mut lines = vec![format!("Latido is running on {} and {}", nodes[0].name, nodes[1].name)];
+    lines.extend(status.groups.iter().map(health_line));
+    lines.extend(status.problems.iter().map(|problem| format!("Problem: {problem}")));
+    lines.push("To test the pair: `latido switchover`. To go back: `latido adopt --undo`".into());
+    Ok(lines.join("\n  "))
+}

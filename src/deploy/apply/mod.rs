@@ -1,0 +1,208 @@
+//! `latido apply`: copies this node's configuration file to all nodes and reloads them.
+mod preflight;
+mod rollout;
+
+use crate::remote::{
+    AgentSession, ConfigDraft, ConfigSummary, Destination, FileContents, KnownHosts, lock_all,
+    progress, test_ports,
+};
+use latido_api::report::Report;
+use latido_config::LATIDO_TOML;
+use latido_platform::terminal;
+use std::path::PathBuf;
+
+const NOT_RUNNING: &str = "Latido is not running; start it with `systemctl start latido`";
+/// The nodes that have missed this node's configuration because of `--without`, one on each line.
+const SKIPPED: &str = "/var/lib/latido/skipped-nodes";
+
+/// The options of [`run`].
+pub struct ApplyOptions {
+    /// The ssh destinations of the other nodes.
+    pub hosts: Vec<Destination>,
+    /// Apply this file instead of this node's configuration file.
+    pub file: Option<PathBuf>,
+    /// Skip this node because it is down; repeat the command when it is back.
+    pub without: Vec<String>,
+    /// Show the changes and check them, but change nothing.
+    pub dry_run: bool,
+    /// Do not ask for confirmation.
+    pub yes: bool,
+    /// Ignore problems found on a node, overwrite other changes, and do not wait for new groups.
+    pub force: bool,
+    /// How long to wait for each reload, and for the groups to serve after it.
+    pub wait: u32,
+    /// The runtime directory of the daemons.
+    pub runtime_dir: PathBuf,
+}
+
+/// A node before the change.
+struct ApplyTarget<'a> {
+    machine: &'a AgentSession,
+    /// `None`: no daemon is running.
+    status: Option<Report>,
+    path: String,
+    on_disk: FileContents,
+    /// The file as the daemon has loaded it, if that is known.
+    loaded: Option<FileContents>,
+}
+
+impl<'a> ApplyTarget<'a> {
+    fn read(machine: &'a AgentSession) -> Result<Self, String> {
+        let status = machine.status()?;
+        if status.as_ref().is_some_and(|status| status.config.heartbeat) {
+            return Err(machine.error("it uses Heartbeat's files: run `latido migrate` first"));
+        }
+        let path = status.as_ref().map_or(LATIDO_TOML, |status| &status.config.source).to_owned();
+        let missing = || machine.error(&format!("{path} does not exist: run `latido pair` first"));
+        let on_disk = machine.read(&path)?.ok_or_else(missing)?;
+        let loaded = if status.is_some() { machine.loaded_config()? } else { None };
+        let loaded = loaded.map(|file| FileContents { mode: on_disk.mode, ..file });
+        Ok(ApplyTarget { machine, status, path, on_disk, loaded })
+    }
+
+    fn draft(&self, file: &FileContents) -> ConfigDraft {
+        let node = self.machine.name.clone();
+        ConfigDraft { path: self.path.clone(), file: file.clone(), node }
+    }
+
+    /// The file to apply.
+    fn new_file(&self, args: &ApplyOptions) -> Result<ConfigDraft, String> {
+        let Some(path) = &args.file else { return Ok(self.draft(&self.on_disk)) };
+        let path = std::path::absolute(path).unwrap_or_default().display().to_string();
+        let file = self.machine.read(&path)?.ok_or_else(|| format!("{path} does not exist"))?;
+        // The stricter permissions win, but the owner's stay as they are.
+        let mode = self.on_disk.mode & (file.mode | 0o700);
+        Ok(ConfigDraft { path, ..self.draft(&FileContents { mode, ..file }) })
+    }
+
+    fn is_current(&self, new: &FileContents) -> bool {
+        let loaded = self.loaded.as_ref().map_or(self.status.is_none(), |it| it.bytes == new.bytes);
+        loaded && self.on_disk.bytes == new.bytes
+    }
+
+    /// The file that is active, or that would be after a start.
+    fn old_file(&self) -> &FileContents {
+        self.loaded.as_ref().unwrap_or(&self.on_disk)
+    }
+
+    /// Whether the last update here skipped this node.
+    fn has_skipped(&self, other: &ApplyTarget<'_>) -> Result<bool, String> {
+        let list = self.machine.read(SKIPPED)?.unwrap_or_default().text();
+        let nodes: Vec<String> = list.lines().map(str::to_owned).collect();
+        Ok(latido_config::position_of(&nodes, &other.machine.name).is_some())
+    }
+
+    /// Where an edited file is saved until all nodes have accepted it.
+    fn edited_path(&self) -> String {
+        format!("{}.edited", self.path)
+    }
+}
+
+/// Updates all nodes, and returns the closing message.
+///
+/// # Errors
+/// It was refused or has failed; the message says what was changed.
+pub fn run(args: &ApplyOptions) -> Result<String, String> {
+    let local = open(None, args)?;
+    let new = ApplyTarget::read(&local)?.new_file(args)?;
+    let summary = match local.summarise(&new) {
+        Ok(summary) => summary,
+        Err(why) => {
+            lock_all(std::slice::from_ref(&local))?;
+            return Err(rollout::reject(&ApplyTarget::read(&local)?, &why, args));
+        }
+    };
+    let unchanged = |why| format!("{why}\nNothing was changed.");
+    let (machines, names) = connect(local, &summary, args).map_err(unchanged)?;
+    lock_all(&machines)?;
+    let mut targets = Vec::new();
+    for (machine, node) in machines.iter().zip(&names) {
+        targets.push(ApplyTarget::read(machine)?);
+        if !args.dry_run {
+            KnownHosts::remember(&machines[0], node, machine);
+        }
+    }
+    if targets[0].new_file(args)?.file.bytes != new.file.bytes {
+        return Err(unchanged(format!("{} was modified meanwhile: check it and retry", new.path)));
+    }
+    if targets.iter().all(|target| target.is_current(&new.file)) {
+        return up_to_date(&targets, args);
+    }
+    preflight::show_changes(&targets, &new.file)?;
+    let owned = preflight::compare(&targets, &new.file, &summary, args).map_err(unchanged)?;
+    preflight::check(&targets, &new.file, owned, args.force)
+        .map_err(|why| rollout::reject(&targets[0], &why, args))?;
+    test_ports(&Vec::from_iter(&machines), &new).map_err(unchanged)?;
+    let diverged = preflight::warn_if_diverged(&targets, &new.file)?;
+    if args.dry_run {
+        return Ok("dry run, nothing was changed".to_owned());
+    }
+    if !args.yes && (terminal::is_interactive() || diverged && !args.force) {
+        terminal::confirm()?;
+    }
+    rollout::run(&targets, &new.file, &summary, args)?;
+    for node in &args.without {
+        progress(format_args!("{node}: skipped; run `latido apply` here again when it is back"));
+    }
+    Ok(format!("updated {}", names.join(", ")))
+}
+
+fn up_to_date(targets: &[ApplyTarget<'_>], args: &ApplyOptions) -> Result<String, String> {
+    for target in targets.iter().filter(|target| target.status.is_none()) {
+        progress(format_args!("{}: {NOT_RUNNING}", target.machine.name));
+    }
+    let edited = targets[0].edited_path();
+    if args.file.is_none() && targets[0].machine.read(&edited)?.is_some() {
+        return Err(format!(
+            "the file has no changes, but earlier edits were never applied. Run `latido apply \
+             --file {edited}`, or delete that file"
+        ));
+    }
+    Ok("nothing to do: the nodes already have this file".to_owned())
+}
+
+fn open(destination: Option<&Destination>, args: &ApplyOptions) -> Result<AgentSession, String> {
+    let mut machine = AgentSession::open(destination, &[])?;
+    machine.runtime_dir = args.runtime_dir.display().to_string();
+    // A daemon may have been started with --node.
+    if let Some(status) = machine.status()? {
+        machine.name = status.node;
+    }
+    Ok(machine)
+}
+
+/// Starts an agent on all other nodes. Returns all nodes, this one first, and their names.
+fn connect(
+    local: AgentSession,
+    summary: &ConfigSummary,
+    args: &ApplyOptions,
+) -> Result<(Vec<AgentSession>, Vec<String>), String> {
+    let (status, known) = (local.status()?, KnownHosts::read(&local)?);
+    if let Some(node) = args.without.iter().find(|node| !summary.nodes.contains(node)) {
+        return Err(format!("--without {node}: the nodes are {}", summary.nodes.join(", ")));
+    }
+    let (mut machines, mut names) = (vec![local], vec![summary.node.clone()]);
+    let mut given = args.hosts.iter().cloned();
+    loop {
+        let wanted = |node: &&String| !names.contains(node) && !args.without.contains(node);
+        let destination = match (given.next(), summary.nodes.iter().find(wanted)) {
+            (Some(destination), _) => destination,
+            (None, Some(node)) => known.get_or_guess(node, status.as_ref())?,
+            (None, None) => return Ok((machines, names)),
+        };
+        let machine = open(Some(&destination), args).map_err(|why| {
+            format!(
+                "{why}. To use another destination: `latido apply USER@HOST`. To skip a node that \
+                 is down: `latido apply --without NODE`"
+            )
+        })?;
+        let node = latido_config::position_of(&summary.nodes, &machine.name);
+        let node = node.map(|index| &summary.nodes[index]).filter(wanted).cloned();
+        let Some(node) = node else {
+            let name = &machine.name;
+            return Err(format!("{destination} is {name}, which is not another node to update"));
+        };
+        machines.push(machine);
+        names.push(node);
+    }
+}

@@ -1,0 +1,249 @@
+//! The reload of one node after the other, with a rollback on all of them if a group suffers.
+use super::{ApplyOptions, ApplyTarget, NOT_RUNNING, SKIPPED};
+use crate::remote::{AgentSession, ConfigSummary, FileContents, finish, progress, wait_until};
+use latido_api::health::HealthState;
+use latido_api::report::{GroupReport, NodeReport, Report};
+
+const STILL_EDITED: &str = "Nothing was applied, but this node reads its file at the next start.";
+
+fn retry_hint(local: &ApplyTarget<'_>) -> String {
+    let edited = local.edited_path();
+    format!(
+        "The old file is restored. Your edits are in {edited}\n\
+         To retry: latido apply --file {edited}"
+    )
+}
+
+/// Restores this node's file after a failed check, or the node might not start after a reboot.
+/// Returns the complete error.
+pub(super) fn reject(local: &ApplyTarget<'_>, why: &str, args: &ApplyOptions) -> String {
+    let restore = || save_edits(std::slice::from_ref(local), &local.on_disk);
+    match args.file {
+        Some(_) => format!("{why}\nNothing was changed."),
+        None if !args.dry_run && restore() == Ok(true) => format!("{why}\n{}", retry_hint(local)),
+        None => format!("{why}\n{STILL_EDITED}"),
+    }
+}
+
+pub(super) fn run(
+    targets: &[ApplyTarget<'_>],
+    new: &FileContents,
+    summary: &ConfigSummary,
+    args: &ApplyOptions,
+) -> Result<(), String> {
+    let saved = save_edits(targets, new).map_err(|why| format!("{why}\n{STILL_EDITED}"))?;
+    let (local, edited) = (&targets[0], targets[0].edited_path());
+    if saved {
+        progress(format_args!("Applying. After an interruption, your edits are in {edited}"));
+    }
+    // Owners first: they show whether the file works while the standby still has the old one.
+    let mut order: Vec<&ApplyTarget<'_>> = targets.iter().collect();
+    order.sort_by_key(|target| !target.status.as_ref().is_some_and(owns_a_group));
+    let update_all = || {
+        for target in &order {
+            keep_records(target, new, &args.without)?;
+            update(target, new, args.wait, args.force)?;
+            let expect =
+                Expectation { checks: &summary.checks, new_groups: false, recovers: false };
+            verify(target, &expect, args.wait)?;
+        }
+        let expect =
+            Expectation { checks: &summary.checks, new_groups: !args.force, recovers: false };
+        order.iter().try_for_each(|target| verify(target, &expect, args.wait))
+    };
+    let machines: Vec<&AgentSession> = order.iter().map(|target| target.machine).collect();
+    let Err(mut why) = finish(&machines, update_all()) else {
+        if local.machine.read(&edited)?.is_some_and(|file| file.bytes == new.bytes) {
+            local.machine.run(&["rm", "--", &edited])?;
+        }
+        for group in local.machine.status()?.iter().flat_map(|status| &status.groups) {
+            progress(format_args!("{}", describe(group)));
+        }
+        return Ok(());
+    };
+    let expect = Expectation { checks: &[], new_groups: false, recovers: true };
+    if let Err(still) = verify(local, &expect, args.wait) {
+        why += &format!("\nAfter the rollback: {still}. See `latido status`.");
+    }
+    if saved {
+        why += &format!("\n{}", retry_hint(local));
+    }
+    Err(why)
+}
+
+fn owns_a_group(status: &Report) -> bool {
+    status.groups.iter().any(|group| group.owner.as_ref() == Some(&status.node))
+}
+
+/// Moves edits that a daemon has not loaded to a file of their own, and puts the old file back, so
+/// that a rollback or a reboot returns to what was working. Returns whether this node had any.
+fn save_edits(targets: &[ApplyTarget<'_>], new: &FileContents) -> Result<bool, String> {
+    let mut saved_here = false;
+    for target in targets {
+        let ApplyTarget { machine, path, on_disk, loaded, .. } = target;
+        let is_local = machine.destination.is_none();
+        // Without a daemon here, the peer's file is the only record of the old one, unless the peer
+        // has missed an update.
+        let peer = targets.get(1).filter(|_| is_local && on_disk.bytes == new.bytes);
+        let peer = peer.filter(|peer| target.has_skipped(peer) == Ok(false));
+        let old = loaded.as_ref().or(peer.map(ApplyTarget::old_file));
+        if let Some(old) = old.filter(|old| old.bytes != on_disk.bytes) {
+            let edited = target.edited_path();
+            keep_earlier_edits(target)?;
+            machine.write(&edited, on_disk)?;
+            machine.write(path, old)?;
+            if is_local && on_disk.bytes == new.bytes {
+                saved_here = true;
+            } else {
+                progress(format_args!("{}: unapplied edits are saved in {edited}", machine.name));
+            }
+        }
+    }
+    // This node last: after an error, its file still has the edits.
+    targets.iter().rev().try_for_each(|target| target.machine.commit())?;
+    Ok(saved_here)
+}
+
+/// Copies edits that an earlier run has saved to the first unused `latido.toml.edited.N`.
+fn keep_earlier_edits(target: &ApplyTarget<'_>) -> Result<(), String> {
+    let (machine, edited) = (target.machine, target.edited_path());
+    let earlier = machine.read(&edited)?.filter(|file| file.bytes != target.on_disk.bytes);
+    let Some(earlier) = earlier else { return Ok(()) };
+    let mut number = 1;
+    while machine.read(&format!("{edited}.{number}"))?.is_some() {
+        number += 1;
+    }
+    machine.write(&format!("{edited}.{number}"), &earlier)?;
+    progress(format_args!("{}: earlier edits are now in {edited}.{number}", machine.name));
+    Ok(())
+}
+
+/// Keeps the previous file, and the list of nodes that still have an older one.
+fn keep_records(
+    target: &ApplyTarget<'_>,
+    new: &FileContents,
+    skipped: &[String],
+) -> Result<(), String> {
+    let (machine, skipped) = (target.machine, FileContents::new(&skipped.join("\n"), 0o644));
+    if target.old_file().bytes != new.bytes {
+        machine.write(&format!("{}.previous", target.path), target.old_file())?;
+    }
+    if machine.read(SKIPPED)?.unwrap_or_default().bytes != skipped.bytes {
+        machine.write(SKIPPED, &skipped)?;
+    }
+    Ok(())
+}
+
+fn update(
+    target: &ApplyTarget<'_>,
+    new: &FileContents,
+    seconds: u32,
+    force: bool,
+) -> Result<(), String> {
+    let ApplyTarget { machine, path, on_disk, status, .. } = target;
+    // The file may contain passwords: the stricter permissions win.
+    let file = FileContents { mode: new.mode & on_disk.mode, ..new.clone() };
+    let Some(status) = status else {
+        machine.write(path, &file)?;
+        machine.run(&["latido", "check", "--config", path])?;
+        progress(format_args!("{}: file written; {NOT_RUNNING}", machine.name));
+        return Ok(());
+    };
+    let (daemon, wait) = (format!("--runtime-dir={}", machine.runtime_dir), seconds.to_string());
+    // Failures that the new file causes must not count against the old one.
+    for group in status.groups.iter().filter(|group| is_serving(group) && !has_failed(group)) {
+        machine.on_rollback(&["latido", "resource", "clear", &daemon, "--", &group.name])?;
+    }
+    machine.on_rollback(&["latido", "reload", &daemon, "--force"])?;
+    machine.write(path, &file)?;
+    let mut reload = vec!["latido", "reload", &daemon, "--wait", &wait];
+    reload.extend(force.then_some("--force"));
+    machine.start(&reload, seconds.saturating_add(30))?;
+    progress(format_args!("{}: {}", machine.name, machine.wait()?));
+    Ok(())
+}
+
+/// The state that a node must reach. It is never better than the state before the change.
+struct Expectation<'a> {
+    /// The number of checks in each group. All must have passed since the reload.
+    checks: &'a [(String, usize)],
+    /// Whether new groups must serve. They may not start before all nodes know them.
+    new_groups: bool,
+    /// Whether a failure is expected to clear, as after a rollback.
+    recovers: bool,
+}
+
+fn verify(target: &ApplyTarget<'_>, expect: &Expectation<'_>, seconds: u32) -> Result<(), String> {
+    let (machine, Some(before)) = (target.machine, &target.status) else { return Ok(()) };
+    wait_until(seconds, &mut || {
+        let missing = expect.missing(before, &machine.report()?);
+        missing.map(|it| it.map(|what| machine.error(&what))).map_err(|why| machine.error(&why))
+    })
+}
+
+impl Expectation<'_> {
+    /// What is still to be waited for. An error: waiting would only prolong an outage.
+    fn missing(&self, before: &Report, now: &Report) -> Result<Option<String>, String> {
+        let was_heard = |name| peers(before).any(|it| it.name == name && it.is_heard());
+        let lost = peers(now).find(|peer| !peer.is_heard() && was_heard(peer.name.as_str()));
+        let lost = lost.filter(|_| !self.recovers);
+        let mut missing = lost.map(|peer| format!("no heartbeats arrive from {}", peer.name));
+        for group in &now.groups {
+            let old = predecessor(group, before, now);
+            if !old.map_or(self.new_groups, is_serving) || group.stopped_by_hand {
+                continue;
+            }
+            let failed = has_failed(group) && !old.is_some_and(has_failed);
+            if !self.recovers && (failed || group.health.state == HealthState::Failing) {
+                return Err(describe(group));
+            }
+            let results = group.resources.iter().flat_map(|resource| &resource.checks);
+            let wanted = self.checks.iter().find(|(name, _)| *name == group.name);
+            let wanted = wanted.filter(|_| group.owner.as_ref() == Some(&now.node));
+            if !is_serving(group) {
+                missing = Some(describe(group));
+            } else if results.filter(|check| check.ok).count() < wanted.map_or(0, |it| it.1) {
+                missing = Some(format!("not all checks have passed: {}", describe(group)));
+            }
+        }
+        Ok(missing)
+    }
+}
+
+/// The group before the change: by its name or, if it ran here and was renamed, by a resource.
+fn predecessor<'a>(
+    group: &GroupReport,
+    before: &'a Report,
+    now: &Report,
+) -> Option<&'a GroupReport> {
+    let was_renamed = |old: &&GroupReport| {
+        old.owner.as_ref() == Some(&now.node)
+            && now.groups.iter().all(|new| new.name != old.name)
+            && old.resources.iter().any(|it| group.resources.iter().any(|new| new.name == it.name))
+    };
+    let same_name = before.groups.iter().find(|old| old.name == group.name);
+    same_name.or_else(|| before.groups.iter().find(was_renamed))
+}
+
+fn peers(status: &Report) -> impl Iterator<Item = &NodeReport> {
+    status.nodes.iter().chain(&status.witnesses).filter(|node| !node.me)
+}
+
+fn is_serving(group: &GroupReport) -> bool {
+    group.health.state == HealthState::Serving
+}
+
+fn has_failed(group: &GroupReport) -> bool {
+    group.failed_here || group.failing
+}
+
+fn describe(group: &GroupReport) -> String {
+    let mut text = latido_api::health::health_line(group);
+    for resource in &group.resources {
+        let check = resource.checks.iter().find(|check| !check.ok).map(|check| &check.text);
+        if let Some(why) = check.or(resource.last_failure.as_ref().filter(|_| has_failed(group))) {
+            text += &format!("; {}: {why}", resource.name);
+        }
+    }
+    text
+}

@@ -1,0 +1,16 @@
+//! Installation of Latido and its configuration: on machines over ssh, or on a mounted SD card.
+//!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
+//! The systemd files are included through the symbolic links in `packaging`, because a published
+//! crate contains only the files under its own directory.
+pub mod adopt;
+pub mod apply;
+pub mod card;
+pub mod initial_config;
+pub mod pair;
+pub mod port_test;
+mod remote;
+
+pub use remote::Destination;
+pub use remote::agent::run as run_agent;

@@ -1,0 +1,307 @@
+//! The discovery of the links between the machines.
+use crate::remote::{
+    AgentSession, LinkEnd, NetworkPort, ProbeOutcome, ProbePlan, Survey, opening_command, progress,
+};
+use latido_config::{ServicePort, Transport, per_node_value, toml_string};
+use latido_core::limits::LINKS_MAX;
+
+const BAUD: u32 = 115_200;
+const HEARTBEAT_PORT: u16 = 694;
+
+/// A port to try, and the `[[link]]` table that opens it.
+struct LinkCandidate<'a> {
+    device: &'a str,
+    table: String,
+}
+
+fn ethernet(device: &str) -> LinkCandidate<'_> {
+    // IEEE's second experimental EtherType: a running daemon listens to the first.
+    let table = format!("[[link]]\nethernet = {}\nethertype = 0x88b6\n", toml_string(device));
+    LinkCandidate { device, table }
+}
+
+fn serial(device: &str, baud: u32) -> LinkCandidate<'_> {
+    LinkCandidate { device, table: crate::initial_config::serial_link(device, baud) }
+}
+
+/// The result of trying some ports of each machine.
+struct Wiring(Vec<ProbeOutcome>);
+
+impl Wiring {
+    fn probe(
+        machines: &[AgentSession],
+        candidates: &[Vec<LinkCandidate<'_>>],
+        seconds: u32,
+    ) -> Result<Wiring, String> {
+        let [a, b, c, d, ..] = latido_config::random_key()?;
+        let (tag, mut plans) = (u32::from_le_bytes([a, b, c, d]), Vec::new());
+        for (machine, ports) in (0..).zip(candidates) {
+            let links = ports.iter().map(|port| port.table.clone()).collect();
+            plans.push(ProbePlan { tag, machine, links, seconds });
+        }
+        AgentSession::probe(&machines[..candidates.len()], plans).map(Wiring)
+    }
+
+    /// The errors of the ports that could not be opened, each with its machine's name.
+    fn errors(&self, machines: &[AgentSession]) -> impl Iterator<Item = String> {
+        let outcomes = machines.iter().zip(&self.0);
+        outcomes.flat_map(|(machine, it)| it.errors.iter().map(|error| machine.error(error)))
+    }
+
+    fn report_skipped(&self, machines: &[AgentSession]) {
+        for error in self.errors(machines) {
+            progress(format_args!("Skipped a port on {error}"));
+        }
+    }
+
+    /// Each end is a machine and the index of its candidate. `None`: a running daemon.
+    fn hears(&self, (machine, link): (usize, usize), from: Option<(usize, usize)>) -> bool {
+        self.0[machine].received.iter().any(|it| {
+            usize::from(it.link) == link && it.from.map(|(a, b)| (a.into(), b.into())) == from
+        })
+    }
+
+    fn connects(&self, one: (usize, usize), other: (usize, usize)) -> bool {
+        self.hears(one, Some(other)) && self.hears(other, Some(one))
+    }
+}
+
+/// Brings up the cards that may have a crossover cable, and returns their names. A rollback, and
+/// so also the end of a dry run, takes them down again.
+pub(super) fn raise_spare_cards(
+    machine: &AgentSession,
+    survey: &Survey,
+) -> Result<Vec<String>, String> {
+    let mut raised = Vec::new();
+    for NetworkPort { name, .. } in survey.interfaces.iter().filter(|it| it.spare && !it.up) {
+        machine.on_rollback(&["ip", "link", "set", "dev", name, "down"])?;
+        if machine.test(&["ip", "link", "set", "dev", name, "up"])?.success {
+            raised.push(name.clone());
+        }
+    }
+    Ok(raised)
+}
+
+/// A card that was down needs some seconds to negotiate its link, beyond the LAN's probe.
+fn probe_seconds(surveys: &[Survey]) -> u32 {
+    let mut ports = surveys.iter().flat_map(|survey| &survey.interfaces);
+    if ports.any(|port| port.spare && !port.up) { 5 } else { 2 }
+}
+
+/// The interface in the floating address's subnet. A witness may be behind a router.
+pub(super) fn lan_port<'a>(
+    machine: &AgentSession,
+    survey: &'a Survey,
+    may_be_routed: bool,
+) -> Result<&'a NetworkPort, String> {
+    let ports = || survey.interfaces.iter();
+    let routed = ports().find(|port| may_be_routed && survey.route.as_ref() == Some(&port.name));
+    ports().find(|port| port.lan_prefix.is_some()).or(routed).ok_or_else(|| {
+        let own = ports().filter_map(|it| Some(format!("{} on {}", it.address.as_ref()?, it.name)));
+        machine.error(&format!(
+            "no connected interface is in the subnet of the floating address (it has {}). Choose \
+             an unused address in a subnet that both nodes share",
+            own.collect::<Vec<_>>().join(", ")
+        ))
+    })
+}
+
+/// A value for both nodes.
+pub(super) fn for_both(machines: &[AgentSession], [one, other]: [&str; 2]) -> String {
+    per_node_value(&[(&machines[0].name, one), (&machines[1].name, other)])
+}
+
+pub(super) fn report(what: &str, machines: &[AgentSession], [one, other]: [&str; 2]) {
+    let (here, there) = (&machines[0].name, &machines[1].name);
+    progress(format_args!("Found {what}: {one} on {here}, {other} on {there}"));
+}
+
+/// The `[[link]]` table for the LAN: broadcast if that reaches all machines, otherwise unicast.
+pub(super) fn lan_link(machines: &[AgentSession], lan: &[&NetworkPort]) -> Result<String, String> {
+    let peers: Vec<String> =
+        lan.iter().map(|port| toml_string(port.address.as_deref().unwrap_or(""))).collect();
+    let unicast = format!("\"unicast\"\npeers     = [{}]", peers.join(", "));
+    let mut failure = String::new();
+    let port = ServicePort { transport: Transport::Udp, number: HEARTBEAT_PORT };
+    for kind in ["\"broadcast\"", &unicast] {
+        let table =
+            |interface| format!("[[link]]\nudp       = {kind}\ninterface = {interface}\n\n");
+        let mut candidates = Vec::new();
+        for NetworkPort { name, .. } in lan {
+            candidates.push(vec![LinkCandidate { device: name, table: table(toml_string(name)) }]);
+        }
+        let wiring = Wiring::probe(machines, &candidates, 2)?;
+        if let Some(error) = wiring.errors(machines).next() {
+            failure = error;
+            continue;
+        }
+        let mut paths = (0..lan.len()).flat_map(|to| (0..lan.len()).map(move |from| (from, to)));
+        let blocked =
+            paths.find(|&(from, to)| from != to && !wiring.hears((to, 0), Some((from, 0))));
+        let Some((from, to)) = blocked else {
+            let devices = [lan[0].name.as_str(), &lan[1].name];
+            report("the LAN", machines, devices);
+            if kind == unicast {
+                warn_of_unicast(machines, lan, &failure)?;
+            }
+            return Ok(table(for_both(machines, devices)));
+        };
+        failure = machines[to].error(&format!(
+            "no test frames from {} arrive on {}. Allow {port} in the firewall of each machine, \
+             and check that no other program uses that port",
+            machines[from].name, lan[to].name
+        ));
+        let is_deaf =
+            |to| (0..lan.len()).any(|from| from != to && !wiring.hears((to, 0), Some((from, 0))));
+        for (machine, card) in
+            machines.iter().zip(lan).enumerate().filter(|it| is_deaf(it.0)).map(|it| it.1)
+        {
+            let place = (card.address.as_deref().unwrap_or("0.0.0.0"), card.name.as_str());
+            failure += &format!(
+                "\n    fix on {}: {}",
+                machine.name,
+                opening_command(machine, port, place)?
+            );
+        }
+    }
+    Err(failure)
+}
+
+/// `why`: the reason why broadcasts do not work. `check` warns of the nodes' own leases.
+fn warn_of_unicast(
+    machines: &[AgentSession],
+    lan: &[&NetworkPort],
+    why: &str,
+) -> Result<(), String> {
+    progress(format_args!(
+        "warning: broadcasts do not arrive, so the file lists each machine's present address for \
+         unicast. These addresses must not change.\n  {why}"
+    ));
+    for (witness, card) in machines.iter().zip(lan).skip(2) {
+        let address = card.address.as_deref().unwrap_or_default();
+        let leases =
+            witness.test(&["ip", "-oneline", "address", "show", "to", address, "dynamic"])?;
+        if leases.success && !leases.text.is_empty() {
+            progress(format_args!(
+                "{}: warning: {address} is a DHCP lease\n    \
+                 fix: reserve it in the router, or make it static",
+                witness.name
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Whether raw Ethernet frames pass both ways between these cards of the two nodes.
+pub(super) fn connects(machines: &[AgentSession], devices: [&str; 2]) -> Result<bool, String> {
+    let wiring = Wiring::probe(machines, &devices.map(|device| vec![ethernet(device)]), 2)?;
+    wiring.report_skipped(machines);
+    Ok(wiring.connects((0, 0), (1, 0)))
+}
+
+/// The `[[link]]` tables for the crossover and serial cables between the two nodes.
+pub(super) fn cable_links(
+    machines: &[AgentSession],
+    surveys: &[Survey],
+    lan: &[&NetworkPort],
+) -> Result<String, String> {
+    let both_have_serial = surveys.iter().all(|survey| !survey.serial.is_empty());
+    let mut candidates = Vec::new();
+    for (survey, lan) in surveys.iter().zip(lan) {
+        // The LAN comes first. A card that hears it is on the same switch, not on its own cable.
+        let mut ports = vec![ethernet(&lan.name)];
+        ports.extend(survey.interfaces.iter().filter(|it| it.spare).map(|it| ethernet(&it.name)));
+        ports.extend(survey.serial.iter().filter(|_| both_have_serial).map(|it| serial(it, BAUD)));
+        candidates.push(ports);
+    }
+    let (mut tables, mut used, mut has_serial) = (Vec::new(), Vec::new(), false);
+    if candidates.iter().all(|ports| ports.len() > 1) {
+        let wiring = Wiring::probe(machines, &candidates, probe_seconds(surveys))?;
+        wiring.report_skipped(machines);
+        for here in (1..candidates[0].len()).filter(|it| !wiring.hears((0, *it), Some((1, 0)))) {
+            let mut free = (1..candidates[1].len()).filter(|there| !used.contains(there));
+            let Some(there) = free.find(|it| wiring.connects((0, here), (1, *it))) else {
+                continue;
+            };
+            used.push(there);
+            let devices = [candidates[0][here].device, candidates[1][there].device];
+            let value = for_both(machines, devices);
+            if devices[0].starts_with('/') {
+                has_serial = true;
+                report("a serial cable", machines, devices);
+                tables.push(format!("[[link]]\nserial = {value}\nbaud   = {BAUD}\n\n"));
+            } else {
+                report("a crossover cable", machines, devices);
+                tables.push(format!("[[link]]\nethernet = {value}\ndirect   = true\n\n"));
+            }
+        }
+    }
+    for (machine, survey) in machines.iter().zip(surveys).filter(|_| !has_serial) {
+        for why in &survey.skipped {
+            progress(format_args!("{}: serial port not tried: {why}", machine.name));
+        }
+    }
+    tables.truncate(LINKS_MAX - 1);
+    Ok(tables.concat())
+}
+
+/// A node that joins an existing configuration, maybe with other hardware than its predecessor.
+pub(super) struct Newcomer<'a> {
+    /// Its index among the two machines.
+    pub(super) index: usize,
+    /// The links that the configuration gives to it.
+    pub(super) links: &'a [LinkEnd],
+    pub(super) peer_links: &'a [LinkEnd],
+}
+
+/// The newcomer's interfaces and serial ports that have other names than in the configuration: the
+/// old name and the new one.
+pub(super) fn renamed_ports(
+    machines: &[AgentSession],
+    surveys: &[Survey],
+    newcomer: &Newcomer<'_>,
+) -> Result<Vec<(String, String)>, String> {
+    let (me, peer) = (newcomer.index, 1 - newcomer.index);
+    let (survey, mut renamed) = (&surveys[me], Vec::<(String, String)>::new());
+    for (own, other) in newcomer.links.iter().zip(newcomer.peer_links) {
+        let exists = |machine: &AgentSession| machine.test(&["test", "-e", &own.device]);
+        let mut candidates = [Vec::new(), Vec::new()];
+        match own.baud {
+            _ if renamed.iter().any(|(old, _)| *old == own.device) => continue,
+            Some(_) if exists(&machines[me])?.success => continue,
+            Some(baud) => {
+                let taken = |port: &String| {
+                    newcomer.links.iter().any(|link| link.device == *port)
+                        || renamed.iter().any(|(_, new)| new == port)
+                };
+                let free = survey.serial.iter().filter(|port| !taken(port));
+                candidates[me].extend(free.map(|port| serial(port, baud)));
+                // A running daemon holds its port, and sends on it.
+                if machines[peer].status()?.is_none() {
+                    candidates[peer].push(serial(&other.device, baud));
+                }
+            }
+            None => {
+                let fits = |port: &&NetworkPort| match own.udp_table {
+                    Some(_) => port.up && port.address.is_some(),
+                    None => port.up || port.spare,
+                };
+                let ports = survey.interfaces.iter().filter(fits);
+                candidates[me].extend(ports.map(|port| ethernet(&port.name)));
+                candidates[peer].push(ethernet(&other.device));
+            }
+        }
+        let raw = own.baud.is_none() && own.udp_table.is_none();
+        let wiring =
+            Wiring::probe(machines, &candidates, if raw { probe_seconds(surveys) } else { 2 })?;
+        wiring.report_skipped(machines);
+        let works = |at| wiring.connects((me, at), (peer, 0)) || wiring.hears((me, at), None);
+        let found = (0..candidates[me].len()).filter(|at| works(*at));
+        let found: Vec<&str> = found.map(|at| candidates[me][at].device).collect();
+        if let Some(new) = found.first().filter(|_| !found.contains(&own.device.as_str())) {
+            progress(format_args!("{}: {new} replaces {}", machines[me].name, own.device));
+            renamed.push((own.device.clone(), (*new).to_owned()));
+        }
+    }
+    Ok(renamed)
+}

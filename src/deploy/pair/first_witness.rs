@@ -1,0 +1,80 @@
+//! The first witness of an existing pair. Nodes that are running take it with a reload, so their
+//! groups keep running.
+use super::discovery;
+use super::plan::{MachinePlan, PairPlan};
+use crate::initial_config::SPLIT_BRAIN;
+use crate::remote::{PROGRAM, Survey, progress, wait_until};
+use latido_api::report::Report;
+use latido_config::lease::Silencer;
+use latido_config::{LATIDO_TOML, Rule};
+use std::time::{Duration, Instant};
+
+/// A witness gives no vote for so long after its start, or for the longest lease.
+const BLIND: Duration = Duration::from_secs(10);
+/// The time for a reloaded node to hear the witness and to vote.
+const MEET_SECONDS: u32 = 30;
+
+/// Adds the witness, which `survey` describes, to the planned configuration.
+pub(super) fn edit(plan: &mut PairPlan<'_>, survey: &Survey) -> Result<(), String> {
+    let (nodes, witness) = (&plan.machines[..2], plan.machines[2].machine);
+    let (config, _) = plan.draft(0).load()?;
+    if nodes[0].running != nodes[1].running {
+        return Err("Latido runs on only one node: run this command without --witness first".into());
+    }
+    if config.rule != Rule::AssumeDead || config.nodes.len() != 2 {
+        return Err("only a pair with the rule `assume-dead` gets a witness this way. For other \
+                    clusters, see docs/witness.md"
+            .into());
+    }
+    let address = discovery::lan_port(witness, survey, true)?.address.as_deref();
+    let text = plan.config.text().replace(SPLIT_BRAIN, "");
+    let text = latido_config::add_witness(&text, &witness.name, address.unwrap_or_default());
+    (plan.config.bytes, plan.adds_witness) = (text.into(), true);
+    Ok(())
+}
+
+fn owns_a_group(status: &Report) -> bool {
+    status.groups.iter().any(|group| group.owner.as_ref() == Some(&status.node))
+}
+
+/// Gives the running nodes the new file, once the witness has been started.
+pub(super) fn reload_nodes(plan: &PairPlan<'_>) -> Result<(), String> {
+    let started = Instant::now();
+    let mut nodes = Vec::new();
+    for node in plan.machines[..2].iter().filter(|node| plan.adds_witness && node.running) {
+        nodes.push((owns_a_group(&node.machine.report()?), node));
+    }
+    // The standby first: it shows without any risk that the witness is reached.
+    nodes.sort_by_key(|(is_owner, _)| *is_owner);
+    if nodes.first().is_some_and(|(is_owner, _)| *is_owner) {
+        // Until the other node follows, this one depends on the witness's vote.
+        let (config, _) = plan.draft(0).load()?;
+        let leases = config.groups.iter().map(|it| config.takeover(it, Silencer::Lifetime).total);
+        let blind = leases.fold(BLIND, Duration::max).mul_f32(1.05);
+        progress(format_args!("Waiting {} s, until the witness votes", blind.as_secs()));
+        std::thread::sleep(blind.saturating_sub(started.elapsed()));
+    }
+    nodes.iter().try_for_each(|(_, node)| reload(plan, node))
+}
+
+fn reload(plan: &PairPlan<'_>, node: &MachinePlan<'_>) -> Result<(), String> {
+    let (machine, witness) = (node.machine, &plan.machines[2].machine.name);
+    // No reload removes a voter.
+    let undo = format!("{PROGRAM} reload --force || systemctl restart latido");
+    machine.on_rollback(&["sh", "-c", &undo])?;
+    machine.write(LATIDO_TOML, &plan.config)?;
+    machine.run(&["latido", "reload"])?;
+    wait_until(MEET_SECONDS, &mut || {
+        let status = machine.report()?;
+        let is_heard = status.witnesses.iter().all(|witness| witness.is_heard());
+        let votes = status.groups.iter().all(|group| group.blind_left_ms.is_none());
+        Ok((!is_heard || !votes).then(|| {
+            machine.error(&format!(
+                "no heartbeats arrive from {witness}. Allow the heartbeat port (UDP 694 by \
+                 default) in the firewalls of all three machines"
+            ))
+        }))
+    })?;
+    progress(format_args!("{}: reloaded, and hears {witness}", machine.name));
+    Ok(())
+}

@@ -1,0 +1,97 @@
+//! `latido pair`: sets up two machines as a cluster over ssh, or replaces a dead node.
+mod discovery;
+mod first_witness;
+mod install;
+mod network_managers;
+mod plan;
+mod second_card;
+mod verification;
+
+use crate::remote::{AgentSession, Destination, KnownHosts, finish, lock_all, progress};
+use latido_platform::terminal;
+use plan::PairPlan;
+use std::path::PathBuf;
+
+/// The options of [`run`].
+pub struct PairOptions {
+    /// The other machine, as for ssh; with `witness`, a running pair knows it.
+    pub host: Option<Destination>,
+    /// The floating address, an unused one in the LAN; required for a new pair.
+    pub address: Option<String>,
+    /// Set up this third machine as a witness, which prevents split brain.
+    pub witness: Option<Destination>,
+    /// The name of a new cluster; by default both host names.
+    pub cluster: Option<String>,
+    /// Latido for another processor, or the directory of a release or build.
+    pub program: Vec<PathBuf>,
+    /// Do not send test frames to serial ports; use this if a UPS or another device is attached.
+    pub no_serial: bool,
+    /// Find the links and show the plan, but change nothing.
+    pub dry_run: bool,
+    /// Do not ask for confirmation.
+    pub yes: bool,
+    /// Continue although `check` or `doctor` finds a problem.
+    pub force: bool,
+}
+
+impl PairOptions {
+    /// The floating address without its prefix length.
+    fn bare_address(&self) -> Option<&str> {
+        self.address.as_ref()?.split('/').next()
+    }
+}
+
+/// The other node of the pair that is running on this machine.
+fn present_peer(local: &AgentSession) -> Result<Destination, String> {
+    let status = local.status()?.unwrap_or_default();
+    let peer = status.nodes.iter().find(|node| !node.me);
+    let peer =
+        peer.ok_or("no pair is running here: name the other machine, as in `latido pair pi`")?;
+    KnownHosts::read(local)?.get_or_guess(&peer.name, Some(&status))
+}
+
+/// Sets up the machines, and returns the closing message.
+///
+/// # Errors
+/// It was refused or has failed; the message says what was changed.
+pub fn run(args: &PairOptions) -> Result<String, String> {
+    // This machine, its peer, and the witness if there is one.
+    let mut machines = vec![AgentSession::open(None, &[])?];
+    let peer = args.host.clone().map_or_else(|| present_peer(&machines[0]), Ok)?;
+    for destination in [&peer].into_iter().chain(&args.witness) {
+        progress(format_args!("Connecting to {destination}"));
+        machines.push(AgentSession::open(Some(destination), &args.program)?);
+    }
+    lock_all(&machines)?;
+    let plan = PairPlan::new(&machines, args)?;
+    plan.show()?;
+    // A check would miss the passwords and scripts that are still to be copied.
+    let check_first = !plan.copies_other_files;
+    if check_first {
+        verification::examine(&plan, args.force)?;
+    }
+    if args.dry_run {
+        return Ok("dry run, nothing was changed".to_owned());
+    }
+    if plan.changes_something() {
+        if !args.yes {
+            terminal::confirm()?;
+        }
+        progress(format_args!("Setting up. Ctrl-C undoes all changes."));
+    }
+    let carry_out = || {
+        plan.machines.iter().try_for_each(|it| install::write_files(it, plan.adds_witness))?;
+        if !check_first {
+            verification::examine(&plan, args.force)?;
+        }
+        install::start_all(&plan)?;
+        first_witness::reload_nodes(&plan)?;
+        verification::verify(&plan)?;
+        // Last, so that an unfinished node does not start after a power cut.
+        plan.machines.iter().try_for_each(install::enable)
+    };
+    let order: Vec<&AgentSession> = plan.start_order().iter().map(|it| it.machine).collect();
+    finish(&order, carry_out())?;
+    KnownHosts::remember(&machines[0], &plan.summaries[1].node, &machines[1]);
+    verification::summary(&plan)
+}

@@ -1,0 +1,487 @@
+//! The plan of `latido pair`: the difference between what each machine has and what it needs. An
+//! interrupted run needs no record, because the next one finds what is still missing.
+use super::discovery::{self, Newcomer};
+use super::network_managers::CableSettings;
+use super::{PairOptions, first_witness, install};
+use crate::card::{SYSUSERS, UNIT};
+use crate::initial_config::ConfigTemplate;
+use crate::remote::{
+    AgentSession, ConfigDraft, ConfigSummary, FileContents, LinkEnd, NetworkPort, PROGRAM, Survey,
+    progress,
+};
+use latido_config::{HA_DIR, KEYS_FILE, LATIDO_TOML, toml_string};
+use latido_inspect::old_daemons::OldProgram;
+use latido_node::run_dir::STATE_DIR;
+
+const WITNESS_TOML: &str = "/etc/latido/witness.toml";
+const WITNESS_UNIT: &str = include_str!("../packaging/latido-witness.service");
+
+/// The state of one machine, and the changes that it needs.
+pub(super) struct MachinePlan<'a> {
+    pub(super) machine: &'a AgentSession,
+    pub(super) is_witness: bool,
+    pub(super) running: bool,
+    pub(super) enabled: bool,
+    /// Its present `latido.toml` or `witness.toml`.
+    config: Option<FileContents>,
+    /// The files to write, in this order.
+    pub(super) files: Vec<(String, FileContents)>,
+    /// Interfaces that were down before this run, or that no manager will bring up after it.
+    down: Vec<String>,
+    /// The commands that make the network managers read their new files.
+    pub(super) manager_reloads: Vec<&'static [&'static str]>,
+}
+
+impl<'a> MachinePlan<'a> {
+    fn read(machine: &'a AgentSession, is_witness: bool) -> Result<Self, String> {
+        if !machine.test(&["test", "-d", "/run/systemd/system"])?.success {
+            return Err(machine.error("systemd is not running: set it up by hand (docs/setup.md)"));
+        }
+        let (unit, text) =
+            if is_witness { ("latido-witness", WITNESS_UNIT) } else { ("latido", UNIT) };
+        let systemctl = |verb| machine.test(&["systemctl", verb, unit]).map(|it| it.success);
+        let config = machine.read(if is_witness { WITNESS_TOML } else { LATIDO_TOML })?;
+        let status = machine.status()?;
+        if config.is_none() && machine.read(&format!("{HA_DIR}/ha.cf"))?.is_some() {
+            return Err(machine.error("it has Heartbeat's files: see docs/from-heartbeat.md"));
+        }
+        if let Some(source) = status.as_ref().map(|status| &status.config.source)
+            && (is_witness || config.is_none() || source != LATIDO_TOML)
+        {
+            return Err(machine.error(&format!("Latido is running with {source}: stop it first")));
+        }
+        let running = if is_witness { systemctl("is-active")? } else { status.is_some() };
+        let (enabled, files, down) = (systemctl("is-enabled")?, Vec::new(), Vec::new());
+        let manager_reloads = Vec::new();
+        let mut plan = MachinePlan {
+            machine,
+            is_witness,
+            running,
+            enabled,
+            config,
+            files,
+            down,
+            manager_reloads,
+        };
+        if !systemctl("cat")? {
+            if !is_witness {
+                plan.needs("/etc/sysusers.d/latido.conf", &FileContents::new(SYSUSERS, 0o644))?;
+            }
+            let path = format!("/etc/systemd/system/{unit}.service");
+            plan.needs(&path, &FileContents::new(text, 0o644))?;
+        }
+        Ok(plan)
+    }
+
+    pub(super) fn unit(&self) -> &'static str {
+        if self.is_witness { "latido-witness" } else { "latido" }
+    }
+
+    /// Plans to write a file, unless it already has these contents.
+    fn needs(&mut self, path: &str, file: &FileContents) -> Result<(), String> {
+        if self.machine.read(path)?.is_none_or(|old| old.bytes != file.bytes) {
+            self.files.push((path.to_owned(), file.clone()));
+        }
+        Ok(())
+    }
+
+    /// Plans to keep the network managers off the direct cables that have no address.
+    fn release_cables(&mut self, links: &[LinkEnd], survey: &Survey) -> Result<(), String> {
+        let is_unused = |card: &&NetworkPort| {
+            let is_fallback = |address: &String| address.starts_with("169.254.");
+            card.spare && card.address.as_ref().is_none_or(is_fallback)
+        };
+        let is_raw =
+            |name: &&str| links.iter().any(|it| it.device == *name && it.udp_table.is_none());
+        let cards = survey.interfaces.iter().filter(is_unused).map(|card| card.name.as_str());
+        let settings =
+            CableSettings::for_cards(self.machine, &Vec::from_iter(cards.filter(is_raw)))?;
+        settings.files.iter().try_for_each(|(path, file)| self.needs(path, file))?;
+        for advice in settings.advice {
+            let name = &self.machine.name;
+            progress(format_args!(
+                "{name}: warning: a network manager waits for DHCP on the direct cable\n    \
+                 fix: {advice}"
+            ));
+        }
+        self.down.retain(|name| !settings.unmanaged.contains(name));
+        self.down.extend(settings.unmanaged);
+        self.manager_reloads = settings.reloads;
+        Ok(())
+    }
+
+    fn steps(&self) -> Vec<String> {
+        let mut steps = Vec::new();
+        steps.extend((!self.machine.installed).then(|| format!("install {PROGRAM}")));
+        steps.extend(self.files.iter().map(|(path, _)| format!("write {path}")));
+        steps
+            .extend(self.down.iter().map(|name| format!("bring {name} up whenever Latido starts")));
+        steps.extend((!self.running).then(|| format!("start {}.service", self.unit())));
+        steps.extend((!self.enabled).then(|| format!("enable {}.service", self.unit())));
+        steps
+    }
+}
+
+/// Everything that `latido pair` will do.
+pub(super) struct PairPlan<'a> {
+    /// This node, its peer, and the witness if there is one.
+    pub(super) machines: Vec<MachinePlan<'a>>,
+    /// The node that already has the configuration. `None`: the pair is new.
+    pub(super) source: Option<usize>,
+    pub(super) config: FileContents,
+    /// The configuration as each of the two nodes reads it.
+    pub(super) summaries: Vec<ConfigSummary>,
+    /// Whether a node gets more files from /etc/latido than the key and the configuration.
+    pub(super) copies_other_files: bool,
+    /// Whether an existing pair gets its first witness.
+    pub(super) adds_witness: bool,
+}
+
+impl<'a> PairPlan<'a> {
+    pub(super) fn new(sessions: &'a [AgentSession], args: &PairOptions) -> Result<Self, String> {
+        let mut machines = Vec::new();
+        for (index, machine) in sessions.iter().enumerate() {
+            machines.push(MachinePlan::read(machine, index == 2)?);
+        }
+        let source = machines[..2].iter().position(|node| node.running);
+        let source = source.or(machines[..2].iter().position(|node| node.config.is_some()));
+        let config = source.and_then(|node| machines[node].config.clone()).unwrap_or_default();
+        let summaries = Vec::new();
+        let mut plan = PairPlan {
+            machines,
+            source,
+            config,
+            summaries,
+            copies_other_files: false,
+            adds_witness: false,
+        };
+        let address = plan.floating_address(args)?;
+        let mut surveys = Vec::new();
+        for MachinePlan { machine, running, is_witness, down, .. } in &mut plan.machines {
+            let mut survey = machine.survey(&address)?;
+            if !*running && !*is_witness {
+                *down = discovery::raise_spare_cards(machine, &survey)?;
+            }
+            if args.no_serial {
+                (survey.serial, survey.skipped) = (Vec::new(), Vec::new());
+            }
+            surveys.push(survey);
+        }
+        match source {
+            Some(source) => plan.join(source, sessions, &surveys[..2])?,
+            None => plan.config = new_config(sessions, &surveys, args)?,
+        }
+        if let Some(survey) = surveys.get(2)
+            && plan.summaries.first().is_some_and(|existing| existing.witnesses.is_empty())
+        {
+            first_witness::edit(&mut plan, survey)?;
+        }
+        plan.summarise()?;
+        plan.add_files(&surveys)?;
+        Ok(plan)
+    }
+
+    pub(super) fn draft(&self, node: usize) -> ConfigDraft {
+        let node = self.machines[node].machine.name.clone();
+        ConfigDraft { path: LATIDO_TOML.to_owned(), file: self.config.clone(), node }
+    }
+
+    fn summarise(&mut self) -> Result<(), String> {
+        let machine = self.machines[self.source.unwrap_or(0)].machine;
+        self.summaries =
+            vec![machine.summarise(&self.draft(0))?, machine.summarise(&self.draft(1))?];
+        Ok(())
+    }
+
+    /// Empty if an existing configuration has none.
+    fn floating_address(&mut self, args: &PairOptions) -> Result<String, String> {
+        let wanted = args.bare_address().map(str::to_owned);
+        let Some(source) = self.source else {
+            let required = "a new pair needs a floating address: add --address 192.168.0.20/24, \
+                            with an unused address of your LAN";
+            return wanted.ok_or_else(|| required.to_owned());
+        };
+        self.summarise()?;
+        let ConfigSummary { addresses, cluster, .. } = &self.summaries[source];
+        let other = wanted.as_ref().filter(|address| !addresses.contains(address));
+        if let Some(other) = other.or(args.cluster.as_ref().filter(|name| *name != cluster)) {
+            return Err(self.machines[source].machine.error(&format!(
+                "{LATIDO_TOML} already exists, and does not contain {other}. To change a pair, \
+                 edit that file and run `latido apply`"
+            )));
+        }
+        Ok(wanted.or(addresses.first().cloned()).unwrap_or_default())
+    }
+
+    /// Checks that the other node can join `source`, and adapts the file to its hardware.
+    fn join(
+        &mut self,
+        source: usize,
+        sessions: &[AgentSession],
+        surveys: &[Survey],
+    ) -> Result<(), String> {
+        let (index, original) = (1 - source, self.config.bytes.clone());
+        let (member, joiner, node) =
+            (&sessions[source], &self.machines[index], &self.summaries[index].node);
+        if let Some(status) = member.status()? {
+            if member.loaded_config()?.is_some_and(|loaded| loaded.bytes != original) {
+                return Err(member.error(&format!(
+                    "{LATIDO_TOML} has changed since Latido loaded it: run `latido apply` there \
+                     first, or `latido reload` if the other node is down"
+                )));
+            }
+            if !joiner.running && status.nodes.iter().any(|it| it.name == *node && it.is_heard()) {
+                return Err(format!("another machine is still running as {node}: switch it off"));
+            }
+        }
+        if !joiner.running {
+            let (links, peer_links) = (&self.summaries[index].links, &self.summaries[source].links);
+            let newcomer = Newcomer { index, links, peer_links };
+            let renamed = discovery::renamed_ports(sessions, surveys, &newcomer)?;
+            if !renamed.is_empty() {
+                let text = latido_config::rename_ports(&self.config.text(), node, &renamed);
+                self.config.bytes = text.into();
+            }
+        }
+        let differs = |own: &FileContents| own.bytes != original && own.bytes != self.config.bytes;
+        if joiner.config.as_ref().is_some_and(differs) {
+            return Err(format!(
+                "the machines have different versions of {LATIDO_TOML}: run `latido apply` on the \
+                 one with the right file, or stop Latido on the other one and remove its file"
+            ));
+        }
+        Ok(())
+    }
+
+    fn add_files(&mut self, surveys: &[Survey]) -> Result<(), String> {
+        let source = self.source.unwrap_or(0);
+        let key = self.key(source)?;
+        if self.source.is_some() && !self.machines[1 - source].running {
+            self.add_other_files(source)?;
+        }
+        self.mark_replacement()?;
+        for ((node, summary), survey) in self.machines.iter_mut().zip(&self.summaries).zip(surveys)
+        {
+            if !node.running {
+                let is_link = |name: &String| summary.links.iter().any(|it| it.device == *name);
+                for name in node.down.iter().filter(|name| !is_link(name)) {
+                    node.machine.run(&["ip", "link", "set", "dev", name, "down"])?;
+                }
+                node.down.retain(is_link);
+                node.release_cables(&summary.links, survey)?;
+                if !node.down.is_empty() {
+                    node.needs(install::LINKS_DROP_IN, &install::links_drop_in(&node.down))?;
+                }
+                if let Some(path) = &summary.key_file {
+                    node.needs(path, &key)?;
+                }
+            }
+            node.needs(LATIDO_TOML, &self.config)?;
+        }
+        surveys.get(2).map_or(Ok(()), |survey| self.add_witness(survey, &key))
+    }
+
+    /// A new machine in a pair that is in service gets its groups back only on request: nobody has
+    /// seen it serve.
+    fn mark_replacement(&mut self) -> Result<(), String> {
+        let Some(source) = self.source else { return Ok(()) };
+        let member = &self.machines[source];
+        if self.machines[1 - source].config.is_some() || !member.enabled && !member.running {
+            return Ok(());
+        }
+        let groups: String =
+            self.summaries[source].checks.iter().map(|it| format!("{}\n", it.0)).collect();
+        let path = format!("{STATE_DIR}/{}", latido_engine::REPLACEMENT_FILE);
+        self.machines[1 - source].needs(&path, &FileContents::new(&groups, 0o644))
+    }
+
+    /// The key that a node already has, or a new one.
+    fn key(&self, source: usize) -> Result<FileContents, String> {
+        let mut keys = Vec::new();
+        for node in [source, 1 - source] {
+            let MachinePlan { machine, running, .. } = &self.machines[node];
+            let Some(path) = &self.summaries[node].key_file else { continue };
+            match machine.read(path)? {
+                Some(key) if *running => return Ok(FileContents { mode: 0o600, ..key }),
+                None if *running => return Err(machine.error(&format!("{path} is missing"))),
+                key => keys.extend(key),
+            }
+            if matches!(&keys[..], [one, other] if one.bytes != other.bytes) {
+                return Err(format!(
+                    "the machines have different keys in {path}: remove the wrong file, or start \
+                     Latido on the machine with the right one"
+                ));
+            }
+        }
+        match keys.pop() {
+            Some(key) => Ok(FileContents { mode: 0o600, ..key }),
+            None => Ok(FileContents::new(&latido_config::new_key_file()?, 0o600)),
+        }
+    }
+
+    /// Passwords, page users and scripts that the joining node lacks.
+    fn add_other_files(&mut self, source: usize) -> Result<(), String> {
+        let member = self.machines[source].machine;
+        let joiner = &mut self.machines[1 - source];
+        let found = member.run(&["find", "/etc/latido/", "-type", "f", "-print0"])?;
+        // New directories are public, so a file from a private one must protect itself.
+        let private =
+            member.run(&["find", "/etc/latido/", "-type", "d", "!", "-perm", "-o=x", "-print0"])?;
+        let allowed = |path: &str| {
+            let within = |dir| std::path::Path::new(path).starts_with(dir);
+            if private.split_terminator('\0').any(within) { 0o700 } else { 0o777 }
+        };
+        self.config.mode &= allowed(LATIDO_TOML);
+        for path in found.split_terminator('\0') {
+            let is_key = self.summaries.iter().any(|it| it.key_file.as_deref() == Some(path));
+            if !is_key
+                && !path.starts_with(LATIDO_TOML)
+                && joiner.machine.read(path)?.is_none()
+                && let Some(file) = member.read(path)?
+            {
+                let mode = file.mode & allowed(path);
+                joiner.files.push((path.to_owned(), FileContents { mode, ..file }));
+                self.copies_other_files = true;
+            }
+        }
+        Ok(())
+    }
+
+    fn add_witness(&mut self, survey: &Survey, key: &FileContents) -> Result<(), String> {
+        let (machine, summary) = (self.machines[2].machine, &self.summaries[0]);
+        let link = summary.links.iter().find_map(|link| link.udp_table.as_ref());
+        let link = link.filter(|_| !summary.vote_only.contains(&machine.name));
+        let Some(link) = link.filter(|_| summary.witnesses.contains(&machine.name)) else {
+            return Err(machine.error(
+                "the existing configuration has no witness of this name, gives it a vote-only key, \
+                 or has no UDP link: see docs/witness.md",
+            ));
+        };
+        let status = self.machines[self.source.unwrap_or(0)].machine.status()?.unwrap_or_default();
+        let witness = &mut self.machines[2];
+        if !witness.running
+            && status.witnesses.iter().any(|it| it.name == machine.name && it.is_heard())
+        {
+            return Err(machine.error("another witness of this name is running: switch it off"));
+        }
+        if witness.config.is_some() && self.source.is_some() && !self.adds_witness {
+            return Ok(());
+        }
+        let text = format!(
+            "name = {}\n\n[[cluster]]\nname = {}\nkeys = \"{KEYS_FILE}\"\n\n{link}interface = {}\n",
+            toml_string(&machine.name),
+            toml_string(&summary.cluster),
+            toml_string(&discovery::lan_port(machine, survey, true)?.name),
+        );
+        let in_use = match &witness.config {
+            // An interrupted run leaves this very file, and a unit that is not enabled.
+            Some(own) => own.bytes != text.as_bytes() || witness.enabled || witness.running,
+            None => machine.read(KEYS_FILE)?.is_some_and(|own| own.bytes != key.bytes),
+        };
+        if in_use {
+            return Err(machine.error(
+                "/etc/latido has the files of another cluster. Remove them, or see docs/witness.md \
+                 to share a witness",
+            ));
+        }
+        witness.needs(KEYS_FILE, key)?;
+        witness.needs(WITNESS_TOML, &FileContents::new(&text, 0o644))
+    }
+
+    /// The witness, then the node that has the data, then the other one.
+    pub(super) fn start_order(&self) -> Vec<&MachinePlan<'a>> {
+        let source = self.source.unwrap_or(0);
+        [2, source, 1 - source].into_iter().filter_map(|index| self.machines.get(index)).collect()
+    }
+
+    /// A pair that is already in service is not interrupted for a test.
+    pub(super) fn tests_switchover(&self) -> bool {
+        let in_service =
+            self.source.is_some() && self.machines[..2].iter().any(|it| it.enabled || it.running);
+        !in_service && !self.summaries[0].syncs_files()
+    }
+
+    /// Replication is set up only for a node that joins, or whose joining was interrupted.
+    pub(super) fn sets_up_sync(&self) -> bool {
+        let joins = |node: &MachinePlan<'_>| !node.running || !node.enabled;
+        self.summaries[0].syncs_files()
+            && self.summaries[0].nodes.len() == 2
+            && self.machines[..2].iter().any(joins)
+    }
+
+    pub(super) fn changes_something(&self) -> bool {
+        self.machines.iter().any(|machine| !machine.steps().is_empty())
+    }
+
+    pub(super) fn show(&self) -> Result<(), String> {
+        if !self.changes_something() {
+            progress(format_args!("Everything is already installed and running."));
+            return Ok(());
+        }
+        match self.source.map(|source| self.machines[source].machine) {
+            None => progress(format_args!("\n{LATIDO_TOML}:\n\n{}", self.config.text())),
+            Some(member) => {
+                let diff = member.diff(LATIDO_TOML, &self.config)?;
+                progress(format_args!("\nUsing {LATIDO_TOML} from {}\n{diff}", member.name));
+            }
+        }
+        for plan in self.machines.iter().filter(|plan| !plan.steps().is_empty()) {
+            let steps = plan.steps().join("\n  ");
+            progress(format_args!("Planned on {}:\n  {steps}", plan.machine.name));
+        }
+        if self.sets_up_sync() {
+            progress(format_args!("Then `latido sync setup`, which starts file replication."));
+        }
+        if self.tests_switchover() {
+            progress(format_args!("Then a switchover to the other node and back, as a test."));
+        }
+        Ok(())
+    }
+}
+
+/// The error for a floating address that a machine already has.
+fn address_in_use(machine: &AgentSession) -> Result<String, String> {
+    for name in [OldProgram::Keepalived, OldProgram::Heartbeat].map(OldProgram::name) {
+        if machine.test(&["systemctl", "is-active", "--quiet", name])?.success {
+            return Ok(machine.error(&format!(
+                "--address is in use on this machine, where {name} is running. To replace {name} \
+                 and keep its addresses, run `latido adopt` instead"
+            )));
+        }
+    }
+    Ok(machine.error("--address is in use on this machine: choose an unused one"))
+}
+
+fn new_config(
+    machines: &[AgentSession],
+    surveys: &[Survey],
+    args: &PairOptions,
+) -> Result<FileContents, String> {
+    let mut lan = Vec::new();
+    for (index, (machine, survey)) in machines.iter().zip(surveys).enumerate() {
+        if survey.has_address {
+            return Err(address_in_use(machine)?);
+        }
+        lan.push(discovery::lan_port(machine, survey, index == 2)?);
+    }
+    let mut address = args.address.clone().unwrap_or_default();
+    if let Some(prefix) = lan[0].lan_prefix.filter(|_| !address.contains('/')) {
+        address += &format!("/{prefix}");
+    }
+    let mut links = discovery::lan_link(machines, &lan)?;
+    let cables = discovery::cable_links(machines, &surveys[..2], &lan)?;
+    links += &cables;
+    links += &super::second_card::tables(machines, (&surveys[..2], &lan), cables.is_empty())?;
+    let nodes = [machines[0].name.as_str(), &machines[1].name];
+    let template = ConfigTemplate {
+        cluster: &args.cluster.clone().unwrap_or_else(|| nodes.join("-")),
+        nodes,
+        witness: machines.get(2).map(|witness| witness.name.as_str()),
+        keys: KEYS_FILE,
+        links: &links,
+        address: &address,
+        interface: &discovery::for_both(machines, [&lan[0].name, &lan[1].name]),
+        page: cfg!(feature = "desk"),
+    };
+    Ok(FileContents::new(&template.text(), 0o644))
+}

@@ -1,0 +1,43 @@
+//! A second card in the LAN, such as Wi-Fi, as a heartbeat link. With it, a node whose LAN cable is
+//! pulled can still stop its groups in order.
+use super::discovery::{connects, for_both, report};
+use crate::remote::{AgentSession, NetworkPort, Survey};
+use latido_config::toml_string;
+
+/// The tables for the configuration, if a node has such a card. They are only offered in a comment
+/// unless the link `is_needed`: an unreliable link raises warnings.
+pub(super) fn tables(
+    machines: &[AgentSession],
+    (surveys, lan): (&[Survey], &[&NetworkPort]),
+    is_needed: bool,
+) -> Result<String, String> {
+    let devices = [0, 1].map(|node| {
+        let mut in_lan = surveys[node].interfaces.iter().filter(|card| card.lan_prefix.is_some());
+        in_lan.nth(1).unwrap_or(lan[node]).name.as_str()
+    });
+    if devices == [&lan[0].name, &lan[1].name] || !connects(machines, devices)? {
+        return Ok(String::new());
+    }
+    report("a second path through the LAN", machines, devices);
+    let mut tables = format!("[[link]]\nethernet = {}\n\n", for_both(machines, devices));
+    // Without a reference host, heartbeats over that card would hide a dead switch port.
+    let router = router(&machines[0], lan[0]);
+    let router = router.filter(|it| self::router(&machines[1], lan[1]).as_ref() == Some(it));
+    tables
+        .extend(router.iter().map(|it| format!("[references]\nhosts = [{}]\n\n", toml_string(it))));
+    if is_needed && router.is_some() {
+        return Ok(tables);
+    }
+    let lines = tables.lines().filter(|line| !line.is_empty()).map(|line| format!("# {line}\n"));
+    Ok(format!(
+        "# A second card in the LAN could carry heartbeats, too:\n{}\n",
+        String::from_iter(lines)
+    ))
+}
+
+/// The IPv4 router on a card, if it answers pings.
+fn router(machine: &AgentSession, card: &NetworkPort) -> Option<String> {
+    let route = machine.run(&["ip", "-4", "route", "show", "default", "dev", &card.name]).ok()?;
+    let router = route.split_whitespace().skip_while(|word| *word != "via").nth(1)?;
+    machine.run(&["ping", "-c", "1", "-w", "3", router]).ok().map(|_| router.to_owned())
+}

@@ -1,0 +1,121 @@
+//! The tests of `latido pair`: of the machines before the start, and of the running pair after it.
+use super::plan::PairPlan;
+use crate::remote::{ConfigSummary, Scrutiny, progress, test_ports, wait_until};
+use latido_api::health::HealthState;
+use latido_api::health::health_line;
+use latido_api::report::NodeReport;
+
+/// Shorter than the default `initial_dead`, after which a node would act alone.
+const MEET_SECONDS: u32 = 20;
+const SERVE_SECONDS: u32 = 90;
+
+/// Runs `check` and `doctor` on the nodes that are to be started.
+pub(super) fn examine(plan: &PairPlan<'_>, force: bool) -> Result<(), String> {
+    let ConfigSummary { nodes, addresses, .. } = &plan.summaries[0];
+    let may_serve = nodes.len() > 2 || plan.machines[..2].iter().any(|node| node.running);
+    let how = Scrutiny {
+        adopting: false,
+        doctor: true,
+        owned: if may_serve { addresses.clone() } else { Vec::new() },
+    };
+    let mut problems = 0;
+    for (index, node) in plan.machines[..2].iter().enumerate().filter(|(_, node)| !node.running) {
+        match node.machine.examine(&plan.draft(index), None, &how)? {
+            0 => progress(format_args!(
+                "{}: `latido check` and `latido doctor` passed",
+                node.machine.name
+            )),
+            found => problems += found,
+        }
+    }
+    test_ports(&[plan.machines[0].machine, plan.machines[1].machine], &plan.draft(0))?;
+    match problems > 0 && !force {
+        true => Err("fix the problems above, or add --force to ignore them".to_owned()),
+        false => Ok(()),
+    }
+}
+
+pub(super) fn verify(plan: &PairPlan<'_>) -> Result<(), String> {
+    let nodes = &plan.machines[..2];
+    let is_ours = |peer: &&NodeReport| {
+        plan.summaries.iter().any(|summary| summary.node == peer.name)
+            || plan.machines.get(2).is_some_and(|witness| witness.machine.name == peer.name)
+    };
+    for node in nodes {
+        wait_until(MEET_SECONDS, &mut || {
+            let status = node.machine.report()?;
+            let mut peers = status.nodes.iter().chain(&status.witnesses).filter(is_ours);
+            Ok(peers.find(|peer| !peer.me && !peer.is_heard()).map(|peer| {
+                let problems = status.problems.join("\n");
+                node.machine.error(&format!("no heartbeats arrive from {}\n{problems}", peer.name))
+            }))
+        })?;
+    }
+    if plan.sets_up_sync() {
+        let command = ["latido", "sync", "setup", "--yes", "--wait", "60s"];
+        nodes.iter().try_for_each(|node| node.machine.start(&command, SERVE_SECONDS))?;
+        nodes.iter().try_for_each(|node| node.machine.wait().map(drop))?;
+        progress(format_args!("File replication is set up; `latido sync status` shows progress."));
+    }
+    if plan.tests_switchover() { test_switchover(plan) } else { Ok(()) }
+}
+
+fn test_switchover(plan: &PairPlan<'_>) -> Result<(), String> {
+    let local = plan.machines[0].machine;
+    progress(format_args!("Testing a switchover"));
+    wait_for_service(plan)?;
+    for group in local.report()?.groups.iter().filter(|group| !group.stopped_by_hand) {
+        if plan.summaries.iter().all(|summary| group.prefer.contains(&summary.node)) {
+            for verb in ["switchover", "failback"] {
+                let done = local.run(&["latido", verb, &format!("--group={}", group.name)])?;
+                wait_for_service(plan)?;
+                progress(format_args!("  {done}"));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Waits until both nodes see every group served, and could each run it.
+fn wait_for_service(plan: &PairPlan<'_>) -> Result<(), String> {
+    wait_until(SERVE_SECONDS, &mut || {
+        for node in &plan.machines[..2] {
+            let status = node.machine.report()?;
+            for group in status.groups.iter().filter(|group| !group.stopped_by_hand) {
+                let names = plan.summaries.iter().map(|summary| &summary.node);
+                let mut owners = names.filter(|name| group.prefer.contains(name));
+                if group.health.state != HealthState::Serving
+                    || !status.ready
+                    || group.blind_left_ms.is_some()
+                    || !owners.all(|name| group.candidates.contains(name))
+                {
+                    let what = format!("{}\n{}", health_line(group), status.problems.join("\n"));
+                    return Ok(Some(node.machine.error(&what)));
+                }
+            }
+        }
+        Ok(None)
+    })
+}
+
+/// The closing message.
+pub(super) fn summary(plan: &PairPlan<'_>) -> Result<String, String> {
+    let [here, there] = [0, 1].map(|node| &plan.summaries[node]);
+    let status = plan.machines[0].machine.report()?;
+    let mut lines = vec![format!("{} and {} are running", here.node, there.node)];
+    lines.extend(status.groups.iter().map(health_line));
+    lines.extend(status.problems.iter().map(|problem| format!("Problem: {problem}")));
+    lines.extend(status.groups.iter().flat_map(|group| group.health.warnings.clone()));
+    lines.extend(here.page_url.iter().map(|url| format!("Status page: {url}")));
+    if plan.adds_witness {
+        lines.push(format!("The witness {} prevents split brain now", here.witnesses.concat()));
+    } else if here.nodes.len() > 2 {
+        let sync = if here.syncs_files() { ", and `latido sync setup` on every node" } else { "" };
+        lines.push(format!("Next: run `latido apply` here{sync}"));
+    } else if plan.source.is_none() {
+        lines.push("Next: add a service to /etc/latido/latido.toml and run `latido apply`".into());
+    } else if !plan.tests_switchover() {
+        lines.push("To test the pair when it suits you: `latido switchover`".into());
+    }
+    Ok(lines.join("\n  "))
+}

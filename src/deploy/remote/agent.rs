@@ -1,0 +1,159 @@
+//! `latido agent`: carries out the requests of `pair`, `adopt` and `apply` on one machine.
+use super::protocol::{self, AgentRequest, CommandOutput, FILE_MAX, TimedReader, encode};
+use super::transaction::Transaction;
+use super::{FileContents, PROGRAM, THIS_PROGRAM, inspection, link_probe, survey};
+use latido_api::{Client, ClientError};
+use latido_platform::process::{self, ChildExit, Launch};
+use latido_platform::runner::CapturedOutput;
+use latido_platform::signal::{self, Signals};
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::os::fd::AsFd;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
+use std::path::Path;
+use std::process::{Command, ExitCode};
+use std::time::{Duration, Instant};
+
+const LOCK: &str = "/run/latido-agent.lock";
+/// How long an engine may be unavailable while it restarts after a reload.
+const ENGINE_RESTART: Duration = Duration::from_secs(10);
+const OUTPUT_MAX: usize = 1 << 20;
+
+/// Serves requests until the input ends, then rolls back what was not committed.
+pub fn run(only_protocol: bool) -> ExitCode {
+    latido_platform::terminal::show(&format!("{}\n", protocol::VERSION));
+    if only_protocol {
+        return ExitCode::SUCCESS;
+    }
+    rustix::process::umask(0o022.into());
+    let signals = Signals::install(&[signal::HANGUP, signal::INTERRUPT, signal::TERMINATE]).ok();
+    let (stdin, mut stdout) = (io::stdin(), io::stdout());
+    let cancel = signals.as_ref().map(AsFd::as_fd);
+    let mut input = TimedReader { pipe: stdin.as_fd(), timeout: protocol::SILENCE_MAX, cancel };
+    let mut agent = SetupAgent::default();
+    while let Ok(message) = protocol::read_message(&mut input) {
+        if message.is_empty() {
+            continue;
+        }
+        let Ok(request) = postcard::from_bytes(&message) else { break };
+        if stdout.write_all(&agent.answer(request)).and_then(|()| stdout.flush()).is_err() {
+            break;
+        }
+    }
+    match agent.changes.roll_back() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(why) => {
+            // The connection is gone, so only the system log can keep this.
+            let _ = execute(&["logger", "-t", "latido", "--", &why].map(String::from), &[], 5);
+            ExitCode::FAILURE
+        }
+    }
+}
+
+#[derive(Default)]
+struct SetupAgent {
+    changes: Transaction,
+    lock: Option<File>,
+}
+
+impl SetupAgent {
+    fn answer(&mut self, request: AgentRequest) -> Vec<u8> {
+        let done = || encode(&Ok::<(), String>(()));
+        match request {
+            AgentRequest::HostName => {
+                let name = rustix::system::uname().nodename().to_string_lossy().to_lowercase();
+                encode(&Ok::<_, String>(name))
+            }
+            AgentRequest::TryLock => encode(&self.try_lock()),
+            AgentRequest::Status(runtime_dir) => encode(&status(Path::new(&runtime_dir))),
+            AgentRequest::Read(path) => encode(&read(&path, FILE_MAX)),
+            AgentRequest::Survey(address) => encode(&survey::survey(&address)),
+            AgentRequest::Probe(plan) => encode(&Ok::<_, String>(link_probe::probe(&plan))),
+            AgentRequest::Summarise(draft) => encode(&inspection::summarise(&draft)),
+            AgentRequest::Examine(draft, how) => encode(&inspection::examine(&draft, how)),
+            AgentRequest::Run(words, input, seconds) => encode(&execute(&words, &input, seconds)),
+            AgentRequest::Write(path, file) => encode(&self.changes.write(&path, &file)),
+            AgentRequest::InstallProgram => encode(&self.install_program()),
+            AgentRequest::OnRollback(words) => {
+                self.changes.on_rollback(words);
+                done()
+            }
+            AgentRequest::Commit => {
+                self.changes.commit();
+                done()
+            }
+            AgentRequest::Rollback => encode(&self.changes.roll_back()),
+            AgentRequest::Adopt(request) => request.answer(&mut self.changes),
+        }
+    }
+
+    fn try_lock(&mut self) -> Result<bool, String> {
+        let file = File::options().append(true).create(true).mode(0o600).open(LOCK);
+        let file = file.map_err(|error| format!("cannot open {LOCK}: {error}"))?;
+        self.lock = file.try_lock().is_ok().then_some(file);
+        Ok(self.lock.is_some())
+    }
+
+    fn install_program(&mut self) -> Result<(), String> {
+        let program = read(THIS_PROGRAM, u64::MAX)?.ok_or("/proc is not mounted")?;
+        self.changes.write(PROGRAM, &FileContents { mode: 0o755, ..program })
+    }
+}
+
+fn status(runtime_dir: &Path) -> Result<Option<String>, String> {
+    let begun = Instant::now();
+    let supervised = || latido_node::run_dir::supervisor(runtime_dir).is_some();
+    loop {
+        match Client::connect(runtime_dir).and_then(|mut client| client.status_line()) {
+            Ok(line) => return Ok(Some(line)),
+            Err(ClientError::NotRunning(_)) if !supervised() => return Ok(None),
+            Err(error) if begun.elapsed() > ENGINE_RESTART => return Err(error.to_string()),
+            Err(_) => std::thread::sleep(Duration::from_millis(50)),
+        }
+    }
+}
+
+fn read(path: &str, size_max: u64) -> Result<Option<FileContents>, String> {
+    let explain = |error| format!("cannot read {path}: {error}");
+    let metadata = match fs::metadata(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        other => other.map_err(explain)?,
+    };
+    if !metadata.is_file() || metadata.len() > size_max {
+        return Err(format!("{path} is not a regular file of at most {size_max} bytes"));
+    }
+    let bytes = fs::read(path).map_err(explain)?;
+    Ok(Some(FileContents { bytes, mode: metadata.mode() & 0o777 }))
+}
+
+/// The output of a program. An exit code other than 0 is an error.
+pub(crate) fn output_of(words: &[&str]) -> Result<String, String> {
+    let CommandOutput { success, text } =
+        execute(&super::session::owned(words), &[], super::transaction::UNDO_SECONDS)?;
+    if success { Ok(text) } else { Err(text) }
+}
+
+/// Runs a program without a shell.
+pub(super) fn execute(
+    words: &[String],
+    input: &[u8],
+    seconds: u32,
+) -> Result<CommandOutput, String> {
+    let (program, arguments) = words.split_first().ok_or("empty command")?;
+    let mut command = Command::new(if program == "latido" { THIS_PROGRAM } else { program });
+    command.args(arguments).env("LC_ALL", "C.UTF-8");
+    let start = || -> io::Result<_> {
+        let (reader, writer) = io::pipe()?;
+        rustix::fs::fcntl_setfl(&reader, rustix::fs::OFlags::NONBLOCK)?;
+        let launch = Launch { errors: Some(writer.as_fd()), ..Launch::default() };
+        let (input, output) = (process::file_of(input)?, writer.try_clone()?.into());
+        Ok((process::spawn_between(command, input, output, &launch)?, reader))
+    };
+    let (mut child, pipe) = start().map_err(|error| format!("cannot run {program}: {error}"))?;
+    let mut output = CapturedOutput::head(pipe.into(), OUTPUT_MAX);
+    let deadline = Instant::now() + Duration::from_secs(seconds.into());
+    let exit = child.run_until(deadline, Duration::from_secs(1), &mut output);
+    let exit = exit.ok_or_else(|| format!("`{}` timed out after {seconds} s", words.join(" ")))?;
+    let text = output.text().trim_end().to_owned();
+    Ok(CommandOutput { success: exit == ChildExit::Exited(0), text })
+}

@@ -1,0 +1,85 @@
+//! The ssh destinations of the nodes.
+use super::{AgentSession, FileContents};
+use latido_api::report::Report;
+use std::fmt;
+
+/// `[USER@]HOST` or `ssh://[USER@]HOST:PORT`, as ssh accepts it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Destination(String);
+
+impl Destination {
+    /// Shell characters are refused, because ssh may paste the name into a `ProxyCommand`.
+    pub fn parse(text: &str) -> Result<Destination, String> {
+        let plain = |c: char| c.is_ascii_alphanumeric() || "-_.:/%[]".contains(c);
+        let valid =
+            |part: &str| !part.is_empty() && !part.starts_with('-') && part.chars().all(plain);
+        match text.split('@').all(valid) {
+            true => Ok(Destination(text.to_owned())),
+            false => Err("expected HOST, USER@HOST or ssh://USER@HOST:PORT".to_owned()),
+        }
+    }
+}
+
+impl fmt::Display for Destination {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// The destinations that worked last time: a node name and a destination on each line.
+pub(crate) struct KnownHosts(String);
+
+impl KnownHosts {
+    const PATH: &str = "/var/lib/latido/ssh-hosts";
+
+    pub(crate) fn read(local: &AgentSession) -> Result<KnownHosts, String> {
+        Ok(KnownHosts(local.read(Self::PATH)?.unwrap_or_default().text()))
+    }
+
+    pub(crate) fn get(&self, node: &str) -> Option<Destination> {
+        let mut lines = self.0.lines().filter_map(|line| line.split_once(' '));
+        Destination::parse(lines.rfind(|(name, _)| *name == node)?.1).ok()
+    }
+
+    /// Without one that has worked: the node's name if it resolves, or else the address that its
+    /// heartbeats come from.
+    pub(crate) fn get_or_guess(
+        &self,
+        node: &str,
+        status: Option<&Report>,
+    ) -> Result<Destination, String> {
+        if let Some(known) = self.get(node) {
+            return Ok(known);
+        }
+        let peer = status.and_then(|status| status.nodes.iter().find(|peer| peer.name == node));
+        let address = peer.and_then(|peer| peer.address.as_deref());
+        let address = address.filter(|_| latido_platform::host_names::resolve(node, 22).is_err());
+        Destination::parse(address.unwrap_or(node))
+    }
+
+    /// Stores how this machine has reached `node`. That is only a convenience, so it may fail.
+    pub(crate) fn remember(local: &AgentSession, node: &str, peer: &AgentSession) {
+        let (Ok(known), Some(destination)) = (Self::read(local), &peer.destination) else { return };
+        if known.get(node).as_ref() != Some(destination) {
+            let others = known.0.lines().filter(|line| line.split(' ').next() != Some(node));
+            let others: String = others.flat_map(|line| [line, "\n"]).collect();
+            let file = FileContents::new(&format!("{others}{node} {destination}\n"), 0o644);
+            let _ = local.write(Self::PATH, &file).and_then(|()| local.commit());
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_destination_is_neither_an_option_nor_shell_code() {
+        for good in ["pi", "ana@pi.local", "ana@fe80::1%eth0", "ssh://ana@[::1]:2222"] {
+            assert!(Destination::parse(good).is_ok(), "{good}");
+        }
+        for bad in ["", "ana@", "-oProxyCommand=x", "ana@-x", "pi;id", "$(id)", "a b", "a\nb"] {
+            assert!(Destination::parse(bad).is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! The agent's checks of a configuration that is not installed yet.
+use super::FileContents;
+use latido_config::{ConfigSource, Diagnostic, Medium, NodeConfig, ResourceSpec};
+use latido_inspect::check::{AddressProbe, machine_advice, machine_findings};
+use latido_inspect::doctor::{self, FindingLevel};
+use serde::{Deserialize, Serialize};
+use std::os::fd::AsRawFd;
+use std::path::Path;
+
+/// The contents of a `latido.toml`, its future path, and the node that would read it.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct ConfigDraft {
+    pub(crate) path: String,
+    pub(crate) file: FileContents,
+    pub(crate) node: String,
+}
+
+/// The facts about a configuration that `pair` and `apply` need.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ConfigSummary {
+    pub(crate) cluster: String,
+    pub(crate) nodes: Vec<String>,
+    /// The name of the draft's node in `nodes`.
+    pub(crate) node: String,
+    pub(crate) witnesses: Vec<String>,
+    /// Those of them that must not get the cluster's key.
+    #[serde(default)]
+    pub(crate) vote_only: Vec<String>,
+    /// The links between the nodes.
+    pub(crate) links: Vec<LinkEnd>,
+    /// The floating addresses, without prefix lengths.
+    pub(crate) addresses: Vec<String>,
+    /// Each group with its number of checks.
+    pub(crate) checks: Vec<(String, usize)>,
+    pub(crate) key_file: Option<String>,
+    pub(crate) page_url: Option<String>,
+    /// The groups that have a `[[sync]]`.
+    pub(crate) synced: Vec<String>,
+}
+
+impl ConfigSummary {
+    pub(crate) fn syncs_files(&self) -> bool {
+        !self.synced.is_empty()
+    }
+}
+
+/// One node's end of a link.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct LinkEnd {
+    pub(crate) name: String,
+    /// The interface or the serial port.
+    pub(crate) device: String,
+    pub(crate) baud: Option<u32>,
+    /// For UDP: the `[[link]]` table without its `interface`.
+    pub(crate) udp_table: Option<String>,
+}
+
+/// The extent of an examination.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Scrutiny {
+    /// Whether to add the tests of `latido doctor` to those of `latido check`.
+    pub(crate) doctor: bool,
+    /// The floating addresses that a node may own now. All others must be unused.
+    pub(crate) owned: Vec<String>,
+    /// keepalived or Heartbeat has the addresses and devices, and is about to be replaced.
+    pub(crate) adopting: bool,
+}
+
+/// A finding of `check` or `doctor`.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Concern {
+    pub(super) what: String,
+    pub(super) fix: String,
+    /// Something that the configuration needs does not work on this machine.
+    pub(super) serious: bool,
+}
+
+impl ConfigDraft {
+    /// The configuration, and the index of the draft's node.
+    pub(crate) fn load(&self) -> Result<(NodeConfig, usize), String> {
+        load(self).map(|loaded| (loaded.config, loaded.node))
+    }
+}
+
+struct LoadedDraft {
+    config: NodeConfig,
+    node: usize,
+    warnings: Vec<Diagnostic>,
+}
+
+fn load(draft: &ConfigDraft) -> Result<LoadedDraft, String> {
+    let file = latido_platform::process::file_of(&draft.file.bytes)
+        .map_err(|error| format!("cannot create a temporary file: {error}"))?;
+    // The loader warns about a readable file that contains a password.
+    let _ = rustix::fs::fchmod(&file, draft.file.mode.into());
+    let path = format!("/proc/self/fd/{}", file.as_raw_fd());
+    let loaded = latido_config::load_draft(Path::new(&path), &draft.node);
+    let Some(mut config) = loaded.config else {
+        let errors = loaded.diagnostics.iter().filter(|found| found.is_error());
+        let errors: Vec<String> = errors.map(|error| error.render(false)).collect();
+        let errors = errors.join("\n\n").replace(&path, &draft.path);
+        return Err(format!("the configuration is invalid\n{errors}"));
+    };
+    config.source = ConfigSource::Latido(draft.path.clone().into());
+    let node = config.find_node(Some(&draft.node)).map_err(|_| {
+        format!(
+            "{} is not one of the nodes in {} ({}). A replacement needs the name of the node that \
+             it replaces: run `hostnamectl set-hostname NAME` on it",
+            draft.node,
+            draft.path,
+            config.nodes.join(", ")
+        )
+    })?;
+    let mut warnings = loaded.diagnostics;
+    warnings.iter_mut().for_each(|found| found.cure = found.cure.replace(&path, &draft.path));
+    Ok(LoadedDraft { config, node, warnings })
+}
+
+pub(super) fn summarise(draft: &ConfigDraft) -> Result<ConfigSummary, String> {
+    let LoadedDraft { config, node, .. } = load(draft)?;
+    let (mut addresses, mut checks) = (Vec::new(), Vec::new());
+    for group in &config.groups {
+        checks.push((group.name.clone(), group.resources.iter().map(|it| it.checks.len()).sum()));
+        for resource in &group.resources {
+            if let ResourceSpec::Address(address) = &resource.kind {
+                addresses.push(address.address.to_string());
+            }
+        }
+    }
+    let page_url = config.desk.page.as_ref().and_then(|page| {
+        let mut at = *page.listen.first()?;
+        if at.ip().is_unspecified() {
+            at.set_ip(addresses.first()?.parse().ok()?);
+        }
+        Some(format!("http{}://{at}/", if page.tls.is_some() { "s" } else { "" }))
+    });
+    let key_file = latido_config::key_file_of(&draft.file.text(), Some(&draft.node));
+    let directory = latido_config::directory(Path::new(&draft.path));
+    Ok(ConfigSummary {
+        node: config.nodes[node].clone(),
+        links: config.links.iter().filter(|link| link.witness.is_none()).map(link_end).collect(),
+        key_file: key_file.map(|file| directory.join(file).display().to_string()),
+        synced: config.syncs.iter().map(|sync| sync.group.clone()).collect(),
+        cluster: config.cluster.clone(),
+        nodes: config.nodes.clone(),
+        witnesses: config.witnesses.clone(),
+        vote_only: config.links.iter().filter_map(|link| link.witness.clone()).collect(),
+        addresses,
+        checks,
+        page_url,
+    })
+}
+
+fn link_end(link: &latido_config::Link) -> LinkEnd {
+    let device = link.medium.interface().unwrap_or_default().to_owned();
+    let mut end = LinkEnd { name: link.name.clone(), device, baud: None, udp_table: None };
+    match &link.medium {
+        Medium::Serial { device, baud, .. } => {
+            (end.device, end.baud) = (device.display().to_string(), Some(*baud));
+        }
+        Medium::Ethernet { .. } => {}
+        _ => {
+            let table = latido_config::link_table(link);
+            let lines = table.trim().lines().filter(|line| !line.starts_with("interface"));
+            end.udp_table = Some(lines.flat_map(|line| [line, "\n"]).collect());
+        }
+    }
+    end
+}
+
+pub(super) fn examine(draft: &ConfigDraft, how: Scrutiny) -> Result<Vec<Concern>, String> {
+    let LoadedDraft { config, node, warnings } = load(draft)?;
+    let mut concerns: Vec<Concern> = Vec::new();
+    let mut add = |what, fix, serious| {
+        if concerns.iter().all(|known| known.what != what) {
+            concerns.push(Concern { what, fix, serious });
+        }
+    };
+    for found in warnings {
+        add(found.message, found.cure, found.stops_group);
+    }
+    let probe =
+        if how.adopting { AddressProbe::Adopting } else { AddressProbe::Except(&how.owned) };
+    for found in machine_findings(&config, node, probe).0 {
+        add(found.message, found.cure, true);
+    }
+    for found in machine_advice(&config) {
+        add(found.message, found.cure, false);
+    }
+    if how.doctor {
+        let root = Path::new("/");
+        let profile = latido_inspect::board::detect(root).1;
+        for found in doctor::diagnose(root, profile.as_ref(), Some(&config), how.adopting) {
+            if found.level >= FindingLevel::Warning {
+                add(found.what, found.cure, found.level == FindingLevel::Fault);
+            }
+        }
+    }
+    Ok(concerns)
+}

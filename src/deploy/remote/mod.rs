@@ -1,0 +1,36 @@
+//! Changes to several machines over ssh, for `latido pair`, `adopt` and `apply`.
+//!
+//! The command starts `latido agent` as root on each machine, including this one, and sends it
+//! requests on its standard input. Names and paths travel in these requests, never through a shell.
+//! An agent undoes its changes unless the command commits them, so a lost connection or Ctrl-C
+//! leaves nothing half done.
+pub(super) mod agent;
+mod firewalls;
+mod hosts;
+mod inspection;
+mod link_probe;
+mod program_search;
+mod protocol;
+mod session;
+mod shell;
+mod survey;
+mod transaction;
+
+pub(super) use firewalls::{opening_command, test_ports};
+pub use hosts::Destination;
+pub(super) use hosts::KnownHosts;
+pub(super) use inspection::{ConfigDraft, ConfigSummary, LinkEnd, Scrutiny};
+pub(super) use latido_inspect::PROGRAM;
+pub(super) use link_probe::{ProbeOutcome, ProbePlan};
+pub(super) use protocol::{FileContents, encode};
+pub(super) use session::{AgentSession, finish, lock_all, wait_until};
+pub(super) use survey::{NetworkPort, Survey};
+pub(super) use transaction::Transaction;
+
+/// The running program.
+const THIS_PROGRAM: &str = "/proc/self/exe";
+
+/// Prints one line of progress.
+pub(super) fn progress(line: std::fmt::Arguments<'_>) {
+    latido_platform::terminal::show(&format!("{line}\n"));
+}

@@ -1,0 +1,354 @@
+//! The command's connection to the agent on one machine.
+use super::inspection::Concern;
+use super::protocol::{self, AgentRequest, CommandOutput, TimedReader};
+use super::shell::RemoteShell;
+use super::transaction::UNDO_SECONDS;
+use super::{
+    ConfigDraft, ConfigSummary, Destination, FileContents, ProbeOutcome, ProbePlan, Scrutiny,
+    Survey, progress,
+};
+use crate::adopt::AdoptRequest;
+use latido_api::report::Report;
+use latido_platform::thread;
+use serde::de::DeserializeOwned;
+use std::cell::Cell;
+use std::io::Write;
+use std::os::fd::AsFd;
+use std::path::PathBuf;
+use std::process::{Child, ChildStdin, ChildStdout};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+/// The default timeout of a command, and the time that the agent gets in addition for each reply.
+const COMMAND_SECONDS: u32 = 120;
+/// Long enough for the agent of a lost connection to notice that and roll back.
+const LOCK_SECONDS: u32 = 60;
+
+/// A root agent on one machine.
+pub(crate) struct AgentSession {
+    /// The host name, in lower case.
+    pub(crate) name: String,
+    /// `None`: this machine.
+    pub(crate) destination: Option<Destination>,
+    /// Whether the program was installed before.
+    pub(crate) installed: bool,
+    pub(crate) runtime_dir: String,
+    child: Child,
+    /// Shared with the keepalive thread. `None`: the connection is closed.
+    input: Arc<Mutex<Option<ChildStdin>>>,
+    output: ChildStdout,
+    /// The timeout of the reply that is still to be read, in seconds.
+    pending: Cell<Option<u32>>,
+}
+
+impl AgentSession {
+    pub(crate) fn open(
+        destination: Option<&Destination>,
+        programs: &[PathBuf],
+    ) -> Result<AgentSession, String> {
+        let (shell, installed) = RemoteShell::start_agent(destination, programs)?;
+        let input = Arc::new(Mutex::new(Some(shell.input)));
+        let shared = Arc::clone(&input);
+        let keepalive = move || {
+            while write(&shared, &protocol::encode(&())) {
+                std::thread::sleep(protocol::KEEPALIVE);
+            }
+        };
+        thread::start("keepalive", 64 << 10, keepalive)
+            .map_err(|error| format!("cannot start a thread: {error}"))?;
+        let mut session = AgentSession {
+            name: destination.map_or("this machine".to_owned(), Destination::to_string),
+            destination: destination.cloned(),
+            installed,
+            runtime_dir: latido_node::run_dir::DEFAULT_DIR.to_owned(),
+            child: shell.child,
+            input,
+            output: shell.output.into_inner(),
+            pending: Cell::new(None),
+        };
+        session.name = session.call(&AgentRequest::HostName)?;
+        Ok(session)
+    }
+
+    fn send(&self, request: &AgentRequest) -> Result<(), String> {
+        // After an error on another machine, a reply may have been left unread.
+        if self.pending.get().is_some() {
+            self.read_reply()?;
+        }
+        self.pending.set(Some(match request {
+            AgentRequest::Run(_, _, seconds) => *seconds,
+            AgentRequest::Rollback | AgentRequest::Adopt(_) => UNDO_SECONDS,
+            _ => 0,
+        }));
+        if write(&self.input, &protocol::encode(request)) { Ok(()) } else { Err(self.close()) }
+    }
+
+    fn read_reply(&self) -> Result<Vec<u8>, String> {
+        let seconds = self.pending.take().unwrap_or(0).saturating_add(COMMAND_SECONDS);
+        let timeout = Duration::from_secs(seconds.into());
+        let mut reader = TimedReader { pipe: self.output.as_fd(), timeout, cancel: None };
+        protocol::read_message(&mut reader).map_err(|_| self.close())
+    }
+
+    /// Closes the connection, which makes the agent roll back, and returns the error for that.
+    fn close(&self) -> String {
+        self.pending.set(None);
+        *thread::lock(&self.input) = None;
+        format!("lost the connection to {}", self.name)
+    }
+
+    /// The reply to the last request.
+    pub(crate) fn reply<T: DeserializeOwned>(&self) -> Result<T, String> {
+        match postcard::from_bytes::<Result<T, String>>(&self.read_reply()?) {
+            Ok(reply) => reply.map_err(|why| self.error(&why)),
+            Err(_) => Err(self.close()),
+        }
+    }
+
+    fn call<T: DeserializeOwned>(&self, request: &AgentRequest) -> Result<T, String> {
+        self.send(request)?;
+        self.reply()
+    }
+
+    /// An error that names this machine.
+    pub(crate) fn error(&self, why: &str) -> String {
+        format!("{}: {}", self.name, why.trim_start_matches("latido: "))
+    }
+
+    /// `None`: no daemon is running.
+    pub(crate) fn status(&self) -> Result<Option<Report>, String> {
+        let line: Option<String> = self.call(&AgentRequest::Status(self.runtime_dir.clone()))?;
+        let report = line.map(|line| serde_json::from_str(&line)).transpose();
+        report.map_err(|error| self.error(&format!("invalid status: {error}")))
+    }
+
+    /// The status of a daemon that must be running.
+    pub(crate) fn report(&self) -> Result<Report, String> {
+        self.status()?.ok_or_else(|| self.error("Latido has stopped: see `journalctl -u latido`"))
+    }
+
+    pub(crate) fn read(&self, path: &str) -> Result<Option<FileContents>, String> {
+        self.call(&AgentRequest::Read(path.to_owned()))
+    }
+
+    /// The file that the running daemon has loaded, which may have been edited since.
+    pub(crate) fn loaded_config(&self) -> Result<Option<FileContents>, String> {
+        self.read(&self.loaded_path())
+    }
+
+    pub(crate) fn loaded_path(&self) -> String {
+        format!("{}/{}", self.runtime_dir, latido_engine::LOADED_FILE)
+    }
+
+    pub(crate) fn write(&self, path: &str, file: &FileContents) -> Result<(), String> {
+        self.call(&AgentRequest::Write(path.to_owned(), file.clone()))
+    }
+
+    pub(crate) fn install_program(&self) -> Result<(), String> {
+        self.call(&AgentRequest::InstallProgram)
+    }
+
+    pub(crate) fn on_rollback(&self, command: &[&str]) -> Result<(), String> {
+        self.call(&AgentRequest::OnRollback(owned(command)))
+    }
+
+    pub(crate) fn commit(&self) -> Result<(), String> {
+        self.call(&AgentRequest::Commit)
+    }
+
+    pub(crate) fn roll_back(&self) -> Result<(), String> {
+        self.call(&AgentRequest::Rollback)
+    }
+
+    pub(crate) fn is_lost(&self) -> bool {
+        thread::lock(&self.input).is_none()
+    }
+
+    pub(crate) fn start_adopt(&self, request: AdoptRequest) -> Result<(), String> {
+        self.send(&AgentRequest::Adopt(request))
+    }
+
+    pub(crate) fn adopt<T: DeserializeOwned>(&self, request: AdoptRequest) -> Result<T, String> {
+        self.call(&AgentRequest::Adopt(request))
+    }
+
+    /// Starts a command; [`AgentSession::wait`] returns its result.
+    pub(crate) fn start(&self, command: &[&str], seconds: u32) -> Result<(), String> {
+        self.send(&AgentRequest::Run(owned(command), Vec::new(), seconds))
+    }
+
+    /// The output of the command that was started. An exit code other than 0 is an error.
+    pub(crate) fn wait(&self) -> Result<String, String> {
+        let CommandOutput { success, text } = self.reply()?;
+        if success { Ok(text) } else { Err(self.error(&text)) }
+    }
+
+    pub(crate) fn run(&self, command: &[&str]) -> Result<String, String> {
+        self.start(command, COMMAND_SECONDS)?;
+        self.wait()
+    }
+
+    /// Runs a command that may fail.
+    pub(crate) fn test(&self, command: &[&str]) -> Result<CommandOutput, String> {
+        self.start(command, COMMAND_SECONDS)?;
+        self.reply()
+    }
+
+    /// The same with this standard input.
+    pub(super) fn test_with(
+        &self,
+        command: &[&str],
+        input: &[u8],
+    ) -> Result<CommandOutput, String> {
+        self.call(&AgentRequest::Run(owned(command), input.to_vec(), COMMAND_SECONDS))
+    }
+
+    /// The unified diff from the file at `path` to `new`.
+    pub(crate) fn diff(&self, path: &str, new: &FileContents) -> Result<String, String> {
+        let command = owned(&[
+            "diff",
+            "-uN",
+            "--strip-trailing-cr",
+            "-L",
+            "old",
+            "-L",
+            "new",
+            "--",
+            path,
+            "-",
+        ]);
+        let request = AgentRequest::Run(command, new.bytes.clone(), COMMAND_SECONDS);
+        Ok(self.call::<CommandOutput>(&request)?.text)
+    }
+
+    pub(crate) fn survey(&self, address: &str) -> Result<Survey, String> {
+        self.call(&AgentRequest::Survey(address.to_owned()))
+    }
+
+    /// Probes links on all machines at the same time, and returns what each one has received.
+    pub(crate) fn probe(
+        machines: &[AgentSession],
+        plans: Vec<ProbePlan>,
+    ) -> Result<Vec<ProbeOutcome>, String> {
+        for (machine, plan) in machines.iter().zip(plans) {
+            machine.send(&AgentRequest::Probe(plan))?;
+        }
+        let mut received = Vec::new();
+        for machine in machines {
+            received.push(machine.reply()?);
+        }
+        Ok(received)
+    }
+
+    pub(crate) fn summarise(&self, draft: &ConfigDraft) -> Result<ConfigSummary, String> {
+        self.call(&AgentRequest::Summarise(draft.clone()))
+    }
+
+    /// Checks a configuration against the machine, and prints the findings that `old` does not
+    /// have, too. Returns how many of them would keep the node from working.
+    pub(crate) fn examine(
+        &self,
+        draft: &ConfigDraft,
+        old: Option<&FileContents>,
+        how: &Scrutiny,
+    ) -> Result<usize, String> {
+        let examine = |draft| self.call::<Vec<Concern>>(&AgentRequest::Examine(draft, how.clone()));
+        let old = old.map(|old| ConfigDraft { file: old.clone(), ..draft.clone() });
+        let known = old.and_then(|old| examine(old).ok()).unwrap_or_default();
+        let mut serious = 0;
+        for concern in examine(draft.clone())? {
+            if !known.iter().any(|known| known.what == concern.what) {
+                let level = if concern.serious { "problem" } else { "warning" };
+                let Concern { what, fix, .. } = &concern;
+                progress(format_args!("{}: {level}: {what}\n    fix: {fix}", self.name));
+                serious += usize::from(concern.serious);
+            }
+        }
+        Ok(serious)
+    }
+}
+
+impl Drop for AgentSession {
+    fn drop(&mut self) {
+        if thread::lock(&self.input).take().is_none() {
+            let _ = self.child.kill();
+        } else {
+            // The agent releases its lock when it exits.
+            let _ = self.child.wait();
+        }
+    }
+}
+
+fn write(input: &Mutex<Option<ChildStdin>>, message: &[u8]) -> bool {
+    thread::lock(input).as_mut().is_some_and(|pipe| pipe.write_all(message).is_ok())
+}
+
+pub(super) fn owned(words: &[&str]) -> Vec<String> {
+    words.iter().map(|word| (*word).to_owned()).collect()
+}
+
+/// Keeps other runs of `pair` and `apply` away from these machines.
+pub(crate) fn lock_all(machines: &[AgentSession]) -> Result<(), String> {
+    // The same order everywhere, or two runs could wait for each other.
+    let mut sorted: Vec<&AgentSession> = machines.iter().collect();
+    sorted.sort_by_key(|machine| machine.name.clone());
+    if let Some(same) = sorted.windows(2).find(|two| two[0].name == two[1].name) {
+        return Err(format!(
+            "two of the machines are called {}: check that HOST is another machine, and give each \
+             its own name with `hostnamectl set-hostname NAME`",
+            same[0].name
+        ));
+    }
+    for machine in sorted {
+        let busy = machine.error("another `latido pair`, `adopt` or `apply` is still running");
+        let mut attempt =
+            || Ok(if machine.call(&AgentRequest::TryLock)? { None } else { Some(busy.clone()) });
+        if attempt()?.is_some() {
+            progress(format_args!("{busy}; waiting for it"));
+            wait_until(LOCK_SECONDS, &mut attempt)?;
+        }
+    }
+    Ok(())
+}
+
+/// Polls until `missing` no longer names anything to wait for.
+pub(crate) fn wait_until(
+    seconds: u32,
+    missing: &mut dyn FnMut() -> Result<Option<String>, String>,
+) -> Result<(), String> {
+    let begun = Instant::now();
+    while let Some(what) = missing()? {
+        if begun.elapsed().as_secs() >= seconds.into() {
+            return Err(format!("timed out after {seconds} s: {what}"));
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    Ok(())
+}
+
+/// Commits the changes on all machines or, after an error, rolls them back in reverse order. The
+/// error then also gives the state of each machine.
+pub(crate) fn finish(
+    machines: &[&AgentSession],
+    outcome: Result<(), String>,
+) -> Result<(), String> {
+    let Err(mut why) = outcome else {
+        let lost: Vec<String> = machines.iter().filter_map(|it| it.commit().err()).collect();
+        return lost.first().map_or(Ok(()), |lost| {
+            Err(format!("{lost} in the last step, so it may roll back: run the command again"))
+        });
+    };
+    progress(format_args!("Failed. Rolling back."));
+    for machine in machines.iter().rev() {
+        why += "\n  ";
+        why += &match machine.roll_back() {
+            Ok(()) => machine.error("rolled back"),
+            Err(_) if machine.is_lost() => machine.error(
+                "unreachable; it rolls back by itself unless it has lost power. Run the command \
+                 again when it is back",
+            ),
+            Err(incomplete) => incomplete,
+        };
+    }
+    Err(why)
+}

@@ -1,0 +1,232 @@
+//! The start of an agent: logs in, becomes root, and uploads the program if it is not installed.
+//!
+//! All of it uses one ssh connection, so ssh asks for a password once. Every line that the shell
+//! evaluates is a constant of this file, apart from the program's size.
+use super::program_search::{BuildTarget, belongs_to, programs_in, targets_for};
+use super::{Destination, PROGRAM, THIS_PROGRAM, progress, protocol};
+use latido_platform::terminal::complain;
+use latido_platform::user::User;
+use latido_platform::{permissions, terminal};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+
+/// Evaluates only marked lines, so a password that sudo does not read is never run. It contains
+/// nothing that fish or csh, as login shells, would treat specially inside single quotes.
+const LOOP: &str = "sh -c 'echo; echo latido-done 0; while read -r mark line; do \
+                    case $mark in latido-run) eval \"$line\"; echo latido-done $?;; esac; done'";
+const SSH_OPTIONS: [&str; 6] = [
+    "-T",
+    "-oConnectTimeout=15",
+    "-oServerAliveInterval=5",
+    "-oServerAliveCountMax=3",
+    "-oRemoteCommand=none",
+    "-oClearAllForwardings=yes",
+];
+/// The most that a command or a login script may print.
+const OUTPUT_MAX: u64 = 64 << 10;
+
+/// A shell on this or another machine.
+pub(super) struct RemoteShell {
+    pub(super) child: Child,
+    pub(super) input: ChildStdin,
+    pub(super) output: BufReader<ChildStdout>,
+    label: String,
+}
+
+impl RemoteShell {
+    /// Starts the agent at `destination`, or on this machine. Also returns whether the program is
+    /// installed there. If not, it uploads one, preferably of `programs`.
+    pub(super) fn start_agent(
+        destination: Option<&Destination>,
+        programs: &[PathBuf],
+    ) -> Result<(RemoteShell, bool), String> {
+        let mut shell = RemoteShell::open(destination)?;
+        if shell.run("id -u")?.1 != "0" {
+            shell.sudo()?;
+        }
+        shell.run("cd /; export PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin")?;
+        let installed = shell.run(&format!("p={PROGRAM}; test -e $p"))?.0;
+        if !installed {
+            shell.upload(programs)?;
+        } else if !shell.has_agent()? {
+            return Err(format!(
+                "{PROGRAM} on {} is incompatible ({}): install version {} there first",
+                shell.label.clone(),
+                shell.run("$p --version 2>&1")?.1,
+                env!("CARGO_PKG_VERSION"),
+            ));
+        }
+        shell.send(b"latido-run exec $p agent\n")?;
+        shell.read_until(protocol::VERSION)?;
+        Ok((shell, installed))
+    }
+
+    fn open(destination: Option<&Destination>) -> Result<RemoteShell, String> {
+        let label = destination.map_or("this machine".to_owned(), Destination::to_string);
+        // Without a terminal, a local sudo cannot swallow the answers to our questions.
+        let program = if destination.is_some() { "ssh" } else { "setsid" };
+        let mut command = Command::new(program);
+        if destination.is_some() {
+            command.args(SSH_OPTIONS).args(["--", &label, LOOP]);
+            if let Some(user) = sudo_user() {
+                command.uid(user.uid).gid(user.gid).envs(user.environment());
+            }
+        } else {
+            command.args(["sh", "-c", LOOP]);
+        }
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).current_dir("/");
+        let child = permissions::admit(&mut command).and_then(|()| command.spawn());
+        let mut child = child.map_err(|error| format!("cannot run {program}: {error}"))?;
+        let (input, output) = child.stdin.take().zip(child.stdout.take()).ok_or("no pipes")?;
+        let mut shell = RemoteShell { child, input, output: BufReader::new(output), label };
+        shell.result().map_err(|_| {
+            format!("cannot log in to {0}: check that `ssh {0}` works", shell.label)
+        })?;
+        Ok(shell)
+    }
+
+    fn sudo(&mut self) -> Result<(), String> {
+        if self.run("sudo -n sh -c : 2>&1")?.0 {
+            return self.run(&format!("exec sudo -n {LOOP}")).map(drop);
+        }
+        let installed = self.run("command -v sudo")?.0;
+        let mut why =
+            if installed { "sudo needs a password" } else { "sudo is missing" }.to_owned();
+        for _ in 0..if installed && terminal::is_there() { 3 } else { 0 } {
+            let password = terminal::ask_secret(&format!("[sudo] password on {}: ", self.label));
+            let password =
+                password.map_err(|error| format!("cannot read the password: {error}"))?;
+            // The password is the next line of input. `printf` is built in: `ps` does not show it.
+            let test = "IFS= read -r w; printf '%s\\n' \"$w\" | sudo -Skp '' sh -c : 2>&1";
+            let (accepted, output) = self.run(&format!("{test}\n{password}"))?;
+            if accepted {
+                return self.run(&format!("exec sudo -Skp '' {LOOP}\n{password}")).map(drop);
+            }
+            why = output.lines().next().unwrap_or_default().to_owned();
+            complain(&why);
+        }
+        Err(format!(
+            "cannot become root on {} ({why}): log in as root, or as a user who may use sudo. To \
+             enter a password, run this command in a terminal",
+            self.label
+        ))
+    }
+
+    /// Uploads the first program that works there: one of `named`, this one, or one from the
+    /// current directory.
+    fn upload(&mut self, named: &[PathBuf]) -> Result<(), String> {
+        let (machine, label) = (self.run("uname -m")?.1, self.label.clone());
+        let targets = targets_for(&machine);
+        let expand =
+            |it: &PathBuf| if it.is_dir() { programs_in(it, targets) } else { vec![it.clone()] };
+        for path in named.iter().flat_map(expand) {
+            if self.try_program(&path, targets)? {
+                progress(format_args!("{label} ({machine}): using {}", path.display()));
+                return Ok(());
+            }
+        }
+        if self.try_program(Path::new(THIS_PROGRAM), targets)? {
+            progress(format_args!("{label} ({machine}): using a copy of this program"));
+            return Ok(());
+        }
+        let user = sudo_user().map_or(rustix::process::getuid().as_raw(), |user| user.uid);
+        for path in programs_in(Path::new("."), targets) {
+            let name = path.display();
+            if !belongs_to(user, &std::path::absolute(&path).unwrap_or_default()) {
+                complain(format_args!(
+                    "{name} is skipped, because another user can change it: if you trust it, \
+                     name it with `--program`"
+                ));
+            } else if self.try_program(&path, targets)? {
+                let version = self.run("$p --version")?.1;
+                if version.split_whitespace().any(|word| word == env!("CARGO_PKG_VERSION")) {
+                    progress(format_args!("{label} ({machine}): using {name}"));
+                    return Ok(());
+                }
+                complain(format_args!("{name} is skipped, because it is {version}: rebuild it"));
+            }
+        }
+        let target = targets.first().map_or("TARGET", |it| it.name);
+        Err(format!(
+            "Latido is not installed on {label}, and no program here runs on that machine \
+             ({machine}). Install Latido's package there. Or run `packaging/release {target}` in \
+             Latido's sources, then repeat this command in that directory, or with \
+             `--program DIRECTORY`"
+        ))
+    }
+
+    /// Sets `$p` to a copy of a program, and returns whether that works there. The copy is unlinked
+    /// first, so it is never left behind.
+    fn try_program(&mut self, path: &Path, targets: &[BuildTarget]) -> Result<bool, String> {
+        let (name, label) = (path.display(), self.label.clone());
+        let bytes = std::fs::read(path).map_err(|error| format!("cannot read {name}: {error}"))?;
+        let Some(elf_machine) = crate::card::elf_machine(&bytes) else {
+            let target = targets.first().map_or("TARGET", |it| it.name);
+            return Err(format!(
+                "{name} is not a Linux program: give `--program` the release's file \
+                 latido-VERSION-{target}, not an archive or a package"
+            ));
+        };
+        if !targets.iter().any(|target| target.elf_machine == elf_machine) {
+            return Ok(false);
+        }
+        let create = "f=$(mktemp -p /var/tmp) && exec 4>$f 3<$f && chmod 700 $f && rm $f";
+        let full = || format!("cannot write to /var/tmp on {label}: is the disk full?");
+        if !self.run(&format!("p=/proc/self/fd/3; {create}"))?.0 {
+            return Err(full());
+        }
+        let size = bytes.len();
+        self.send(format!("latido-run head -c {size} >&4 || exit; exec 4>&-\n").as_bytes())?;
+        let sent = self.send(&bytes).and_then(|()| self.result());
+        sent.map_err(|lost| format!("{lost}, or {}", full()))?;
+        let works = self.has_agent()?;
+        if !works {
+            let output = self.run("$p --version 2>&1")?.1;
+            complain(format_args!("the uploaded program fails on {label}: {output}"));
+        }
+        Ok(works)
+    }
+
+    fn has_agent(&mut self) -> Result<bool, String> {
+        Ok(self.run("$p agent --protocol </dev/null 2>&1")?.1 == protocol::VERSION)
+    }
+
+    /// Whether a command line succeeds, and its output.
+    fn run(&mut self, line: &str) -> Result<(bool, String), String> {
+        self.send(format!("latido-run {line}\n").as_bytes())?;
+        self.result()
+    }
+
+    fn result(&mut self) -> Result<(bool, String), String> {
+        self.read_until("latido-done ").map(|(output, code)| (code == "0", output))
+    }
+
+    /// The output before `mark`, and the rest of its line.
+    fn read_until(&mut self, mark: &str) -> Result<(String, String), String> {
+        let (mut bytes, mut reader) = (Vec::new(), self.output.by_ref().take(OUTPUT_MAX));
+        while reader.read_until(b'\n', &mut bytes).is_ok_and(|count| count > 0) {
+            if let Some((before, rest)) = String::from_utf8_lossy(&bytes).split_once(mark) {
+                return Ok((before.trim().to_owned(), rest.trim().to_owned()));
+            }
+        }
+        Err(self.lost())
+    }
+
+    fn send(&mut self, bytes: &[u8]) -> Result<(), String> {
+        self.input.write_all(bytes).map_err(|_| self.lost())
+    }
+
+    fn lost(&self) -> String {
+        format!("lost the connection to {}", self.label)
+    }
+}
+
+/// The user who typed `sudo latido …`: their ssh keys and settings are meant, not root's.
+fn sudo_user() -> Option<User> {
+    let command = std::env::var("SUDO_COMMAND").ok()?;
+    let direct = command.split(' ').next()?.ends_with("/latido");
+    let name = std::env::var("SUDO_USER").ok().filter(|_| direct)?;
+    User::find(&name, None).ok().filter(|_| rustix::process::geteuid().is_root())
+}

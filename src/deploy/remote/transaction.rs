@@ -1,0 +1,133 @@
+//! The changes that an agent has made to its machine, and how to undo them.
+use super::FileContents;
+use super::agent::execute;
+use latido_config::{Durability, NewFile};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+/// Longer than the unit's `TimeoutStopSec`.
+pub(super) const UNDO_SECONDS: u32 = 330;
+
+enum UndoStep {
+    RemoveDirectory(PathBuf),
+    RemoveFile(PathBuf),
+    /// Renames the backup, which also works on a full disk.
+    Restore(PathBuf),
+    Run(Vec<String>),
+}
+
+/// The steps that undo all changes since the last commit. A file may be written once.
+#[derive(Default)]
+pub(crate) struct Transaction(Vec<UndoStep>);
+
+fn backup_of(path: &Path) -> PathBuf {
+    path.with_added_extension("latido-backup")
+}
+
+impl Transaction {
+    /// Replaces a file atomically. It keeps its owner, and a symbolic link to it stays a link.
+    pub(super) fn write(&mut self, path: &str, file: &FileContents) -> Result<(), String> {
+        let real = fs::canonicalize(path).unwrap_or_else(|_| path.into());
+        self.replace(&real, file).map_err(|error| format!("cannot write {path}: {error}"))
+    }
+
+    fn replace(&mut self, path: &Path, file: &FileContents) -> io::Result<()> {
+        let missing: Vec<_> = path.ancestors().skip(1).take_while(|dir| !dir.exists()).collect();
+        for dir in missing.into_iter().rev() {
+            fs::create_dir(dir)?;
+            self.0.push(UndoStep::RemoveDirectory(dir.into()));
+        }
+        let new = NewFile::write(path, &file.bytes, file.mode)?;
+        new.set_mode(file.mode)?;
+        let Ok(old) = path.metadata() else {
+            self.0.push(UndoStep::RemoveFile(path.into()));
+            return new.replace(Durability::PowerCut);
+        };
+        // A power cut may have left one.
+        let _ = fs::remove_file(backup_of(path));
+        fs::hard_link(path, backup_of(path))?;
+        self.0.push(UndoStep::Restore(path.into()));
+        new.replace(Durability::PowerCut)?;
+        std::os::unix::fs::chown(path, Some(old.uid()), Some(old.gid()))
+    }
+
+    pub(super) fn on_rollback(&mut self, command: Vec<String>) {
+        self.0.push(UndoStep::Run(command));
+    }
+
+    pub(crate) fn commit(&mut self) {
+        for step in std::mem::take(&mut self.0) {
+            if let UndoStep::Restore(path) = step {
+                // A leftover backup is harmless.
+                let _ = fs::remove_file(backup_of(&path));
+            }
+        }
+    }
+
+    /// Undoes everything, newest first. A failed step does not stop the others.
+    pub(super) fn roll_back(&mut self) -> Result<(), String> {
+        let mut failures = Vec::new();
+        while let Some(step) = self.0.pop() {
+            failures.extend(undo(&step).err());
+        }
+        match failures.is_empty() {
+            true => Ok(()),
+            false => Err(format!("the rollback is incomplete: {}", failures.join("; "))),
+        }
+    }
+}
+
+fn undo(step: &UndoStep) -> Result<(), String> {
+    let (path, done) = match step {
+        UndoStep::RemoveDirectory(path) => (path, fs::remove_dir(path)),
+        UndoStep::RemoveFile(path) => (path, fs::remove_file(path)),
+        UndoStep::Restore(path) => (path, fs::rename(backup_of(path), path)),
+        UndoStep::Run(words) => {
+            let output = execute(words, &[], UNDO_SECONDS)?;
+            return if output.success { Ok(()) } else { Err(output.text) };
+        }
+    };
+    done.and_then(|()| fs::File::open(latido_config::directory(path))?.sync_all())
+        .map_err(|error| format!("{}: {error}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use latido_testing::TempDir;
+
+    /// A directory with `real` and a link to it, after both it and `new/deep/file` were written.
+    fn changed() -> (TempDir, Transaction) {
+        let (dir, mut changes) = (TempDir::new(), Transaction::default());
+        fs::write(dir.join("real"), "old").expect("written");
+        std::os::unix::fs::symlink("real", dir.join("link")).expect("linked");
+        for name in ["link", "new/deep/file"] {
+            let path = dir.join(name).display().to_string();
+            changes.write(&path, &FileContents::new("new", 0o600)).expect("written");
+        }
+        (dir, changes)
+    }
+
+    fn state(dir: &TempDir) -> (String, usize) {
+        assert!(dir.join("link").is_symlink());
+        let text = fs::read_to_string(dir.join("real")).expect("read");
+        (text, fs::read_dir(dir.join("")).expect("listed").count())
+    }
+
+    #[test]
+    fn a_rollback_restores_files_even_after_a_failed_step() {
+        let (dir, mut changes) = changed();
+        changes.on_rollback(vec!["/bin/false".into()]);
+        assert!(changes.roll_back().is_err());
+        assert_eq!(state(&dir), ("old".into(), 2));
+    }
+
+    #[test]
+    fn a_commit_is_final_and_leaves_no_backup() {
+        let (dir, mut changes) = changed();
+        changes.commit();
+        assert_eq!(changes.roll_back(), Ok(()));
+        assert_eq!(state(&dir), ("new".into(), 3));
+    }
+}

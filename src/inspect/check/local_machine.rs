@@ -1,0 +1,189 @@
+//! Checks of a configuration against this machine, if it is one of its nodes.
+use super::{
+    direct_links, drbd, duplicate_addresses, interfaces, notify, ocf, page, programs, serial, sync,
+    uplink,
+};
+use crate::old_daemons::{self, OldDaemon};
+use latido_config::{Diagnostic, Medium, NodeConfig, ResourceSpec, Severity, about};
+use latido_messages::ids;
+use latido_node::{fence, link};
+use latido_platform::netlink::Lifetime;
+use latido_resource::Inspection;
+
+/// A finding, and the word in the configuration that it refers to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct HostFinding {
+    severity: Severity,
+    word: String,
+    pub(super) message: String,
+    pub(super) cure: String,
+}
+
+/// The floating addresses for which to search the LAN. One that a node owns is not a conflict.
+#[derive(Clone, Copy)]
+pub enum AddressProbe<'a> {
+    /// All, unless a cluster is running here.
+    UnlessRunning,
+    /// All but these.
+    Except(&'a [String]),
+    /// None: the daemon that is about to be replaced has them, perhaps on this machine.
+    Adopting,
+}
+
+impl HostFinding {
+    pub(super) fn warning(word: &str, message: impl Into<String>, cure: impl Into<String>) -> Self {
+        let (message, cure) = (message.into(), cure.into());
+        HostFinding { severity: Severity::Warning, word: word.to_owned(), message, cure }
+    }
+
+    /// Converts it to a diagnostic with a file position.
+    pub(super) fn say(self, config: &NodeConfig) -> Diagnostic {
+        about(&config.source, &self.word, self.severity, &self.message, &self.cure)
+    }
+}
+
+/// The configuration key and value that identify a service or script.
+pub(super) fn written(kind: &ResourceSpec) -> Option<(&'static str, String)> {
+    match kind {
+        ResourceSpec::Service { name, .. } => Some(("service", name.clone())),
+        ResourceSpec::Script { script, .. } => Some(("script", script.display().to_string())),
+        ResourceSpec::Run(run) => run.command.first().map(|program| ("run", program.clone())),
+        ResourceSpec::Ocf(ocf) => Some(("ocf", ocf.title())),
+        ResourceSpec::Mount(mount) => Some(("mount", mount.directory.display().to_string())),
+        ResourceSpec::Drbd(name) => Some(("drbd", name.clone())),
+        ResourceSpec::Address(_)
+        | ResourceSpec::Route(_)
+        | ResourceSpec::Source(_)
+        | ResourceSpec::Ipvs(_) => None,
+    }
+}
+
+/// Problems that would make a takeover fail on this node, each located at its resource.
+fn obstacles(config: &NodeConfig, node: usize) -> Vec<HostFinding> {
+    let text = std::fs::read_to_string(config.source.path()).unwrap_or_default();
+    let mut found = Vec::new();
+    for group in config.groups.iter().filter(|group| group.prefer.contains(&node)) {
+        let look = |how| latido_resource::obstacles(group, &config.groups, how);
+        for obstacle in look(Inspection::Files).into_iter().chain(look(Inspection::Programs)) {
+            let resource = &group.resources[obstacle.resource];
+            // Heartbeat scripts were already checked during parsing.
+            let unfound = [ids::script_not_found, ids::script_no_service, ids::script_unusable];
+            if config.source.is_heartbeat() && unfound.iter().any(|id| obstacle.why.is(*id)) {
+                continue;
+            }
+            let (key, name) = written(&resource.kind).unwrap_or(("", resource.name.clone()));
+            // A group is often named after its service, so include the key to find the right line.
+            let pair = format!("{key} = \"{name}\"");
+            let word = if text.contains(&pair) { pair } else { name };
+            let message = format!("group {}: {}", group.name, obstacle.why);
+            let fix =
+                "repair this node or correct the entry; otherwise a takeover fails on this node";
+            found.push(HostFinding::warning(&word, message, fix));
+        }
+    }
+    found
+}
+
+/// Warnings about this machine that do not keep a node from working.
+pub fn advice(config: &NodeConfig) -> Vec<Diagnostic> {
+    let Some(here) = interfaces::LocalNetwork::look(config) else { return Vec::new() };
+    let found =
+        super::address_readers::look(config, &here).into_iter().chain(leases(config, &here));
+    found.map(|one| one.say(config)).collect()
+}
+
+/// The `peers` of unicast links that this machine has only by a lease.
+fn leases(config: &NodeConfig, here: &interfaces::LocalNetwork) -> Vec<HostFinding> {
+    let peers = config.links.iter().flat_map(|link| match &link.medium {
+        Medium::Unicast { peers, .. } => &peers[..],
+        _ => &[],
+    });
+    let is_leased = |peer: &&String| {
+        let own = here.addresses.iter().find(|own| peer.parse() == Ok(own.address));
+        own.is_some_and(|own| own.is_the_machines() && own.lifetime != Lifetime::FOREVER)
+    };
+    let warning = |peer: &String| {
+        HostFinding::warning(
+            peer,
+            format!(
+                "{peer} is a DHCP lease or autoconfigured: if this machine gets another \
+                 address, heartbeats no longer reach it"
+            ),
+            "reserve the address in the router, make it static, or use `udp = \"broadcast\"`",
+        )
+    };
+    peers.filter(is_leased).map(warning).collect()
+}
+
+/// Returns the errors and warnings for this machine, and informational notes. `node` is this
+/// machine's index.
+pub fn look(
+    config: &NodeConfig,
+    node: usize,
+    probe: AddressProbe<'_>,
+) -> (Vec<Diagnostic>, Vec<String>) {
+    let mut found = Vec::new();
+    let mut notes = Vec::new();
+    let own = match latido_resource::find_own_address(config) {
+        Ok(own) => {
+            own.map(|own| HostFinding::warning(&own.address.to_string(), own.problem(), own.cure))
+        }
+        Err(why) => Some(HostFinding::warning("", why, "see `ip address`")),
+    };
+    // An address that such a daemon has added looks like the machine's own.
+    let old = old_daemons::conflict(&OldDaemon::all(), config)
+        .map(|(what, fix)| HostFinding::warning("", what, fix));
+    let own = own.map(|finding| HostFinding { severity: Severity::Error, ..finding });
+    found.extend(old.or(own).filter(|_| !matches!(probe, AddressProbe::Adopting)));
+    if let Some(here) = interfaces::LocalNetwork::look(config) {
+        // Addresses that are in service work, however unusual they look.
+        let is_proven = |it: &HostFinding| {
+            matches!(probe, AddressProbe::Adopting)
+                && config.addresses().any(|one| one.address.to_string() == it.word)
+        };
+        found.extend(interfaces::look(config, &here).into_iter().filter(|it| !is_proven(it)));
+        found.extend(direct_links::look(config, &here));
+        found.extend(duplicate_addresses::taken(config, node, &here, probe));
+        found.extend(uplink::look(config, node, &here));
+        notes.extend(interfaces::on_loopback(config, &here));
+    }
+    found.extend(serial::missing(config));
+    found.extend(programs::missing(config));
+    found.extend(programs::of_real_servers(config));
+    found.extend(programs::of_groups(config, node));
+    found.extend(programs::untrusted(config));
+    found.extend(super::hardening::look(config));
+    found.extend(sync::look(config));
+    found.extend(super::balance::look(config, node));
+    found.extend(page::look(config));
+    found.extend(drbd::look(config));
+    found.extend(notify::look(config));
+    found.extend(obstacles(config, node));
+    if !config.source.is_heartbeat() {
+        found.extend(ocf::look(config));
+    }
+    for (group, name) in latido_resource::started_at_boot(config) {
+        let message =
+            format!("{name} of group {group} is also enabled at boot: it would run on two nodes");
+        let cure = format!("run `systemctl disable {name}` on every node: Latido starts it");
+        found.push(HostFinding::warning(&name, message, cure));
+    }
+    for link in &config.links {
+        let named = |one: &HostFinding| Some(one.word.as_str()) == link.medium.interface();
+        if !found.iter().any(named)
+            && let Some(why) = link::unsuitable(link)
+        {
+            let message = format!("link {}: {}", why.link, why.why);
+            let word = link.medium.interface().unwrap_or_default();
+            found.push(HostFinding::warning(word, message, why.cure));
+        }
+    }
+    for name in fence::missing(&config.fencing) {
+        let message = format!("fence program {name} is missing on this machine");
+        found.push(HostFinding::warning(name, message, "install it: fencing fails without it"));
+    }
+    for (name, why) in fence::rejected(config) {
+        found.push(HostFinding::warning(name, why, "it cannot fence until this is fixed"));
+    }
+    (found.into_iter().map(|one| one.say(config)).collect(), notes)
+}

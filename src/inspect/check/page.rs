@@ -1,0 +1,124 @@
+//! Checks of the prerequisites of the status page: missing users, passwords and certificates,
+//! expired certificates, world-readable secrets, and ports in use.
+use super::local_machine::HostFinding;
+use super::notify::{missing, secret_file};
+use latido_config::{NodeConfig, Tls};
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::fs;
+use std::io::ErrorKind;
+use std::net::{SocketAddr, TcpListener};
+use std::path::{Path, PathBuf};
+
+/// Warnings about `[page]`, and about features that need the web companion if it is not built in.
+pub(super) fn look(config: &NodeConfig) -> Vec<HostFinding> {
+    let mut found = Vec::new();
+    if cfg!(not(feature = "desk")) && config.desk.is_wanted() {
+        let message = "this build has no status page, metrics, notifications or dynamic DNS";
+        let cure =
+            "build with the default features, or remove [page], [metrics], [[notify]] and [[ddns]]";
+        found.push(HostFinding::warning("desk", message, cure));
+    }
+    let Some(page) = &config.desk.page else { return found };
+    let users = page.users.display().to_string();
+    if page.users.exists() {
+        found.extend(secret_file(&page.users));
+    } else if page.login {
+        let message = format!("the status page requires a login, but {users} does not exist");
+        let cure = "run `latido page user add NAME` and copy that file to the other nodes";
+        found.push(HostFinding::warning("login", message, cure));
+    }
+    if let Some(Tls::Given { certificate, key }) = &page.tls {
+        let cure = "give the path of the page's certificate, or set `tls = true` to generate one";
+        found.extend(missing(certificate, cure));
+        found.extend(secret_file(key));
+    }
+    found.extend(obstacles(config));
+    found
+}
+
+/// Problems that make the page unreachable now or soon: its certificate, and ports in use.
+fn obstacles(config: &NodeConfig) -> Vec<HostFinding> {
+    let page = config.desk.page.as_ref();
+    let metrics = config.desk.metrics.iter().flat_map(|metrics| &metrics.listen);
+    let addresses = page.into_iter().flat_map(|page| &page.listen).chain(metrics);
+    let addresses: BTreeSet<&SocketAddr> = addresses.collect();
+    let ports = addresses.into_iter().filter(|at| is_taken(**at)).map(|at| {
+        let message = format!("cannot listen on {at}: in use by another program");
+        let cure = "find it with `ss -ltnp` and stop it, or change the port in `listen`";
+        HostFinding::warning(&at.to_string(), message, cure)
+    });
+    ports.chain(page.and_then(|page| bad_certificate(page.tls.as_ref()?))).collect()
+}
+
+/// The same for `latido doctor`: what is wrong, and the fix.
+pub fn page_obstacles(config: &NodeConfig) -> Vec<(String, String)> {
+    obstacles(config).into_iter().map(|found| (found.message, found.cure)).collect()
+}
+
+#[cfg(feature = "desk")]
+fn bad_certificate(tls: &Tls) -> Option<HostFinding> {
+    let Tls::Given { certificate, key } = tls else { return None };
+    let [why, fix] = latido_web::certificate_problem(certificate, key)?;
+    Some(HostFinding::warning(&certificate.display().to_string(), why, fix))
+}
+
+#[cfg(not(feature = "desk"))]
+fn bad_certificate(_: &Tls) -> Option<HostFinding> {
+    None
+}
+
+/// Whether a program listens there that is not Latido's running web companion.
+fn is_taken(address: SocketAddr) -> bool {
+    if !TcpListener::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrInUse) {
+        return false;
+    }
+    let read = |path: &Path| fs::read_to_string(path).unwrap_or_default();
+    let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(|path| read(Path::new(path))).concat();
+    let port = format!(":{:04X}", address.port());
+    // proc_net(5): the local address, the state (0A: listening) and the inode.
+    let socket = |line: &str| match line.split_whitespace().collect::<Vec<_>>()[..] {
+        [_, local, _, "0A", _, _, _, _, _, inode, ..] if local.ends_with(&port) => {
+            Some(PathBuf::from(format!("socket:[{inode}]")))
+        }
+        _ => None,
+    };
+    let sockets: Vec<PathBuf> = tables.lines().filter_map(socket).collect();
+    let processes = fs::read_dir("/proc").into_iter().flatten().flatten().map(|it| it.path());
+    let ours = processes.filter(|process| read(&process.join("comm")) == "latido-desk\n");
+    let mut held = Vec::new();
+    for process in ours {
+        let open = fs::read_dir(process.join("fd"));
+        let files = open.map(|open| open.flatten().map(|fd| fs::read_link(fd.path())).collect());
+        for file in files.unwrap_or_else(|error| vec![Err(error)]) {
+            match file {
+                Ok(file) => held.push(file),
+                // Reading these needs CAP_SYS_PTRACE; assume that the companion owns the port.
+                Err(error) if error.kind() == ErrorKind::PermissionDenied => return false,
+                Err(_) => {}
+            }
+        }
+    }
+    sockets.iter().any(|socket| !held.contains(socket))
+}
+
+/// One line each for the status page, notification methods and dynamic DNS names.
+pub(super) fn summary(config: &NodeConfig) -> String {
+    let mut text = String::new();
+    if let Some(page) = &config.desk.page {
+        let scheme = if page.tls.is_some() { "https" } else { "http" };
+        let places: Vec<String> =
+            page.listen.iter().map(|at| format!("{scheme}://{at}/")).collect();
+        let _ = writeln!(text, "page      {}", places.join(", "));
+    }
+    #[cfg(feature = "desk")]
+    for way in latido_web::way_labels(&config.desk.notify) {
+        let _ = writeln!(text, "notify    {way}");
+    }
+    for ddns in &config.desk.ddns {
+        let (names, provider) = (ddns.names.join(", "), ddns.provider.word());
+        let _ =
+            writeln!(text, "names     {names} ({provider}): follow the owner of {}", ddns.group);
+    }
+    text
+}

@@ -1,0 +1,87 @@
+//! The section of `latido check` on a serial line: speed, frames, turns.
+use super::local_machine::HostFinding;
+use latido_config::lease::whole_ms;
+use latido_config::line::bytes_us;
+use latido_config::{Flow, Link, Medium, NodeConfig, SerialLine, format_duration};
+use std::path::Path;
+use std::time::Duration;
+
+/// Where the kernel lists its terminals, serial ports among them.
+const TERMINALS: &str = "/sys/class/tty";
+/// Name prefixes of serial ports.
+const PORTS: [&str; 5] = ["ttyS", "ttyUSB", "ttyACM", "ttyAMA", "ttymxc"];
+
+/// Serial lines whose port this machine does not have. An adapter may be plugged in later, so they
+/// are warnings, as missing interfaces are.
+pub(super) fn missing(config: &NodeConfig) -> Vec<HostFinding> {
+    let devices = config.links.iter().filter_map(|link| match &link.medium {
+        Medium::Serial { device, .. } => Some(device),
+        _ => None,
+    });
+    let say = |device: &Path| {
+        let shown = device.display().to_string();
+        let message = match device.canonicalize() {
+            Err(_) => format!("serial port {shown} does not exist on this machine"),
+            Ok(real) if is_empty(&real) => {
+                format!("{shown} exists, but has no serial port behind it")
+            }
+            Ok(_) => return None,
+        };
+        let there = ports();
+        let cure = match there.is_empty() {
+            true => "no serial ports found: plug in the adapter, or remove the link".to_owned(),
+            false => format!("plug it in, or use another port; available: {}", there.join(", ")),
+        };
+        Some(HostFinding::warning(&shown, message, cure))
+    };
+    devices.filter_map(|device| say(device)).collect()
+}
+
+/// Whether the kernel keeps a name (`/dev/ttyS3`) for a port that the machine does not have.
+fn is_empty(device: &Path) -> bool {
+    let Some(name) = device.file_name() else { return false };
+    // 0 is PORT_UNKNOWN in linux/serial_core.h; other kinds of terminal have no `type` file.
+    let kind = std::fs::read_to_string(Path::new(TERMINALS).join(name).join("type"));
+    kind.is_ok_and(|kind| kind.trim() == "0")
+}
+
+/// The serial ports of this machine.
+pub fn ports() -> Vec<String> {
+    let Ok(all) = std::fs::read_dir("/dev") else { return Vec::new() };
+    let names = all.flatten().map(|one| one.file_name().to_string_lossy().into_owned());
+    let serial = names.filter(|name| PORTS.iter().any(|port| name.starts_with(port)));
+    let devices = serial.map(|name| format!("/dev/{name}"));
+    let mut there: Vec<String> =
+        devices.filter(|it| Path::new(it).exists() && !is_empty(Path::new(it))).collect();
+    there.sort();
+    there
+}
+
+pub(super) fn describe(config: &NodeConfig, link: &Link, baud: u32, line: &SerialLine) -> String {
+    let show = |span: Duration| format_duration(whole_ms(span));
+    let bytes = config.frame_on_line();
+    let frame = Duration::from_micros(bytes_us(bytes, baud));
+    let mut text = format!("{} ({baud} baud", link.name);
+    if line.flow == Flow::RtsCts {
+        text.push_str(", flow control");
+    }
+    text.push_str(&format!("; a frame of {bytes} bytes takes {}", show(frame)));
+    if let Some(bus) = &line.bus {
+        let pace = bus.pace(baud);
+        text.push_str(&format!(
+            "; RS-485: {} nodes, each gets a turn at least every {}, slots of {}",
+            pace.stations,
+            show(pace.turn()),
+            show(Duration::from_micros(pace.slot))
+        ));
+    }
+    match config.every(link) {
+        0 | 1 => {}
+        every => text.push_str(&format!(
+            "; one heartbeat in {every}: every {}",
+            show(config.timing.interval * u32::from(every))
+        )),
+    }
+    text.push(')');
+    text
+}

@@ -1,0 +1,15 @@
+//! Inspection of this machine, for `latido check`, `latido doctor` and deployments.
+//!
+//! Internal to `latido`, with no stable interface: depend on `latido` instead.
+//!
+//! [`check`] compares a configuration with the machine. [`doctor`] diagnoses the machine itself,
+//! with or without a configuration. Both return their findings and print nothing.
+pub mod board;
+pub mod check;
+pub mod doctor;
+pub mod old_daemons;
+pub mod reload_trial;
+pub mod serial_port;
+
+/// The installed program, as the systemd units name it.
+pub const PROGRAM: &str = "/usr/bin/latido";

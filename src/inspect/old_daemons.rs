@@ -1,0 +1,272 @@
+//! Detection of keepalived, ucarp and Heartbeat. They cannot hear Latido, so an address that both
+//! manage gets two owners.
+use latido_config::{ConfigSource, HA_DIR, NodeConfig};
+use latido_import::{
+    HostFiles, KeepalivedNode, LocalFiles, keepalived_addresses, load_without_keys,
+};
+use latido_messages::{Message, msg};
+use latido_platform::process::printed_by;
+use latido_platform::process_list::ListedProcess;
+use serde::{Deserialize, Serialize};
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+const KEEPALIVED_CONF: &str = "/etc/keepalived/keepalived.conf";
+const SYSTEMCTL_LIMIT: Duration = Duration::from_secs(5);
+const PROGRAM_DIRS: [&str; 5] = [
+    "/usr/sbin",
+    "/usr/local/sbin",
+    "/usr/lib/heartbeat",
+    "/usr/lib64/heartbeat",
+    "/usr/libexec/heartbeat",
+];
+const ENABLED_UNITS: &str = "/etc/systemd/system/multi-user.target.wants";
+
+/// A program that moves addresses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum OldProgram {
+    /// keepalived.
+    Keepalived,
+    /// Linux-HA Heartbeat.
+    Heartbeat,
+    /// ucarp.
+    Ucarp,
+}
+
+impl OldProgram {
+    /// All of them.
+    pub const ALL: [OldProgram; 3] = [Self::Keepalived, Self::Heartbeat, Self::Ucarp];
+
+    /// The name of its processes and of its service.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Keepalived => "keepalived",
+            Self::Heartbeat => "heartbeat",
+            Self::Ucarp => "ucarp",
+        }
+    }
+
+    /// A removed package leaves its init script and its configuration behind.
+    pub fn is_installed(self) -> bool {
+        let unit = Path::new(ENABLED_UNITS).join(self.name()).with_extension("service");
+        unit.exists() || PROGRAM_DIRS.iter().any(|dir| Path::new(dir).join(self.name()).exists())
+    }
+
+    /// The drop-in by which `latido adopt` keeps its service from starting.
+    pub fn guard_file(self) -> PathBuf {
+        format!("/etc/systemd/system/{}.service.d/latido.conf", self.name()).into()
+    }
+
+    /// A cheap test for a running or enabled service.
+    pub fn may_be_active(self) -> bool {
+        let has =
+            |dir, extension| Path::new(dir).join(self.name()).with_extension(extension).exists();
+        has("/run", "pid") || has(ENABLED_UNITS, "service")
+    }
+
+    /// Whether its service starts at boot.
+    pub fn is_enabled(self) -> bool {
+        let (name, is_installed) = (self.name(), self.is_installed());
+        if is_installed && Path::new("/run/systemd/system").exists() {
+            let mut command = Command::new("systemctl");
+            command.args(["is-enabled", name]);
+            let state = printed_by(command, SYSTEMCTL_LIMIT).unwrap_or_default();
+            return state.lines().any(|line| line == "enabled");
+        }
+        let starts =
+            |link: &String| link == name || link.starts_with('S') && link.get(3..) == Some(name);
+        let levels = ["/etc/rc2.d", "/etc/rc3.d", "/etc/runlevels/default"];
+        is_installed && levels.iter().any(|dir| LocalFiles.list(Path::new(dir)).iter().any(starts))
+    }
+}
+
+/// An instance of such a program.
+#[derive(Serialize, Deserialize)]
+pub struct OldDaemon {
+    /// Which daemon it is.
+    pub program: OldProgram,
+    /// Its main process; `None`: it is only enabled.
+    pub pid: Option<i32>,
+    /// Its configuration.
+    pub path: String,
+    /// keepalived's `--config-id`.
+    pub id: Option<String>,
+    /// The floating addresses that it manages.
+    pub addresses: Vec<IpAddr>,
+}
+
+/// The files as a process sees them, which may be in a container.
+struct ProcessFiles(Option<i32>);
+
+impl ProcessFiles {
+    fn path(&self, path: &Path) -> PathBuf {
+        let base = if path.is_absolute() { "root" } else { "cwd" };
+        self.0.map_or(path.into(), |pid| format!("/proc/{pid}/{base}/{}", path.display()).into())
+    }
+}
+
+impl HostFiles for ProcessFiles {
+    fn read(&self, path: &Path) -> Result<Vec<u8>, String> {
+        LocalFiles.read(&self.path(path)).or_else(|_| LocalFiles.read(path))
+    }
+
+    fn list(&self, dir: &Path) -> Vec<String> {
+        LocalFiles.list(&self.path(dir))
+    }
+
+    fn is_program(&self, path: &Path) -> bool {
+        LocalFiles.is_program(&self.path(path))
+    }
+
+    fn has_user(&self, name: &str) -> bool {
+        LocalFiles.has_user(name)
+    }
+}
+
+/// The value of an option, as getopt_long(3) reads it. `flags` are letters that take no value.
+fn option(words: &[String], (short, long): (char, &str), flags: &str) -> Option<String> {
+    words.iter().enumerate().rev().find_map(|(index, word)| {
+        let attached = match word.strip_prefix(long) {
+            Some(rest) => rest.strip_prefix('=').or(rest.is_empty().then_some(rest))?,
+            None => word
+                .strip_prefix('-')?
+                .trim_start_matches(|c| flags.contains(c))
+                .strip_prefix(short)?,
+        };
+        if attached.is_empty() { words.get(index + 1).cloned() } else { Some(attached.to_owned()) }
+    })
+}
+
+/// The words of a file, without comments and quotes.
+fn words_of(path: &Path) -> Vec<String> {
+    let (bytes, mut words) = (LocalFiles.read(path).unwrap_or_default(), Vec::new());
+    for line in String::from_utf8_lossy(&bytes).lines() {
+        let all = line.split('#').next().unwrap_or_default().split([' ', '\t', '=', '"', '\'']);
+        words.extend(all.filter(|word| !word.is_empty()).map(str::to_owned));
+    }
+    words
+}
+
+impl OldDaemon {
+    fn new(program: OldProgram, pid: Option<i32>, words: &[String]) -> OldDaemon {
+        let mut daemon =
+            OldDaemon { program, pid, path: String::new(), id: None, addresses: Vec::new() };
+        match program {
+            OldProgram::Keepalived => {
+                const FLAGS: &str = "PCBlDGXVIRndmxe";
+                daemon.id = option(words, ('i', "--config-id"), FLAGS);
+                daemon.path =
+                    option(words, ('f', "--use-file"), FLAGS).unwrap_or(KEEPALIVED_CONF.into());
+                let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
+                let short = name.split('.').next().unwrap_or_default();
+                daemon.id.get_or_insert(short.to_owned());
+                daemon.addresses = keepalived_addresses(&daemon.as_node(&name, &ProcessFiles(pid)));
+            }
+            OldProgram::Heartbeat => {
+                daemon.path = HA_DIR.to_owned();
+                let config = load_without_keys(&ConfigSource::Heartbeat(HA_DIR.into())).config;
+                daemon
+                    .addresses
+                    .extend(config.iter().flat_map(|it| it.addresses()).map(|it| it.address));
+            }
+            OldProgram::Ucarp => {
+                let address = option(words, ('a', "--addr"), "PnBzSM");
+                daemon.addresses.extend(address.and_then(|it| it.parse::<IpAddr>().ok()));
+            }
+        }
+        daemon
+    }
+
+    /// This daemon as an input of the keepalived importer.
+    pub fn as_node<'a>(&self, name: &str, files: &'a dyn HostFiles) -> KeepalivedNode<'a> {
+        KeepalivedNode {
+            name: name.to_owned(),
+            id: self.id.clone(),
+            path: (&self.path).into(),
+            files,
+        }
+    }
+
+    /// Those that run in this network namespace.
+    pub fn running() -> Vec<OldDaemon> {
+        let mut found = Vec::new();
+        for process in ListedProcess::all() {
+            if let Some(program) = OldProgram::ALL.into_iter().find(|it| it.name() == process.name)
+                && ListedProcess::of(process.parent).is_none_or(|it| it.name != process.name)
+            {
+                let words =
+                    process.arguments().into_iter().map(|it| it.to_string_lossy().into_owned());
+                let words: Vec<String> = words.collect();
+                // Other programs have that name, too. This one has a process title.
+                if program != OldProgram::Heartbeat || words.concat().starts_with("heartbeat:") {
+                    found.push(OldDaemon::new(program, Some(process.pid), &words));
+                }
+            }
+        }
+        found
+    }
+
+    /// The instance that its service would start.
+    pub fn configured(program: OldProgram) -> OldDaemon {
+        let options = |dir| words_of(&Path::new(dir).join(program.name()));
+        OldDaemon::new(program, None, &["/etc/default", "/etc/sysconfig"].map(options).concat())
+    }
+
+    /// Those that run, and then those that start at boot.
+    pub fn all() -> Vec<OldDaemon> {
+        let mut found = OldDaemon::running();
+        let services = [OldProgram::Keepalived, OldProgram::Heartbeat].into_iter();
+        found.extend(services.filter(|it| it.is_enabled()).map(OldDaemon::configured));
+        found.extend(enabled_ucarps());
+        found
+    }
+}
+
+/// Debian starts ucarp with an interface, Red Hat with the unit `ucarp@ID`.
+fn enabled_ucarps() -> Vec<OldDaemon> {
+    if !OldProgram::Ucarp.is_installed() {
+        return Vec::new();
+    }
+    let mut files = vec!["/etc/network/interfaces".to_owned()];
+    let parts = LocalFiles.list(Path::new("/etc/network/interfaces.d"));
+    files.extend(parts.iter().map(|name| format!("/etc/network/interfaces.d/{name}")));
+    for unit in LocalFiles.list(Path::new(ENABLED_UNITS)) {
+        let id = unit.strip_prefix("ucarp@").and_then(|it| it.strip_suffix(".service"));
+        files.extend(id.map(|id| format!("/etc/ucarp/vip-{id}.conf")));
+    }
+    let read = |path: String| {
+        let words = words_of(Path::new(&path));
+        let named = words.windows(2).filter(|it| ["ucarp-vip", "VIP_ADDRESS"].contains(&&*it[0]));
+        let addresses = named.filter_map(|it| it[1].parse().ok()).collect();
+        OldDaemon { program: OldProgram::Ucarp, pid: None, path, id: None, addresses }
+    };
+    files.into_iter().map(read).collect()
+}
+
+/// The problem and its fix, if one of these daemons manages an address of `config`.
+pub fn conflict(daemons: &[OldDaemon], config: &NodeConfig) -> Option<(Message, Message)> {
+    daemons.iter().find_map(|OldDaemon { program, pid, path, addresses, .. }| {
+        let address = config.addresses().find(|it| addresses.contains(&it.address))?.address;
+        let (name, pid) = (program.name(), pid.map(|pid| pid.to_string()));
+        Some((msg!(old_daemon_conflict, name, pid, path, address), msg!(old_daemon_fix, name)))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_option_is_found_in_every_spelling() {
+        let value = |line: &str| {
+            let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
+            super::option(&words, ('f', "--use-file"), "nl")
+        };
+        for line in ["-f /x", "-f/x", "-nlf /x", "--use-file=/x", "-f /y --use-file /x -n"] {
+            assert_eq!(value(line).as_deref(), Some("/x"), "{line}");
+        }
+        for line in ["--dont-fork", "-p/run/f", "--flush-log-file", "-f"] {
+            assert_eq!(value(line), None, "{line}");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! The trial of a new configuration, which the daemon runs before a reload: it refuses a file with
+//! which clients would lose their service.
+use crate::check::now::{ask_servers, ask_tracked};
+use crate::old_daemons::{self, OldDaemon};
+use latido_api::balance::{RealServerState, VirtualServiceReport};
+use latido_api::{Client, ClientError, ControlReply};
+use latido_config::{NodeConfig, VirtualService};
+use std::path::Path;
+
+const FIX: &str = "correct it and try `latido check --now`, or use `latido reload --force`";
+
+/// The refusal of the file that is now on disk, if there is one.
+pub fn refusal(runtime_dir: &Path) -> Result<Option<ControlReply>, ClientError> {
+    let mut client = Client::connect(runtime_dir)?;
+    let status = client.status()?;
+    let running = if status.balance.is_some() { client.balance()?.services } else { Vec::new() };
+    let source = latido_config::source_of(&status.config.source);
+    // The daemon reports an invalid file.
+    let Some(new) = latido_import::load_as(&source, Some(&status.node)).config else {
+        return Ok(None);
+    };
+    let conflict = old_daemons::conflict(&OldDaemon::all(), &new);
+    let found = conflict.map(|(why, fix)| (why.to_string(), fix.to_string())).or_else(|| {
+        let why = without_servers(&running, &new)
+            .or_else(|| failing_check(new, &status.node, runtime_dir));
+        Some((why?, FIX.to_owned()))
+    });
+    Ok(found.map(|(why, fix)| ControlReply::no(format!("nothing was changed: {why}"), fix)))
+}
+
+/// The failure of a tracked check that a running group does not have yet.
+fn failing_check(mut new: NodeConfig, node: &str, runtime_dir: &Path) -> Option<String> {
+    let loaded =
+        latido_config::load_draft(&runtime_dir.join(latido_engine::LOADED_FILE), node).config;
+    for group in &mut new.groups {
+        let old = loaded.iter().flat_map(|it| &it.groups).find(|it| it.name == group.name);
+        group.tracks.retain(|track| old.is_some_and(|old| !old.tracks.contains(track)));
+    }
+    let me = new.find_node(Some(node)).unwrap_or(0);
+    ask_tracked(&new, me).iter().find_map(|(_, asked)| asked.failure())
+}
+
+/// A working virtual service whose servers would all fail their checks.
+fn without_servers(running: &[VirtualServiceReport], new: &NodeConfig) -> Option<String> {
+    new.balance.services.iter().find_map(|service| {
+        let name = service.rule.key.to_string();
+        let why = outage(running.iter().find(|it| it.name == name)?, service)?;
+        Some(format!("with this file, {name} would have no available server ({why})"))
+    })
+}
+
+fn outage(now: &VirtualServiceReport, new: &VirtualService) -> Option<String> {
+    let up =
+        &now.servers.iter().find(|it| it.state == RealServerState::Up && it.weight > 0)?.address;
+    let is_drained = |address: String| {
+        now.servers.iter().any(|it| it.address == address && it.state == RealServerState::Drained)
+    };
+    let mut usable = new.servers.clone();
+    usable.retain(|it| it.rule.weight > 0 && !is_drained(it.rule.address.to_string()));
+    if usable.is_empty() {
+        return Some("all are drained or have weight 0".to_owned());
+    }
+    // Usually one quick check settles it.
+    if let Some(same) = usable.iter().find(|it| it.rule.address.to_string() == *up) {
+        ask_servers(new, std::slice::from_ref(same))?;
+    }
+    ask_servers(new, &usable)
+}

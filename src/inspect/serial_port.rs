@@ -1,0 +1,66 @@
+//! Other processes that use a serial port, and the state of its modem lines.
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+/// A process that has the device open.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeviceHolder {
+    /// Its process id.
+    pub pid: u32,
+    /// Its command name.
+    pub name: String,
+}
+
+/// The modem input lines, which the remote end drives.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LineLevels {
+    /// Clear to send.
+    pub cts: bool,
+    /// Data set ready.
+    pub dsr: bool,
+    /// Data carrier detect.
+    pub dcd: bool,
+}
+
+/// Another process that has the device open, under any path.
+pub fn holder(device: &Path) -> Option<DeviceHolder> {
+    let wanted = std::fs::metadata(device).ok()?;
+    let same = |path: PathBuf| {
+        // The master side of a pseudo-terminal is a different device.
+        std::fs::metadata(path).is_ok_and(|it| it.rdev() == wanted.rdev() && wanted.rdev() != 0)
+    };
+    let processes = std::fs::read_dir("/proc").ok()?.flatten();
+    for process in processes {
+        let name = process.file_name();
+        let Some(pid) = name.to_str().and_then(|name| name.parse::<u32>().ok()) else { continue };
+        if pid == std::process::id() {
+            continue;
+        }
+        let Ok(files) = std::fs::read_dir(process.path().join("fd")) else { continue };
+        if files.flatten().any(|file| same(file.path())) {
+            let name = std::fs::read_to_string(process.path().join("comm")).unwrap_or_default();
+            return Some(DeviceHolder { pid, name: name.trim().to_owned() });
+        }
+    }
+    None
+}
+
+/// Whether the device is a kernel console.
+pub fn is_console(device: &Path) -> bool {
+    let real = std::fs::canonicalize(device).unwrap_or_else(|_| device.to_owned());
+    let Some(name) = real.file_name().and_then(|name| name.to_str()) else { return false };
+    let consoles = std::fs::read_to_string("/proc/consoles").unwrap_or_default();
+    consoles.lines().any(|line| line.split_whitespace().next() == Some(name))
+}
+
+/// The modem lines; `None`: this device has none.
+pub fn lines(device: &Path) -> Option<LineLevels> {
+    use serialport::SerialPort;
+    let port = serialport::TTYPort::open(&serialport::new(device.to_str()?, 9600));
+    let mut port = port.ok()?;
+    Some(LineLevels {
+        cts: port.read_clear_to_send().ok()?,
+        dsr: port.read_data_set_ready().ok()?,
+        dcd: port.read_carrier_detect().ok()?,
+    })
+}
