@@ -1,22 +1,22 @@
-//! Settings for announcing an address to neighbours, and the Ethernet address that moves with one.
+//! Settings for address announcements, and the derivation of virtual MAC addresses.
 use sha2::{Digest, Sha256};
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
-/// Between two announcements of an address that stays where it is, unless written.
+/// The default interval of periodic announcements.
 const REANNOUNCE: Duration = Duration::from_secs(60);
-/// Neighbours of one address that are asked.
+/// The most neighbours that are verified for one address.
 pub(super) const NEIGHBOURS_MAX: usize = 16;
 
-/// How neighbours are told where an address lives.
+/// How an address is announced to its neighbours.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Announcing {
-    /// Between two announcements while it stays where it is; zero: none.
+    /// The interval of periodic announcements; zero disables them.
     pub every: Duration,
-    /// After a takeover the gateway and the neighbours are asked whether they have learnt where it
-    /// is, and told until they have (IPv4).
+    /// After a takeover, probe the gateway and the neighbours until their ARP entries are correct
+    /// (IPv4).
     pub check: bool,
-    /// Who is asked besides the gateway.
+    /// The neighbours to verify besides the gateway.
     pub neighbours: Vec<Ipv4Addr>,
 }
 
@@ -26,8 +26,8 @@ impl Default for Announcing {
     }
 }
 
-/// The Ethernet address that moves with an IP address: the same on every node, and of nobody else.
-/// Locally administered (`02`); 40 bits of SHA-256.
+/// The virtual MAC of a floating address, equal on all nodes: locally administered (`02`), with 40
+/// bits of SHA-256.
 pub(super) fn virtual_mac(cluster: &str, group: &str, address: IpAddr) -> [u8; 6] {
     let mut hash = Sha256::new();
     for part in ["virtual mac", cluster, group, &address.to_string()] {

@@ -4,32 +4,32 @@ use super::write::entry;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// Names, and who is told which address they have.
+/// Dynamic DNS names at one provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ddns {
-    /// Who answers for them.
+    /// The provider.
     pub provider: DdnsProvider,
-    /// Where that is told: a web address, or a name server with its port.
+    /// The update URL, or a name server with its port.
     pub server: String,
     /// The names.
     pub names: Vec<String>,
-    /// Name and password there, a token, or a key and its name.
+    /// A user and password, a token, or a TSIG key and its name.
     pub login: Login,
-    /// The node that owns this group tells it.
+    /// The group whose owner sends the updates.
     pub group: String,
-    /// The addresses that they have.
+    /// The address families to update.
     pub family: DdnsFamily,
-    /// How often this node looks at its own.
+    /// The interval for checking this node's public address.
     pub every: Duration,
-    /// Web pages that say from which address they are asked.
+    /// URLs that return the client's public address.
     pub ask: Vec<String>,
-    /// How a name server's key seals.
+    /// The algorithm of the TSIG key.
     pub algorithm: TsigAlgorithm,
-    /// Certificates of authorities, besides those that this machine trusts.
+    /// CA certificates in addition to the system's.
     pub ca: Option<InlinedFile>,
 }
 
-/// Who answers for names.
+/// A dynamic DNS provider.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DdnsProvider {
     /// No-IP.
@@ -38,17 +38,17 @@ pub enum DdnsProvider {
     DynDns,
     /// deSEC.
     DeSec,
-    /// Whoever else is told as DynDNS is: most others, and many routers.
+    /// Any other server with the dyndns2 protocol.
     DynDns2,
     /// Duck DNS.
     DuckDns,
     /// Cloudflare.
     Cloudflare,
-    /// A name server of one's own (RFC 2136).
+    /// A name server that accepts dynamic updates (RFC 2136).
     NameServer,
 }
 
-/// Which addresses names have.
+/// The address families of a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DdnsFamily {
     /// IPv4 alone.
@@ -59,7 +59,7 @@ pub enum DdnsFamily {
     Both,
 }
 
-/// How a key seals what a name server is told (RFC 8945).
+/// The algorithm that signs DNS updates (RFC 8945).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TsigAlgorithm {
     /// HMAC-SHA256.
@@ -69,7 +69,7 @@ pub enum TsigAlgorithm {
 }
 
 impl DdnsProvider {
-    /// How each is written, and where it is told; empty: that must be written.
+    /// Each provider's name and default server; empty if the server must be configured.
     pub(super) const ALL: [(&'static str, DdnsProvider, &'static str); 7] = [
         ("noip", DdnsProvider::NoIp, "https://dynupdate.no-ip.com/nic/update"),
         ("dyndns", DdnsProvider::DynDns, "https://members.dyndns.org/nic/update"),
@@ -86,7 +86,7 @@ impl DdnsProvider {
         found.map_or(("", ""), |(word, _, server)| (word, server))
     }
 
-    /// How it is written.
+    /// The value in `latido.toml`.
     pub fn word(self) -> &'static str {
         self.row().0
     }
@@ -100,19 +100,19 @@ impl DdnsProvider {
         }
     }
 
-    /// Where it is told, unless written.
+    /// The default server.
     pub(super) fn usual_server(self) -> &'static str {
         self.row().1
     }
 
-    /// Whether it wants a name besides the secret.
+    /// Whether it needs a user name besides the secret.
     pub(super) fn has_users(self) -> bool {
         !matches!(self, DdnsProvider::DuckDns | DdnsProvider::Cloudflare)
     }
 }
 
 impl DdnsFamily {
-    /// How each is written.
+    /// The values in `latido.toml`.
     pub(super) const ALL: [(&'static str, DdnsFamily); 3] =
         [("ipv4", DdnsFamily::V4), ("ipv6", DdnsFamily::V6), ("both", DdnsFamily::Both)];
 
@@ -122,7 +122,7 @@ impl DdnsFamily {
 }
 
 impl TsigAlgorithm {
-    /// How each is written.
+    /// The values in `latido.toml`.
     pub(super) const ALL: [(&'static str, TsigAlgorithm); 2] =
         [("hmac-sha256", TsigAlgorithm::Sha256), ("hmac-sha512", TsigAlgorithm::Sha512)];
 
@@ -132,9 +132,9 @@ impl TsigAlgorithm {
 }
 
 impl Ddns {
-    /// How often this node looks at its address, unless written.
+    /// The default of `every`.
     pub(super) const EVERY: Duration = Duration::from_secs(300);
-    /// Pages that answer with nothing but the address from which they are asked, unless written.
+    /// The default of `ask`.
     pub(super) const ASK: [&'static str; 3] =
         ["https://checkip.amazonaws.com", "https://api64.ipify.org", "https://icanhazip.com"];
 

@@ -8,15 +8,15 @@ use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-/// The most diagnostics that are kept of one configuration.
+/// The most diagnostics kept for one configuration.
 const DIAGNOSTICS_MAX: usize = 200;
 /// Bytes of a source line that are shown.
 const SOURCE_MAX: usize = 400;
 
-/// How bad it is.
+/// The severity of a diagnostic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// The configuration is used, but this should be looked at.
+    /// The configuration is accepted.
     Warning,
     /// The configuration is refused.
     Error,
@@ -32,10 +32,10 @@ impl Severity {
     }
 }
 
-/// One thing to say about a configuration.
+/// An error or a warning about a configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// How bad it is.
+    /// Its severity.
     pub severity: Severity,
     /// The file it is about.
     pub file: PathBuf,
@@ -43,7 +43,7 @@ pub struct Diagnostic {
     pub line: usize,
     /// Its column in characters, from 1; 0: the file as a whole.
     pub column: usize,
-    /// How many characters of the line it is about.
+    /// The length of the marked text, in characters.
     pub length: usize,
     /// The line itself, secrets blanked out; empty for the file as a whole.
     pub source: String,
@@ -51,13 +51,13 @@ pub struct Diagnostic {
     pub message: String,
     /// What to do about it; may be empty.
     pub cure: String,
-    /// No node can ever serve its group. A daemon goes on to serve the others, so for it that is a
-    /// warning; whoever asks whether the configuration works is told that it does not.
+    /// No node can serve the affected group. The daemon treats this as a warning and serves the
+    /// other groups; `latido check` shows it as an error.
     pub stops_group: bool,
 }
 
 impl Diagnostic {
-    /// One about a file as a whole.
+    /// A diagnostic without a line.
     pub fn whole(severity: Severity, file: &Path, message: &str, cure: &str) -> Self {
         Diagnostic {
             severity,
@@ -72,7 +72,7 @@ impl Diagnostic {
         }
     }
 
-    /// The diagnostic with its line, a caret and the cure; with colours if `styled`.
+    /// The diagnostic with its line, a caret and the fix; in colour if `styled`.
     pub fn render(&self, styled: bool) -> String {
         let level = match self.severity {
             Severity::Warning => Level::WARNING,
@@ -98,17 +98,17 @@ impl Diagnostic {
         renderer.render(&[group])
     }
 
-    /// Whether the configuration does not run with it.
+    /// Whether the configuration is refused because of it.
     pub fn is_error(&self) -> bool {
         self.severity == Severity::Error
     }
 
-    /// Whether it is only about who may read the file, not about what stands in it.
+    /// Whether it concerns the file's permissions rather than its contents.
     pub fn is_about_permissions(&self) -> bool {
         self.message.starts_with(super::files::NOT_PRIVATE)
     }
 
-    /// The same for programs.
+    /// The diagnostic as JSON.
     pub fn json(&self) -> serde_json::Value {
         serde_json::json!({
             "severity": self.severity.name(),
@@ -142,7 +142,7 @@ impl std::fmt::Display for Diagnostic {
 pub fn print_all(diagnostics: &[Diagnostic]) {
     let styled = colours(&std::io::stderr());
     for diagnostic in diagnostics {
-        // Nobody is left to be told if it cannot be written.
+        // There is nowhere to report a failure.
         let _ = writeln!(std::io::stderr(), "{}\n", diagnostic.render(styled));
     }
 }
@@ -217,17 +217,17 @@ impl<T> Located<T> {
 
 struct SourceFile {
     path: PathBuf,
-    /// What may be shown: as long as what was parsed, secrets blanked out.
+    /// The text with secrets masked. Its offsets match the original.
     text: String,
 }
 
-/// Files that were read, and what is to be said about them.
+/// The files that were read, and their diagnostics.
 #[derive(Default)]
 pub struct Diagnostics {
     files: Vec<SourceFile>,
     items: Vec<(At, Diagnostic)>,
     errors: usize,
-    /// So many were not kept.
+    /// The number of diagnostics over the limit.
     omitted: usize,
 }
 
@@ -238,7 +238,7 @@ impl Diagnostics {
         self.files.len() - 1
     }
 
-    /// Blanks a place out, from now on: it holds a secret.
+    /// Masks a secret in all later diagnostics.
     pub fn hide(&mut self, at: At) {
         let Some(file) = self.files.get_mut(at.file) else { return };
         let Some((start, end)) = at.span else { return };
@@ -308,7 +308,7 @@ impl Diagnostics {
         self.locate(at).0
     }
 
-    /// What stands at a place.
+    /// The text at a location.
     pub fn text(&self, at: At) -> &str {
         let text = self.files.get(at.file).map_or("", |file| &file.text);
         at.span.and_then(|(start, end)| text.get(start..end)).unwrap_or("")
@@ -324,7 +324,7 @@ impl Diagnostics {
         self.items.into_iter().map(|item| item.1).collect()
     }
 
-    /// `weight`: how bad it is, and [`Diagnostic::stops_group`].
+    /// `weight`: the severity, and [`Diagnostic::stops_group`].
     fn add(&mut self, weight: (Severity, bool), at: At, message: String, cure: String) {
         let (severity, stops_group) = weight;
         let is_error = severity == Severity::Error;
@@ -340,7 +340,7 @@ impl Diagnostics {
         }
         let (line, column, length, source) = self.locate(at);
         let file = self.files.get(at.file).map(|file| file.path.clone()).unwrap_or_default();
-        // A word that is wrong may look right.
+        // The cause may be hard to see: look-alike characters or leading zeros.
         let written: String = source.chars().skip(column.saturating_sub(1)).take(length).collect();
         let written = written.trim_matches(['"', '\'']);
         let why = characters::explain(written).or_else(|| values::explain_zeros(written));

@@ -1,5 +1,4 @@
-//! Serial lines: how they are wired, what a frame costs on them, and how the nodes of one bus take
-//! turns.
+//! Serial lines: their wiring, the transmission time of frames, and the timing of a bus.
 use super::{Link, Medium, NodeConfig, micros};
 use latido_core::framing;
 use latido_core::id::{Incarnation, LinkSet, NodeId, Term};
@@ -14,8 +13,8 @@ use std::time::Duration;
 const BITS_PER_BYTE: u64 = 10;
 /// Bytes that a UART collects before it reports them, at worst: those of its FIFO.
 const FIFO: u64 = 16;
-/// Until a node that was woken up writes, and its adapter passes that on. Most USB adapters report
-/// what came after 16 ms at the latest.
+/// The allowance for scheduling and for the adapter. Most USB adapters buffer input for up to 16
+/// ms.
 const LATENCY: Duration = Duration::from_millis(20);
 /// Turns that must fit into `dead`: two in a row may be lost, and one is under way.
 const TURNS: u32 = 4;
@@ -25,7 +24,7 @@ const TURNS: u32 = 4;
 pub struct SerialLine {
     /// Hardware flow control.
     pub flow: Flow,
-    /// Which modem lines tell of the peer.
+    /// The source of the modem lines that indicate the peer's presence.
     pub modem: Modem,
     /// RS-485: several nodes on one pair of wires.
     pub bus: Option<Bus>,
@@ -85,7 +84,7 @@ pub struct BusTiming {
     pub byte: u64,
     /// A usual frame on the wire.
     pub frame: u64,
-    /// Between two nodes' beginnings when the first of them stays silent.
+    /// The time reserved for a node to start sending.
     pub slot: u64,
 }
 
@@ -110,8 +109,8 @@ impl BusTiming {
         Duration::from_micros(each.saturating_mul(u64::from(self.stations)))
     }
 
-    /// How late in its slot a node may begin, in µs: the next one must have noticed before its own
-    /// slot begins, and its UART collects bytes before it reports them.
+    /// How late in its slot a node may start, in µs. The next node must notice before its own slot,
+    /// despite its UART's FIFO.
     pub fn window(&self) -> u64 {
         (self.slot.saturating_sub(FIFO * self.byte) / 2).max(self.slot / 4)
     }
@@ -161,8 +160,8 @@ pub fn bytes_us(bytes: u64, baud: u32) -> u64 {
     bytes.saturating_mul(BITS_PER_BYTE).saturating_mul(1_000_000).div_ceil(u64::from(baud).max(1))
 }
 
-/// Bytes on the line of a frame that an owner of all groups sends while everybody hears everybody,
-/// with delimiters, check and stuffing.
+/// The encoded size of a frame from the owner of all groups in a fully connected cluster, with
+/// delimiters, checksum and byte stuffing.
 pub fn frame_on_line(voters: usize, witnesses: usize, groups: usize) -> u64 {
     // Sequence numbers count microseconds since the start: four months.
     const SEQUENCE: u64 = 10_000_000_000_000;
@@ -203,7 +202,7 @@ mod tests {
 
     #[test]
     fn a_pairs_frame_is_as_small_as_promised() {
-        // docs/cables.md counts with it.
+        // docs/cables.md relies on this range.
         let frame = frame_on_line(2, 0, 2);
         assert!((90..=150).contains(&frame), "{frame}");
         let mut before = 0;
@@ -215,7 +214,7 @@ mod tests {
         assert!(frame_on_line(VOTERS_MAX, 0, GROUPS_MAX) <= framing::ENCODED_MAX as u64);
     }
 
-    /// docs/cables.md says what these lines compute.
+    /// The table in docs/cables.md.
     fn table() -> String {
         use std::fmt::Write as _;
         let (pair, three) = (frame_on_line(2, 0, 1), frame_on_line(3, 0, 1));

@@ -2,24 +2,24 @@
 use super::write::{OrFalse, TomlEntries};
 use std::time::Duration;
 
-/// How a resource is watched, and what follows when it fails.
+/// The monitoring and recovery settings of a resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Monitoring {
-    /// Between two questions whether it still runs. `None`: it is not watched.
+    /// The interval of status queries; `None` disables monitoring.
     pub every: Option<Duration>,
-    /// How long the answer may take.
+    /// The timeout of a status query.
     pub timeout: Duration,
-    /// So often it is started again where it is, before its group goes to another node.
+    /// The number of local restarts before the group moves to another node.
     pub restarts: u32,
-    /// Restarts count for so long.
+    /// The period in which restarts are counted.
     pub window: Duration,
-    /// A node that has given the group away for it does not take it back sooner.
+    /// The minimum time before the group returns to a node that it left because of this resource.
     pub failure_timeout: Duration,
     /// What is done when it fails.
     pub on_failure: OnFailure,
     /// What is done when it runs where its group does not.
     pub stray: Stray,
-    /// How long it may take to end it when the group's lease is over. `None`: what its kind needs.
+    /// The time allowed for killing it when the lease expires. The default depends on its kind.
     pub kill_timeout: Option<Duration>,
 }
 
@@ -28,12 +28,12 @@ pub struct Monitoring {
 pub enum OnFailure {
     /// It is restarted; if that does not help, its group moves.
     Restart,
-    /// Its group is failing, and people are notified.
+    /// Its group is reported as failing, without recovery.
     Report,
 }
 
 impl OnFailure {
-    /// How it is written.
+    /// The value in `latido.toml`.
     pub(super) fn word(self) -> &'static str {
         match self {
             OnFailure::Restart => "restart",
@@ -67,7 +67,7 @@ impl Default for Monitoring {
 }
 
 impl Monitoring {
-    /// The keys that say something else than `usual`, as `latido.toml` has them.
+    /// The TOML entries that differ from `usual`.
     pub(super) fn fields(&self, usual: &Monitoring) -> TomlEntries {
         let kill_timeout = self.kill_timeout.filter(|span| Some(*span) != usual.kill_timeout);
         TomlEntries::default()
@@ -83,7 +83,7 @@ impl Monitoring {
 }
 
 impl Stray {
-    /// How it is written.
+    /// The value in `latido.toml`.
     pub(super) fn word(self) -> &'static str {
         match self {
             Stray::Report => "report",

@@ -1,9 +1,7 @@
-//! The configuration outline that this node sends to a node whose configuration differs: the
-//! settings that decide who may own a group. The core there gets digests of them; people who read
-//! `latido status` there get words.
+//! The outline of the settings that decide ownership. It is sent to a node whose configuration
+//! differs: as digests for its core, and as text for `latido status`.
 //!
-//! Interfaces, labels, prefixes, paths and time limits are each node's own affair: two machines
-//! that call their cards otherwise have the same group.
+//! Interfaces, labels, prefixes, paths and timeouts may differ between nodes and are left out.
 use super::compare::{failback_name, rule_name, stop_failure_name};
 use super::digest::{digest, name_hash};
 use super::{GroupConfig, NodeConfig, Resource, ResourceSpec, format_duration};
@@ -11,20 +9,20 @@ use latido_core::limits::{GROUPS_MAX, VOTERS_MAX};
 use latido_core::outline::{GroupOutline, Outline, Parts};
 use latido_core::wire::NameHash;
 
-/// Longer texts are cut: no frame could name a place behind that.
+/// Longer texts are truncated, because frames cannot address a larger offset.
 const TEXT_MAX: usize = 16 * 1024;
-/// Between the parts of a line.
+/// Separates the fields of a line.
 const SEPARATOR: char = '\t';
-/// What a line is called that lists a group's resources, before the group's name.
+/// The prefix of the name of a line that lists a group's resources.
 const RESOURCES_OF: &str = "resources of group ";
-/// Between a group's setting and the group's name, in what a line is called.
+/// Separates a setting from its group in a line's name.
 const OF_GROUP: &str = " of group ";
 /// Between two resources.
 const THEN: &str = ", then ";
 
 impl NodeConfig {
-    /// What nodes with another file are told. Its text is kept for as long as the program runs: an
-    /// engine reads one file.
+    /// The outline of this configuration. Its text is never freed; an engine loads only one
+    /// configuration.
     pub fn outline(&self) -> Outline {
         let hash = |name: &String| NameHash(name_hash(name));
         Outline {
@@ -63,7 +61,7 @@ impl NodeConfig {
         }
     }
 
-    /// Everything cluster-wide, a line each: what it costs, what it is, its value.
+    /// One line for each cluster-wide setting: its [`Cost`], name and value.
     pub fn outline_text(&self) -> String {
         let mut text = String::new();
         for OutlineLine { cost, what, value } in self.outline_lines() {
@@ -108,7 +106,8 @@ impl NodeConfig {
     }
 }
 
-/// The group and its resources, if a line called `what` lists them; none where it has no `value`.
+/// The group and its resources, if the line named `what` lists them. Without `value` the list is
+/// empty.
 pub fn resources_told(what: &str, value: Option<&str>) -> Option<(String, Vec<String>)> {
     let group = what.strip_prefix(RESOURCES_OF)?;
     let resources = value.into_iter().flat_map(|value| value.split(THEN)).map(str::to_owned);
@@ -121,8 +120,8 @@ pub fn group_setting(what: &str) -> Option<(&str, &str)> {
     what.split_once(OF_GROUP)
 }
 
-/// What a resource is, wherever it runs. Nodes compare hashes of this text, also nodes of different
-/// releases: it never changes.
+/// A resource's identity on all nodes. Different releases compare hashes of this text, so it must
+/// never change.
 pub fn identity(resource: &Resource) -> String {
     if let Some(script) = &resource.replaces {
         return format!("{} {}", super::digest::replaced_kind(resource), script.replace("::", " "));
@@ -136,7 +135,7 @@ pub fn identity(resource: &Resource) -> String {
         }
         ResourceSpec::Run(run) => format!("run {}", run.command.join(" ")),
         ResourceSpec::Ocf(ocf) => format!("ocf {}", ocf.identity()),
-        // The device may have another name there.
+        // The device's name may differ between nodes.
         ResourceSpec::Mount(mount) => format!("mount {}", mount.directory.display()),
         ResourceSpec::Drbd(name) => format!("drbd {name}"),
         ResourceSpec::Route(route) => format!("route {}", route.text()),
@@ -145,20 +144,20 @@ pub fn identity(resource: &Resource) -> String {
     }
 }
 
-/// What it costs that two files differ in a line.
+/// The consequence of a difference between two nodes' configurations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cost {
-    /// Each node goes by its own list; where a majority decides, nothing can be moved.
+    /// Each node uses its own list of nodes; under the majority rule, groups cannot move.
     Nodes,
     /// Each node takes over by its own rule.
     Rule,
-    /// The longer times count.
+    /// The longer times apply.
     Times,
-    /// Who reaches more of them does not count.
+    /// The nodes do not compare how many references they reach.
     References,
-    /// The first node in the list is preferred, and the group does not return on its own.
+    /// The first node in the list is preferred, and there is no automatic failback.
     Group,
-    /// The owner's value counts.
+    /// The owner's value applies.
     Nothing,
 }
 
@@ -179,7 +178,7 @@ impl Cost {
 }
 
 impl Cost {
-    /// In one word, for programs.
+    /// The machine-readable name.
     pub fn word(self) -> &'static str {
         match self {
             Cost::Nodes => "nodes",
@@ -198,21 +197,20 @@ struct OutlineLine {
     value: String,
 }
 
-/// Something that two files say differently.
+/// A setting that differs between two configurations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigDifference {
-    /// What follows from it.
+    /// The consequence.
     pub cost: Cost,
-    /// What: `dead`, `resources of group web`.
+    /// The setting's name, such as `dead` or `resources of group web`.
     pub what: String,
-    /// Its value here; `None`: it does not stand in this file.
+    /// This node's value; `None` if it is absent.
     pub ours: Option<String>,
-    /// The same there.
+    /// The other node's value.
     pub theirs: Option<String>,
 }
 
-/// What two outlines in words disagree on. The other one is text from outside: a line that is none
-/// is left out.
+/// Compares two outline texts. `theirs` is untrusted, and malformed lines are skipped.
 pub fn differences(ours: &str, theirs: &str) -> Vec<ConfigDifference> {
     let (ours, theirs) = (read(ours), read(theirs));
     let value = |lines: &[OutlineLine], what: &str| {

@@ -1,35 +1,33 @@
-//! The one way to replace a file: whoever reads it, at whatever moment this program or the machine
-//! stops, finds the old content or the new one, never half of one.
+//! Atomic file replacement: even after a crash, readers find either the old or the new contents.
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-/// What a file outlives once it was replaced.
+/// The failure that a replaced file survives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Durability {
-    /// The end of this program. Enough for what a boot of the machine makes void, and for threads
-    /// that must not wait for a disk.
+    /// A crash of this program. For files that a reboot invalidates, and for threads that must not
+    /// wait for a disk.
     Process,
-    /// A power cut, too: the call returns only when the disk has it.
+    /// A power cut: the call waits for `fsync`.
     PowerCut,
 }
 
-/// Replaces a file that one thread of one program writes; it may not be there yet.
+/// Creates or replaces a file that has a single writer.
 ///
-/// Nobody gets more rights than `mode` says; a link in the place of `path` is replaced, not
-/// followed.
+/// Its permissions never exceed `mode`. A symbolic link at `path` is replaced, not followed.
 ///
 /// # Errors
-/// It could not be done; the file is as it was.
+/// An I/O error; the file is never partly written.
 pub fn replace_file(path: &Path, bytes: &[u8], mode: u32, outlives: Durability) -> io::Result<()> {
     let new = with_suffix(path, ".new");
-    // What a predecessor left that was ended before the rename.
+    // Left over from a crash before the rename.
     let _ = fs::remove_file(&new);
     NewFile::create(new, path, bytes, mode)?.replace(outlives)
 }
 
-/// A new file that is complete, and does not have its name yet. If it never gets it, it is removed.
+/// A complete temporary file. It is removed on drop unless it was renamed.
 #[derive(Debug)]
 pub struct NewFile {
     file: File,
@@ -38,31 +36,29 @@ pub struct NewFile {
 }
 
 impl NewFile {
-    /// Writes the file that is to be called `path`, beside it, under a name that no other process
-    /// uses: several people may run a command at the same time. Nobody gets more rights than `mode`
-    /// says, not even for a moment; the umask takes away from them.
+    /// Writes a temporary file beside `path`, with a name unique to this process. It is created
+    /// with `mode`, less the umask.
     ///
     /// # Errors
-    /// It cannot be written; nothing of it is left.
+    /// An I/O error; the temporary file is removed.
     pub fn write(path: &Path, bytes: &[u8], mode: u32) -> io::Result<NewFile> {
         let place = with_suffix(path, &format!(".{}.new", std::process::id()));
         NewFile::create(place, path, bytes, mode)
     }
 
     fn create(place: PathBuf, path: &Path, bytes: &[u8], mode: u32) -> io::Result<NewFile> {
-        // `create_new` follows no link, and takes over no file that somebody else holds open.
+        // `create_new` neither follows a link nor reuses a file that another process has open.
         let file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&place)?;
         let mut new = NewFile { file, place, path: path.to_owned() };
         new.file.write_all(bytes)?;
         Ok(new)
     }
 
-    /// Where it is until it has its name.
+    /// The temporary path.
     pub(crate) fn place(&self) -> &Path {
         &self.place
     }
 
-    /// The file itself.
     pub(crate) fn file(&self) -> &File {
         &self.file
     }
@@ -75,20 +71,20 @@ impl NewFile {
         self.file.set_permissions(fs::Permissions::from_mode(mode))
     }
 
-    /// Gives it its name, in the place of the file that has it.
+    /// Renames it to its final path, replacing any file there.
     ///
     /// # Errors
-    /// It cannot be done; the old file is as it was.
+    /// An I/O error; the file is never partly written.
     pub fn replace(self, outlives: Durability) -> io::Result<()> {
         self.finish(outlives, |place, path| fs::rename(place, path))
     }
 
-    /// Gives it its name, unless there is a file of that name.
+    /// Moves it to its final path, unless that exists.
     ///
     /// # Errors
-    /// It cannot be done, or there is one ([`io::ErrorKind::AlreadyExists`]).
+    /// An I/O error, such as [`io::ErrorKind::AlreadyExists`].
     pub fn name_if_free(self, outlives: Durability) -> io::Result<()> {
-        // Unlike a rename, a link never replaces what somebody else made meanwhile.
+        // Unlike a rename, a link never replaces a file that was created meanwhile.
         self.finish(outlives, |place, path| {
             fs::hard_link(place, path)?;
             fs::remove_file(place)
@@ -107,7 +103,7 @@ impl NewFile {
         name(&self.place, &self.path)?;
         match outlives {
             Durability::Process => Ok(()),
-            // The new name, too, must outlive the power.
+            // The directory entry must reach the disk too.
             Durability::PowerCut => File::open(directory(&self.path))?.sync_all(),
         }
     }
@@ -115,12 +111,12 @@ impl NewFile {
 
 impl Drop for NewFile {
     fn drop(&mut self) {
-        // A full disk is not to be fuller by half a file. After a rename there is none.
+        // Fails harmlessly after a rename.
         let _ = fs::remove_file(&self.place);
     }
 }
 
-/// The directory that a file stands in.
+/// A file's parent directory; `.` for a bare name.
 pub fn directory(path: &Path) -> &Path {
     match path.parent() {
         Some(dir) if !dir.as_os_str().is_empty() => dir,
@@ -146,7 +142,7 @@ mod tests {
         fs::read_dir(dir).expect("readable").count()
     }
 
-    /// `forget` is what a power cut or SIGKILL does: nothing clears up.
+    /// `forget` simulates a power cut or SIGKILL, which skip the clean-up.
     #[test]
     fn after_a_cut_in_the_middle_the_file_is_the_old_one_and_can_still_be_replaced() {
         let scratch = TempDir::new();

@@ -12,13 +12,13 @@ use std::path::PathBuf;
 pub struct RunSpec {
     /// Its path and its arguments.
     pub command: Vec<String>,
-    /// Whom it runs as; `None`: root.
+    /// Its user; `None`: root.
     pub user: Option<String>,
     /// Its group; `None`: the user's.
     pub group: Option<String>,
-    /// Where it starts; `None`: `/`.
+    /// Its working directory; `None`: `/`.
     pub directory: Option<PathBuf>,
-    /// What it is told besides what every script is told: names and values.
+    /// Additional environment variables.
     pub env: Vec<(String, String)>,
     /// Its limits, as `ulimit` and systemd call them: `nofile`, `core`.
     pub limits: Vec<(String, u64)>,
@@ -42,9 +42,9 @@ pub struct Ocf {
 pub struct Mount {
     /// Where it is mounted.
     pub directory: PathBuf,
-    /// What: a device, `UUID=…`, `LABEL=…`, `host:/path`.
+    /// The source: a device, `UUID=…`, `LABEL=…` or `host:/path`.
     pub device: String,
-    /// Its type; `None`: it is found out.
+    /// Its type; `None`: detected.
     pub fs: Option<String>,
     /// As `mount -o` takes them; empty: none.
     pub options: String,
@@ -55,17 +55,17 @@ pub struct Mount {
 /// A route that exists where the group is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Route {
-    /// Where it leads; `None`: everywhere else (`default`).
+    /// The destination; `None`: the default route.
     pub to: Option<(IpAddr, u8)>,
-    /// The next machine on the way.
+    /// The gateway.
     pub via: Option<IpAddr>,
     /// The interface.
     pub dev: Option<String>,
-    /// Of several the one with the lowest number counts.
+    /// The metric; the lowest wins.
     pub metric: Option<u32>,
-    /// The address that packets on it come from.
+    /// The preferred source address.
     pub src: Option<IpAddr>,
-    /// The table it stands in; `None`: the main one.
+    /// The routing table; `None`: the main one.
     pub table: Option<u32>,
     /// How it drops packets; `None`: it forwards them.
     #[serde(default)]
@@ -113,7 +113,7 @@ impl GroupConfig {
 }
 
 impl RunSpec {
-    /// What people call it: the program's name.
+    /// The display name: the program's file name.
     pub(super) fn name(&self) -> String {
         let program = self.command.first().map_or("", String::as_str);
         program.rsplit('/').next().unwrap_or(program).to_owned()
@@ -131,12 +131,12 @@ impl RunSpec {
 }
 
 impl Ocf {
-    /// As Pacemaker's people write it: `heartbeat:Filesystem`.
+    /// The provider and the agent: `heartbeat:Filesystem`.
     pub fn title(&self) -> String {
         format!("{}:{}", self.provider, self.agent)
     }
 
-    /// The same with its parameters, in a fixed order: what makes it this one and no other.
+    /// The title with the sorted parameters, which identifies the resource.
     pub(super) fn identity(&self) -> String {
         let mut params: Vec<String> =
             self.params.iter().map(|(name, value)| format!(" {name}={value}")).collect();

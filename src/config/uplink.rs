@@ -5,54 +5,55 @@ use serde::{Deserialize, Serialize};
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
-/// The condition that is bad on a node without any way out.
+/// The condition that is bad on a node without a working uplink.
 pub const UPLINK_CONDITION: &str = "uplink";
 
-/// A way out.
+/// A connection to the Internet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Uplink {
     /// Its name.
     pub name: String,
-    /// The interface that leads there.
+    /// Its interface.
     pub interface: String,
-    /// The router; `None`: the one that the interface's own default route names.
+    /// The router; by default that of the interface's default route.
     pub gateway: Option<Ipv4Addr>,
-    /// The router for IPv6; `None`: the one that has announced itself on the interface.
+    /// The IPv6 router; by default the one that advertises itself on the interface.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gateway6: Option<Ipv6Addr>,
-    /// The address at which its router finds a group, and that group: it is one of its resources.
+    /// A floating address with its prefix length, at which the router reaches `group`. It becomes a
+    /// resource of that group.
     pub address: Option<(Ipv4Addr, u8)>,
-    /// The group that has this address, and needs a way out.
+    /// The group that has this address and needs an uplink.
     pub group: Option<String>,
     /// The nodes that have it; empty: all.
     pub nodes: Vec<String>,
-    /// Machines beyond the router: one that answers is enough.
+    /// Hosts to ping beyond the router; one reply is enough.
     pub targets: Vec<Ipv4Addr>,
-    /// Name servers: one that answers is enough; empty: none is asked.
+    /// Name servers to query; one reply is enough. Empty disables this test.
     pub dns: Vec<Ipv4Addr>,
-    /// The name that they are asked for.
+    /// The name to look up.
     pub dns_name: String,
-    /// A page that must answer, too.
+    /// A URL that must also respond.
     pub http: Option<String>,
-    /// What must stand in that page.
+    /// Text that its response must contain.
     #[serde(default)]
     pub http_contains: Option<String>,
-    /// How often it is asked.
+    /// The probe interval.
     pub every: Duration,
-    /// How long an answer may take.
+    /// The probe timeout.
     pub timeout: Duration,
-    /// So many good rounds in a row and it counts as up again.
+    /// Consecutive successful rounds after which it is up.
     pub rise: u32,
-    /// So many bad rounds in a row and it counts as down.
+    /// Consecutive failed rounds after which it is down.
     pub fall: u32,
-    /// It must have been up for so long before a worse one is left for it.
+    /// How long it must be up before traffic fails back to it.
     pub hold: Duration,
-    /// What was asked by this way is answered by it.
+    /// Replies to connections that arrive on this uplink also leave through it.
     pub policy: bool,
 }
 
 impl Uplink {
-    /// A way of which nothing else is said.
+    /// An uplink with default settings.
     pub fn new(name: impl Into<String>, interface: impl Into<String>) -> Uplink {
         // Each is a name server, and answers echo requests.
         let public = [[1; 4], [8; 4], [9; 4]].map(Ipv4Addr::from).to_vec();

@@ -7,25 +7,25 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// The port of the page, and the one by which the desks of a cluster talk to each other.
+/// The port of the status page, which the nodes' web companions also use among themselves.
 pub const PAGE_PORT: u16 = 7694;
 
-/// What the companion `desk` does. Without any of it there is none.
+/// The settings of the web companion. It runs only if one of them is set.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WebConfig {
-    /// The page.
+    /// The status page.
     pub page: Option<Page>,
-    /// Figures for Prometheus.
+    /// Prometheus metrics.
     pub metrics: Option<Metrics>,
-    /// Who is told what happens, and how.
+    /// Notification channels.
     pub notify: Vec<Notify>,
-    /// Names in the Internet that lead to whoever serves.
+    /// Dynamic DNS names.
     pub ddns: Vec<Ddns>,
 }
 
 impl WebConfig {
-    /// Whether there is anything to do.
+    /// Whether the companion is needed.
     pub fn is_wanted(&self) -> bool {
         let serves = self.page.is_some() || self.metrics.is_some();
         serves || !self.notify.is_empty() || !self.ddns.is_empty()
@@ -45,26 +45,26 @@ impl WebConfig {
 /// `[page]`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Page {
-    /// Where it is served.
+    /// The listening addresses.
     pub listen: Vec<SocketAddr>,
-    /// Who only reads must log in, too.
+    /// Require a login for read-only access too.
     pub login: bool,
-    /// Who may log in.
+    /// The file of user accounts.
     pub users: PathBuf,
-    /// It is served by TLS.
+    /// The certificate; `None` for plain HTTP.
     pub tls: Option<Tls>,
-    /// Addresses of the nodes, for links from which none is known (raw Ethernet, serial lines).
+    /// The nodes' addresses, for links that do not reveal them (raw Ethernet, serial lines).
     pub nodes: Vec<String>,
 }
 
 /// The certificate of the page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Tls {
-    /// One that is made at the first start.
+    /// Generated at the first start.
     Own,
-    /// This one, and its key.
+    /// Read from files.
     Given {
-        /// The certificate and those that vouch for it, as PEM.
+        /// The certificate chain, as PEM.
         certificate: PathBuf,
         /// Its key, as PEM.
         key: PathBuf,
@@ -72,10 +72,10 @@ pub enum Tls {
 }
 
 impl Page {
-    /// Who may log in, unless written.
+    /// The default file of user accounts.
     pub const USERS: &'static str = "/etc/latido/users";
 
-    /// Where it is served, unless written: on this machine alone.
+    /// The default listening addresses: loopback only.
     pub fn usual_listen() -> Vec<SocketAddr> {
         vec![([127, 0, 0, 1], PAGE_PORT).into(), ([0, 0, 0, 0, 0, 0, 0, 1], PAGE_PORT).into()]
     }
@@ -98,8 +98,7 @@ impl Page {
 /// `[metrics]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Metrics {
-    /// Where they are served besides the page; without a page and without this, on this machine
-    /// alone.
+    /// Listening addresses besides the page's. With neither, metrics are served on loopback.
     pub listen: Vec<SocketAddr>,
 }
 
@@ -109,81 +108,82 @@ impl Metrics {
     }
 }
 
-/// `[[notify]]`: one way to tell people.
+/// `[[notify]]`: one notification channel.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Notify {
-    /// How they are told.
+    /// The delivery method.
     pub way: NotifyMethod,
-    /// What they are told of; empty: of what needs somebody, and of its end.
+    /// The events to send; if empty, problems that need attention and their resolution.
     pub events: Vec<String>,
-    /// About which groups; empty: about all.
+    /// The groups to report on; if empty, all.
     pub groups: Vec<String>,
-    /// What happens within so long comes in one message.
+    /// Events within this time are combined into one message.
     pub gather: Duration,
-    /// From when until when nobody is told but of what is urgent: minutes after midnight.
+    /// The start and end of the quiet hours, in minutes after midnight. Only urgent messages are
+    /// sent in them.
     pub quiet: Option<(u16, u16)>,
-    /// What nobody has acknowledged, and still lasts, is told again after so long.
+    /// The reminder interval for open, unacknowledged problems.
     pub repeat: Option<Duration>,
-    /// They are told when it is over.
+    /// Also notify when a problem is resolved.
     pub over: bool,
-    /// In which language: en or es.
+    /// The language: `en` or `es`.
     pub language: String,
 }
 
-/// How people are told.
+/// The delivery method of notifications.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NotifyMethod {
     /// By mail.
     Mail(Mail),
     /// A request to a web server.
     Webhook(Webhook),
-    /// By a broker, with Home Assistant's discovery.
+    /// An MQTT broker, with Home Assistant discovery.
     Mqtt(Mqtt),
     /// A program gets the message on its standard input.
     Exec {
         /// Its path and its arguments.
         command: Vec<String>,
     },
-    /// A web address is called as long as the cluster lives: who watches it sees when both are
-    /// gone.
+    /// A dead man's switch: periodic requests let an external service detect that all nodes are
+    /// down.
     Ping {
-        /// Which.
+        /// The URL to request.
         url: String,
-        /// How often.
+        /// The interval.
         every: Duration,
     },
 }
 
-/// Mail.
+/// The settings of mail notifications.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mail {
-    /// To whom.
+    /// The recipients.
     pub to: Vec<String>,
-    /// From whom; `None`: from latido on this machine.
+    /// The sender; by default latido at this host.
     pub from: Option<String>,
     /// The mail server, with its port if it is not the usual one; `None`: this machine's own
     /// `sendmail`.
     pub server: Option<String>,
     /// How the connection is protected.
     pub security: Security,
-    /// Name and password there.
+    /// The credentials.
     pub login: Option<Login>,
-    /// Certificates of authorities, besides those that this machine trusts.
+    /// CA certificates in addition to the system's.
     pub ca: Option<InlinedFile>,
 }
 
-/// A file that the desk may not read itself.
+/// A file that the daemon reads for the unprivileged web companion.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InlinedFile {
     /// Its path.
     pub file: PathBuf,
-    /// What stands in it, once the daemon has read it.
+    /// Its contents, once the daemon has read it.
     #[serde(default)]
     pub text: String,
 }
 
 impl std::fmt::Debug for InlinedFile {
-    /// Without what may be a secret.
+    /// Omits the contents, which may be secret.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Enclosed({})", self.file.display())
     }
@@ -192,11 +192,11 @@ impl std::fmt::Debug for InlinedFile {
 /// How a connection to a mail server is protected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Security {
-    /// It begins in the clear and goes on encrypted (port 587).
+    /// STARTTLS (port 587).
     StartTls,
-    /// It is encrypted from the beginning (port 465).
+    /// Implicit TLS (port 465).
     Tls,
-    /// It is not protected (port 25).
+    /// No encryption (port 25).
     None,
 }
 
@@ -205,7 +205,7 @@ pub enum Security {
 pub struct Login {
     /// The name.
     pub user: String,
-    /// Where the password is.
+    /// The file that contains the password.
     pub password_file: PathBuf,
     /// The password itself, once the daemon has read it.
     #[serde(default)]
@@ -222,37 +222,37 @@ impl std::fmt::Debug for Login {
 /// A request to a web server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Webhook {
-    /// Its address.
+    /// The URL.
     pub url: String,
-    /// What it wants to have: ntfy, gotify, slack, discord, telegram, json, or a text of one's own.
+    /// The body's format: ntfy, gotify, slack, discord, telegram, json, or a custom template.
     pub template: String,
-    /// Lines of the request's head.
+    /// HTTP headers.
     pub headers: Vec<(String, String)>,
-    /// A secret that stands for `{secret}` in the address, the head and the text.
+    /// The value of `{secret}` in the URL, the headers and the body.
     pub secret: Option<InlinedFile>,
-    /// Certificates of authorities, besides those that this machine trusts.
+    /// CA certificates in addition to the system's.
     pub ca: Option<InlinedFile>,
 }
 
-/// A broker.
+/// The settings of MQTT notifications.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mqtt {
     /// Host and port.
     pub broker: String,
     /// The connection is encrypted.
     pub tls: bool,
-    /// Name and password there.
+    /// The credentials.
     pub login: Option<Login>,
-    /// Before the name of each topic.
+    /// The topic prefix.
     pub topic: String,
-    /// Where Home Assistant looks for new devices; empty: it is not told.
+    /// Home Assistant's discovery prefix; empty disables discovery.
     pub discovery: String,
-    /// Certificates of authorities, besides those that this machine trusts.
+    /// CA certificates in addition to the system's.
     pub ca: Option<InlinedFile>,
 }
 
 impl Notify {
-    /// What happens within so long comes in one message, unless written.
+    /// The default of `gather`.
     pub(super) const GATHER: Duration = Duration::from_secs(5);
 
     fn table(&self) -> String {
@@ -274,7 +274,7 @@ impl Notify {
 }
 
 impl NotifyMethod {
-    /// The key that says which it is.
+    /// The TOML key that selects this method.
     pub(super) fn key(&self) -> &'static str {
         match self {
             NotifyMethod::Mail(_) => "mail",
@@ -298,7 +298,7 @@ impl NotifyMethod {
 }
 
 impl Mail {
-    /// Where systems have `sendmail`.
+    /// The usual paths of `sendmail`.
     pub const SENDMAIL: [&'static str; 3] =
         ["/usr/sbin/sendmail", "/usr/lib/sendmail", "/usr/bin/sendmail"];
 
@@ -367,7 +367,7 @@ impl Mqtt {
 }
 
 impl Security {
-    /// How it is written.
+    /// The value in `latido.toml`.
     pub(super) fn word(self) -> &'static str {
         match self {
             Security::StartTls => "starttls",

@@ -8,8 +8,8 @@ use latido_platform::netlink::{
 use latido_platform::virtual_mac;
 use std::net::{IpAddr, Ipv4Addr};
 
-/// The loopback interface of every namespace. An address there is none of ours unless the
-/// configuration says so: real servers behind a load balancer keep their service address on it.
+/// The index of the loopback interface. Addresses on it are ignored unless it is configured: real
+/// servers behind a load balancer keep their service address there.
 const LOOPBACK: u32 = 1;
 
 /// An address as the kernel gets it, and the interfaces it goes on.
@@ -18,10 +18,10 @@ pub(super) struct AddressPlan {
     pub(super) address: IfAddress,
     /// The interface that has it.
     pub(super) link: Interface,
-    /// The interface by which it is reached: the same, but for a virtual MAC.
+    /// The underlying interface. It differs from `link` only with a virtual MAC.
     pub(super) lan: Interface,
     pub(super) wanted: latido_config::AddressConfig,
-    /// The interface was made just now.
+    /// The interface was just created.
     pub(super) fresh: bool,
 }
 
@@ -31,8 +31,8 @@ impl AddressPlan {
         put(socket, self.address.clone())
     }
 
-    /// The interface that has the address, on `lan`: that itself, or the one with the virtual MAC,
-    /// which is made if it is not there (then true). `former`: the one that had it before.
+    /// The interface for the address, and whether it was created: `lan` itself, or its virtual MAC
+    /// interface. `former` is the interface that had the address before.
     pub(super) fn carrier_on(
         socket: &mut NetlinkSocket,
         wanted: &latido_config::AddressConfig,
@@ -59,8 +59,8 @@ fn put(socket: &mut NetlinkSocket, mut address: IfAddress) -> NetlinkResult<()> 
     socket.replace_address(&address)
 }
 
-/// Whether the interface has a route to the network of an IPv6 address that outlasts the address.
-/// In doubt it has: the next renewal can still make one.
+/// Whether the interface has a route to an IPv6 address's network that outlasts the address. If
+/// unknown, assume so: the next renewal can still create one.
 fn has_lasting_route(socket: &mut NetlinkSocket, address: &IfAddress) -> bool {
     let network = TableRoute::new(address.address, address.prefix).to();
     let lasts = |route: &TableRoute| {
@@ -74,16 +74,16 @@ fn has_lasting_route(socket: &mut NetlinkSocket, address: &IfAddress) -> bool {
 /// Lifetime of an address in the kernel; it is renewed four times a second. One second is the
 /// shortest that the kernel offers.
 ///
-/// IPv6 addresses are deprecated from the start, so that connections which this machine opens
-/// take an address that stays (RFC 6724, rule 3); they are still used when there is no other, and
-/// for everything that arrives. IPv4 knows no such preference — a second address of a network is
-/// never chosen — and some tools take a deprecated one for unusable, so there both are equal.
+/// IPv6 addresses are deprecated from the start, so that outgoing connections prefer a permanent
+/// source address (RFC 6724, rule 3). Incoming connections are not affected. IPv4 addresses are not
+/// deprecated: a secondary address is never chosen anyway, and some tools treat deprecated ones as
+/// unusable.
 pub(super) fn lifetime(address: IpAddr) -> Lifetime {
     Lifetime { preferred: if address.is_ipv4() { 1 } else { 0 }, valid: 1 }
 }
 
-/// Sees to it that the machine's own address stays when ours goes. Whichever was there first is the
-/// network's first one, and the kernel removes the others with it unless it is told not to.
+/// Enables `promote_secondaries`. Otherwise removing a floating address that is the subnet's
+/// primary would remove the machine's own address too.
 fn keep_others(socket: &mut NetlinkSocket, lan: &Interface, address: IpAddr) {
     const STAY: u32 = 1;
     let setting = Ipv4Setting::PromoteSecondaries;
@@ -98,17 +98,17 @@ fn keep_others(socket: &mut NetlinkSocket, lan: &Interface, address: IpAddr) {
     }
 }
 
-/// The first of these places that the machine itself has the address at.
+/// The first of these entries that is one of the machine's own addresses.
 pub(super) fn machines(places: &[IfAddress]) -> Option<&IfAddress> {
     places.iter().find(|place| place.is_the_machines())
 }
 
-/// An address of a group that the machine itself has. It is left alone.
+/// A configured floating address that is one of the machine's own. Latido does not touch it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OwnAddress {
-    /// Which one.
+    /// The address.
     pub address: IpAddr,
-    /// What to do.
+    /// The fix.
     pub cure: Message,
 }
 
@@ -128,7 +128,7 @@ impl OwnAddress {
         msg!(address_own, address = self.address)
     }
 
-    /// The problem and the cure in one line.
+    /// The problem and the fix in one line.
     pub(super) fn message(&self) -> Message {
         msg!(labelled, label = self.problem(), text = self.cure)
     }
@@ -137,7 +137,7 @@ impl OwnAddress {
 /// Makes the addresses and virtual MACs that another daemon has added look like our own leftovers.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink request has failed.
 pub fn adopt_addresses(config: &latido_config::NodeConfig) -> Result<(), Message> {
     let mut socket = NetlinkSocket::open().map_err(|error| Message::from(&error))?;
     let all = socket.addresses().map_err(kernel_error)?;
@@ -152,7 +152,7 @@ pub fn adopt_addresses(config: &latido_config::NodeConfig) -> Result<(), Message
     Ok(())
 }
 
-/// Every place where the address is now.
+/// The kernel's entries for the address, on all interfaces.
 pub(super) fn places(
     socket: &mut NetlinkSocket,
     wanted: &latido_config::AddressConfig,
@@ -161,7 +161,7 @@ pub(super) fn places(
     Ok(among(&all, wanted))
 }
 
-/// The same among `all` that there are.
+/// The entries for the address in `all`.
 pub(super) fn among(all: &[IfAddress], wanted: &latido_config::AddressConfig) -> Vec<IfAddress> {
     let on_loopback = wanted.interface.as_deref() == Some("lo");
     let is_it = |address: &&IfAddress| {
@@ -185,8 +185,8 @@ pub(super) fn resolve(
     let bits = if ip.is_ipv4() { 32 } else { 128 };
     let (link, fresh) = AddressPlan::carrier_on(socket, wanted, &lan, None)?;
     let there = places.iter().find(|place| place.index == link.index);
-    // Where the interface itself leads to that network a second way would only confuse.
-    // Replies from a link-local address can leave only through its own interface.
+    // Avoid a second route if the underlying interface already reaches the network. But replies
+    // from a link-local address can leave only through its own interface.
     let is_link_local = matches!(ip, IpAddr::V6(ip) if ip.is_unicast_link_local());
     let beside = wanted.virtual_mac.is_some() && !is_link_local && leads_to(socket, ip, lan.index);
     let prefix = match (wanted.prefix, there) {
@@ -273,7 +273,7 @@ pub fn cards_in_subnet(socket: &mut NetlinkSocket, ip: IpAddr) -> Vec<u32> {
         .collect()
 }
 
-/// The one of those that a floating address goes on: preferably the one that the kernel would use.
+/// The interface in the subnet that a floating address goes on, preferably the kernel's choice.
 pub fn home_card(socket: &mut NetlinkSocket, ip: IpAddr) -> Option<u32> {
     let cards = cards_in_subnet(socket, ip);
     let usual = socket.route_to(ip, None).ok().flatten().map(|route| route.index);

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 impl AddressKeeper {
-    /// Notes what changed; returns whether something is to be done about it.
+    /// Handles the pending netlink events. Returns whether any requires action.
     pub(super) fn read_monitor(&mut self) -> bool {
         let shared = Arc::clone(&self.shared);
         let mut any = false;
@@ -54,7 +54,7 @@ impl AddressKeeper {
                     && address == held.plan.address.address
                     && held.missing.is_none() =>
             {
-                // It may be the echo of an earlier stop: look.
+                // The event may come from an earlier stop, so check the current state.
                 let there = self
                     .socket
                     .addresses()
@@ -69,11 +69,11 @@ impl AddressKeeper {
                 if held.missing != Some(Missing::Withdrawn) {
                     held.missing = Some(Missing::InterfaceGone);
                 }
-                // If only the one with the virtual MAC has gone, it is made anew at once.
+                // A virtual MAC interface is recreated immediately if its parent still exists.
                 index != lan
             }
             NetChange::Link { index, .. } if index == ours && ours != lan => {
-                // What is noted with it may have changed, too.
+                // Its other attributes may have changed too.
                 let Ok(Some(link)) = self.socket.link_by_index(ours) else { return false };
                 held.off = !link.up;
                 held.plan.link = link;

@@ -1,13 +1,11 @@
-//! Upkeep of addresses: they are kept alive, announced, and where they belong — and withdrawn when
-//! the engine no longer vouches for their group.
+//! Upkeep of floating addresses: renewal, announcement and restoration, and their withdrawal when
+//! the engine's ownership deadline for the group passes.
 //!
-//! What somebody takes away is put back as soon as the kernel tells of it, but never after a stop
-//! and never without a right: a stop removes an address from the list and from the machine under
-//! the group's lock, and under the same lock every renewal first looks whether the engine vouches
-//! for the group now. While a group is being stopped nothing of it is put back, announced or
-//! defended either, although the engine vouches for it until the stop is done. What slips between
-//! that look and the kernel's answer (a thread that was not scheduled for so long) is silenced by
-//! the lease gate, and removed in the next turn.
+//! A deleted address is restored as soon as the kernel reports the deletion, but only while this
+//! node owns the group. A stop removes the address under the group's lock, and each renewal checks
+//! the deadline under the same lock. While a group is stopping, its addresses are not restored,
+//! announced or defended, although the deadline is still extended. If this thread stalls between
+//! the check and the renewal, the lease gate blocks the address and the next turn removes it.
 use super::address::{AddressPlan, lifetime};
 use super::announce;
 use super::claim::{self, RivalClaim};
@@ -31,12 +29,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-/// How often the vouching is looked at again after it has ended, in microseconds.
+/// The interval for checking whether an expired deadline was extended, in microseconds.
 const RECHECK: u64 = 20_000;
 /// How long a network manager may take to remove all addresses of an interface, in microseconds.
 const RESET: u64 = 1_000_000;
-/// The lease gate comes to a new interface within some milliseconds. All other addresses wait
-/// for it as well.
+/// The time limit for attaching the lease gate to a new interface. It normally takes a few
+/// milliseconds, and delays all other addresses.
 const GATE_WAIT: Duration = Duration::from_millis(100);
 
 /// The keeper's thread.
@@ -45,11 +43,11 @@ pub(super) struct AddressKeeper {
     pub(super) socket: NetlinkSocket,
     pub(super) monitor: NetlinkMonitor,
     listeners: Listeners,
-    /// Ethernet addresses of this machine, once they were asked for in this turn.
+    /// This machine's MAC addresses, cached for one turn.
     macs: Option<Vec<[u8; 6]>>,
-    /// The gate did not come in time: nobody waits for it again in this turn.
+    /// The wait for the gate timed out, and is not repeated in this turn.
     gate_late: bool,
-    /// The interfaces to which no address may be added, as far as was asked in this turn.
+    /// The interfaces to which no address may be added, cached for one turn.
     refused: Vec<u32>,
 }
 
@@ -65,7 +63,7 @@ impl AddressKeeper {
         use rustix::fd::AsFd;
         while !self.shared.quit.load(Ordering::Acquire) {
             let (next, sockets) = self.turn();
-            // Our own changes are among them: read here, they wake nobody.
+            // Drain the events of our own changes, so that they cause no wake-up.
             if self.read_monitor() {
                 continue;
             }
@@ -81,7 +79,7 @@ impl AddressKeeper {
         }
     }
 
-    /// Does what is due; returns when the next thing is, and what else may bring something.
+    /// Does the work that is due. Returns the next deadline and the sockets to poll.
     fn turn(&mut self) -> (u64, Vec<Arc<packet::PacketSocket>>) {
         let shared = Arc::clone(&self.shared);
         let announce = shared.announce.swap(0, Ordering::AcqRel);
@@ -135,7 +133,8 @@ impl AddressKeeper {
         (next.min(self.listeners.next(now)), self.listeners.sockets(now))
     }
 
-    /// What is still there stays until the stop comes to it; returns when to renew it again.
+    /// Renews an address of a stopping group until the stop removes it. Returns the next renewal
+    /// time.
     fn last_renewals(&mut self, group: &str, held: &mut HeldAddress, now: u64) -> u64 {
         held.be_silent();
         if now >= held.refresh_at {
@@ -181,7 +180,7 @@ impl AddressKeeper {
     /// Whether a missing address may be added to its interface now.
     fn may_add(&mut self, held: &HeldAddress) -> bool {
         let lan = &held.plan.lan;
-        // Asking lists all addresses, so a refusal is remembered for the others on the interface.
+        // The test lists all addresses, so cache a refusal for the others on this interface.
         if self.refused.contains(&lan.index) {
             return false;
         }
@@ -206,7 +205,7 @@ impl AddressKeeper {
         info!(target: "resource", "{}: {why}", held.label(group));
     }
 
-    /// Renews, suspends, puts back and announces what is due.
+    /// Renews, suspends, restores or announces the address, as needed.
     fn keep(&mut self, group: &str, held: &mut HeldAddress, now: u64) {
         let waits = matches!(held.missing, None | Some(Missing::Suspended | Missing::Taken(_)));
         let is_due = now >= held.refresh_at || !waits;
@@ -240,8 +239,8 @@ impl AddressKeeper {
         }
     }
 
-    /// Renews the lifetime; follows an interface that was made anew under the same name. False:
-    /// the address may not be added to the new interface yet.
+    /// Renews the lifetime, and follows an interface that was recreated under the same name.
+    /// Returns false if the address may not be added to the new interface yet.
     fn refresh(&mut self, held: &mut HeldAddress) -> Result<bool, Message> {
         if !held.moved {
             if held.off {
@@ -265,7 +264,7 @@ impl AddressKeeper {
         held.plan.put(&mut self.socket).map(|()| true).map_err(kernel_error)
     }
 
-    /// Finds the interface of an address anew; it returns gated or not at all.
+    /// Looks up the address's interface again. Fails if the lease gate does not cover it in time.
     fn follow(&mut self, held: &mut HeldAddress) -> Result<(), Message> {
         held.moved = true;
         held.missing.get_or_insert(Missing::InterfaceGone);
@@ -293,7 +292,7 @@ impl AddressKeeper {
         Ok(())
     }
 
-    /// Removes an address that nobody vouches for; returns when to look again.
+    /// Removes an address whose ownership deadline has passed. Returns when to check again.
     fn withdraw(&mut self, group: &str, held: &mut HeldAddress, now: u64) -> u64 {
         if held.missing != Some(Missing::Withdrawn) {
             held.be_silent();
@@ -328,14 +327,14 @@ impl AddressKeeper {
         }
     }
 
-    /// An interface with ARP. Its Ethernet address may have changed since it was last looked at
-    /// (bonding), or it may have gone.
+    /// The interface, if it exists and uses ARP. Not cached, because bonding can change its MAC
+    /// address.
     fn ethernet(&mut self, index: u32) -> Option<Interface> {
         let link = self.socket.link_by_index(index).ok().flatten();
         link.filter(|link| !link.no_arp && !link.loopback && link.mac.is_some())
     }
 
-    /// Answers whoever says to have the address.
+    /// Answers other machines' claims to the address.
     fn defend(
         &mut self,
         group: &str,
@@ -365,13 +364,13 @@ impl AddressKeeper {
         log_warning(&held.label(group), &text);
         if held.missing.is_none() {
             self.announce(group, held);
-            // Whom the claim has misled is to be told by more than that.
+            // An announcement may not correct all neighbours, so verify their ARP entries.
             held.check_wanted = true;
         }
         Some(claim)
     }
 
-    /// Asks the neighbours whether they have learnt where the address is.
+    /// Verifies that the neighbours have updated their ARP entries.
     fn check(&mut self, group: &str, held: &mut HeldAddress, heard: &[HeardFrame], now: u64) {
         let ready = held.plan.lan.carrier && held.missing.is_none();
         if held.check_wanted && ready {
@@ -379,7 +378,7 @@ impl AddressKeeper {
             if let Some(mac) = self.ethernet(held.plan.address.index).and_then(|link| link.mac)
                 && held.plan.wanted.announcing.check
             {
-                // Its first question waits for the next turn: by then the answer will be heard.
+                // The first probe waits for the next turn, when the listener for its reply is open.
                 held.check = NeighbourCheck::begin(&mut self.socket, &held.plan, mac, now);
                 return;
             }
@@ -398,13 +397,13 @@ impl AddressKeeper {
     }
 }
 
-/// After each address: the engine has the same real-time priority, and its heartbeat must not wait
-/// for hundreds of them.
+/// Called after each address: the engine has the same real-time priority, and its heartbeat must
+/// not wait for hundreds of addresses.
 pub(super) fn give_way() {
     std::thread::yield_now();
 }
 
-/// Says why an address was put back, if it was.
+/// Logs why an address was restored, if it was missing.
 fn put_back(group: &str, held: &mut HeldAddress, now: u64) {
     let Some(missing) = held.missing.take() else { return };
     let (label, name) = (&held.label(group), held.plan.lan.name.clone());

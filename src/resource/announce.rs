@@ -9,7 +9,7 @@ use smoltcp::wire::{
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// When after the first announcement the next ones follow, in microseconds.
+/// The delays of the repetitions after the first announcement, in microseconds.
 pub(super) const AGAIN: [u64; 3] = [100_000, 1_000_000, 5_000_000];
 /// All nodes of the link (RFC 4291).
 const ALL_NODES: Ipv6Address = Ipv6Address::new(0xff02, 0, 0, 0, 0, 0, 0, 1);
@@ -17,14 +17,13 @@ const ALL_NODES_MAC: EthernetAddress = EthernetAddress([0x33, 0x33, 0, 0, 0, 1])
 const ETHERNET_HEADER: usize = 14;
 const FRAME_MAX: usize = 128;
 
-/// Sends the announcement of an address that lives at `mac` on interface `index`. IPv4: an ARP
-/// request and a reply (RFC 5227; some hosts heed only the one or the other). IPv6: a neighbour
-/// advertisement with the override flag (RFC 4861, 7.2.6), which says whether the sender is a
-/// router, as `kernel` knows: hosts take one that says no off their list (7.2.5), and lose their
-/// way out.
+/// Announces that `address` is at `mac`, on interface `index`. IPv4 uses an ARP request and a reply
+/// (RFC 5227), because some hosts accept only one kind. IPv6 uses a neighbour advertisement with
+/// the override flag (RFC 4861, 7.2.6). Its router flag is read from `kernel`: without it, hosts
+/// would remove a router from their list (7.2.5).
 ///
 /// # Errors
-/// The packet socket's.
+/// Sending has failed.
 pub fn send(
     socket: &packet::PacketSocket,
     index: u32,
@@ -82,7 +81,7 @@ fn emit<'a>(
     &buffer[..length]
 }
 
-/// Where an IPv4 address lives, for those that are asked with it.
+/// The source of ARP and ICMP probes: a floating address with its interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ArpSender {
     pub(super) index: u32,
@@ -91,12 +90,11 @@ pub(super) struct ArpSender {
 }
 
 impl ArpSender {
-    /// Asks a neighbour for its Ethernet address: an ordinary ARP request, to it alone if it is
-    /// known. Whoever is asked takes up where the asker lives (RFC 826), also one that ignores
-    /// announcements.
+    /// Sends an ARP request, by unicast if the neighbour's MAC address is known. The target updates
+    /// its entry for the sender (RFC 826), even if it ignores gratuitous ARP.
     ///
     /// # Errors
-    /// The packet socket's.
+    /// Sending has failed.
     pub(super) fn ask(
         self,
         socket: &packet::PacketSocket,
@@ -115,11 +113,10 @@ impl ArpSender {
         socket.send(self.index, emit(&mut [0; FRAME_MAX], &repr, mac, to))
     }
 
-    /// An ICMP echo request to a neighbour, whose Ethernet address is known. Its answer goes where
-    /// it believes that the asker lives.
+    /// Pings a neighbour. The destination of the reply reveals its ARP entry for the sender.
     ///
     /// # Errors
-    /// The packet socket's.
+    /// Sending has failed.
     pub(super) fn ping(
         self,
         socket: &packet::PacketSocket,
@@ -158,11 +155,10 @@ impl ArpSender {
         &buffer[..length]
     }
 
-    /// Whether a frame is an answer to such a ping that came to where the asker lives; whose, and
-    /// its number.
+    /// The source and sequence number of an echo reply, if it was sent to our MAC address.
     pub(super) fn answer(self, frame: &[u8], ident: u16) -> Option<(Ipv4Addr, u16)> {
         let frame = EthernetFrame::new_checked(frame).ok()?;
-        // A bridge or a sniffer shows what was meant for others, too.
+        // In promiscuous mode, frames for other machines arrive too.
         if frame.dst_addr() != EthernetAddress(self.mac) {
             return None;
         }
@@ -206,7 +202,7 @@ mod tests {
         ArpSender { index: 2, mac: [2, 0, 0, 0, 0, 20], address: Ipv4Addr::new(192, 168, 0, 20) }
     }
 
-    /// What the neighbour answers, to this Ethernet address.
+    /// The neighbour's echo reply to this MAC address.
     fn reply(to: [u8; 6]) -> Vec<u8> {
         let theirs = ArpSender { index: 2, mac: NEIGHBOURS_MAC, address: NEIGHBOUR };
         let mut buffer = [0; FRAME_MAX];

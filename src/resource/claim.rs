@@ -1,4 +1,4 @@
-//! Handling of another machine's claim to an address of ours (RFC 5227, section 2.4; RFC 4861).
+//! Handling of another machine's claim to a floating address (RFC 5227, section 2.4; RFC 4861).
 use super::address::AddressPlan;
 use latido_config::Rule;
 use latido_messages::{Message, msg};
@@ -10,23 +10,23 @@ pub(super) const DEFEND_INTERVAL: u64 = 10_000_000;
 /// The claims of other machines to one address.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct AddressClaims {
-    /// When a claim was answered last; how many there were since, and whose the last one was.
+    /// The time of the last defence, the number of claims since, and the last claimant.
     defended: Option<u64>,
     unsaid: u32,
     claimant: [u8; 6],
 }
 
-/// Somebody else's claim that is to be answered.
+/// A claim that must be answered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RivalClaim {
-    /// The Ethernet address that the claimant says the address lives at.
+    /// The claimed MAC address.
     pub(super) mac: [u8; 6],
     /// Claims since the last one that was answered.
     pub(super) more: u32,
 }
 
 impl AddressClaims {
-    /// When a claim is answered that had to wait.
+    /// When the next deferred claim is due.
     pub(super) fn next(&self) -> u64 {
         if self.unsaid > 0 { self.defend_at() } else { u64::MAX }
     }
@@ -35,8 +35,8 @@ impl AddressClaims {
         self.defended.map_or(0, |last| last.saturating_add(DEFEND_INTERVAL))
     }
 
-    /// Somebody says to have an address; returns whether it is a claim of this one. `ours`: whether
-    /// an Ethernet address is one of this machine's.
+    /// Records an announcement, and returns whether it claims this address. `ours` tests whether a
+    /// MAC address belongs to this machine.
     pub(super) fn hear(
         &mut self,
         plan: &AddressPlan,
@@ -51,8 +51,8 @@ impl AddressClaims {
         claim
     }
 
-    /// A claim that is to be answered now. What came too soon after the last one is answered later:
-    /// it has misled neighbours.
+    /// The claim to answer now. Rate-limited claims are deferred rather than dropped, because they
+    /// have misled the neighbours.
     pub(super) fn due(&mut self, now: u64) -> Option<RivalClaim> {
         if self.unsaid == 0 || now < self.defend_at() {
             return None;
@@ -63,9 +63,8 @@ impl AddressClaims {
     }
 }
 
-/// What this machine sends through its interfaces does not come back, except over a bridge of its
-/// own or a switch with a loop: then it is not the claim of another. A virtual MAC is that of the
-/// other node as well, and what arrives with it was sent by that.
+/// Ignores this machine's own frames, which can return through a bridge or a switch loop. A virtual
+/// MAC is shared with the peer, so a frame with it counts as the peer's.
 fn is_claim(
     holder: AddressHolder,
     plan: &AddressPlan,
@@ -76,8 +75,7 @@ fn is_claim(
     holder.address == plan.address.address && !own(holder.mac) && !own(holder.sender)
 }
 
-/// What such a claim means, for people.
-/// `heard`: the other node of a pair is, both ways.
+/// The explanation of a claim for the log. `heard`: the nodes of a pair hear each other.
 pub(super) fn meaning(claim: RivalClaim, plan: &AddressPlan, rule: Rule, heard: bool) -> Message {
     let mac = neighbour::show(claim.mac);
     let means = match rule {

@@ -1,5 +1,5 @@
-//! Restarts by an administrator or by a package upgrade, which are no failures: Latido waits for
-//! their end, and does not start the service beside them.
+//! Restarts by an administrator or a package upgrade. They are not failures: Latido waits for them
+//! to finish instead of starting the service concurrently.
 use super::script::unit_of;
 use super::serving::ServingState;
 use super::status::ResourceHealth;
@@ -16,15 +16,15 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::time::Duration;
 
-/// Between two looks whether it is over.
+/// The polling interval during an external restart.
 const LOOK: Duration = Duration::from_millis(250);
-/// What init scripts, `service`, `invoke-rc.d` and `systemctl` are told.
+/// The actions of init scripts, `service`, `invoke-rc.d` and `systemctl` that stop a service.
 const ACTIONS: [&str; 6] =
     ["stop", "restart", "try-restart", "condrestart", "force-reload", "reload-or-restart"];
 /// They may stop a service before they unpack its files, and start it much later.
 const PACKAGE_MANAGERS: [&str; 6] = ["dpkg", "rpm", "dnf", "zypper", "apk", "pacman"];
 
-/// Who is at work on a service.
+/// The cause of an external restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Intervention {
     /// Its script runs, or systemd has a job for it.
@@ -34,7 +34,7 @@ enum Intervention {
 }
 
 impl Intervention {
-    /// What is under way, if it was begun by then.
+    /// The intervention in progress, ignoring processes that started after `begun`.
     fn of(resource: &Resource, begun: Instant) -> Option<Intervention> {
         let name = match &resource.kind {
             ResourceSpec::Service { name, .. } => Path::new(name).file_stem()?,
@@ -44,7 +44,7 @@ impl Intervention {
         if let Some(unit) = unit_of(&resource.kind) {
             let service = SystemdService::query(&unit)?;
             if service.has_crashed() {
-                // It has crashed, whoever else is at work.
+                // A crash is a failure even during an intervention.
                 return None;
             }
             if service.has_job() {
@@ -72,14 +72,13 @@ fn is_command(words: &[OsString], name: &std::ffi::OsStr) -> bool {
     words.iter().any(names) && words.iter().any(|word| ACTIONS.iter().any(|action| word == action))
 }
 
-/// So long a restart is waited for.
+/// The time limit for an external restart.
 fn limit(resource: &Resource) -> latido_core::time::Duration {
     latido_config::span(resource.stop_timeout + resource.start_timeout)
 }
 
 impl Worker {
-    /// Whether a resource that has served until now is being restarted by somebody else; then that
-    /// is waited for.
+    /// Detects an external restart of a serving resource, and begins to wait for it.
     pub(super) fn finds_intervention(&mut self, index: usize) -> bool {
         let (watched, now) = (&mut self.watched[index], clock::now());
         let resource = &self.group.resources[index];
@@ -96,7 +95,7 @@ impl Worker {
         true
     }
 
-    /// Looks whether that is over. From then on the resource is watched as after any start.
+    /// Checks whether the external restart is over, and then resumes monitoring.
     pub(super) fn await_intervention(&mut self, index: usize) {
         let runs = matches!(self.news(index), Some(StatusResult::Runs));
         let (watched, resource) = (&mut self.watched[index], &self.group.resources[index]);

@@ -2,10 +2,10 @@
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! Every group has a worker thread that does its jobs one after the other; a stop aborts a start
-//! or a probe that is under way, and is never called off itself. One more thread, the keeper,
-//! renews the lifetimes of the addresses, repeats their announcements and withdraws them when the
-//! engine no longer vouches for their group.
+//! Each group has a worker thread that runs its jobs in sequence. A stop aborts a running start or
+//! probe, and cannot be aborted itself. Another thread, the keeper, renews and announces the
+//! addresses. The engine keeps extending an ownership deadline for each group that it runs
+//! (`vouch`); if the deadline passes, the keeper withdraws the group's addresses.
 mod action;
 mod address;
 mod address_events;
@@ -97,31 +97,31 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 
-/// Bytes of a thread's stack. Small, because all of it is locked into memory.
+/// The stack size in bytes. Small, because stacks are locked into memory.
 const STACK: usize = 128 * 1024;
 /// Marks a slot that holds a job.
 const TAKEN: u64 = 1 << 63;
 const KIND_SHIFT: u32 = 32;
 
-/// What a job came to.
+/// The result of a start, stop or probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct JobResult {
     /// The group.
     pub group: GroupId,
-    /// The number given with the job.
+    /// The id that was passed with the job.
     pub job: JobId,
-    /// What it came to.
+    /// Its outcome.
     pub outcome: Outcome,
 }
 
-/// Whose resources they are.
+/// The facts about this node that resources need.
 #[derive(Clone, Copy, Debug)]
 pub struct NodeContext<'a> {
     /// This node's name, for the scripts' environment.
     pub node: &'a str,
-    /// Heartbeat's directory, for the same.
+    /// Heartbeat's directory, for the scripts' environment.
     pub ha_dir: Option<&'a Path>,
-    /// What ownership rests on: it tells what somebody else's claim of an address may mean.
+    /// The quorum rule, which is used to explain address conflicts.
     pub rule: latido_config::Rule,
 }
 
@@ -140,8 +140,8 @@ enum WorkerJob {
     Probe(JobId),
 }
 
-/// What the engine wants of a worker: a stop, and the newest start or probe. Written without
-/// locks, so that no worker can ever hold up the engine.
+/// A worker's pending jobs: a stop, and the newest start or probe. They are lock-free, so that a
+/// worker cannot block the engine.
 struct WorkerSlots {
     stop: AtomicU64,
     next: AtomicU64,
@@ -149,7 +149,7 @@ struct WorkerSlots {
     wake: Wake,
     /// How a reload changes the group.
     part: partial_change::ChangeSlot,
-    /// What people and checks have to say of its resources.
+    /// Requests from users, and check results.
     orders: orders::OrderQueue,
 }
 
@@ -198,12 +198,12 @@ impl WorkerSlots {
 }
 
 impl Resources {
-    /// Starts the threads. `vouch[g]`: until when (µs of CLOCK_BOOTTIME) the engine vouches for
-    /// group g; addresses of a group that it does not vouch for are withdrawn. `report` is called
-    /// by the workers. All of it acts in the network namespace of the calling thread.
+    /// Starts the threads in the caller's network namespace. `vouch[g]` is the ownership deadline
+    /// of group g, in µs of CLOCK_BOOTTIME; when it passes, the group's addresses are withdrawn.
+    /// The workers call `report` after each job.
     ///
     /// # Errors
-    /// No sockets, descriptors or threads to be had.
+    /// A socket, descriptor or thread cannot be created.
     pub fn new(
         groups: &[latido_config::GroupConfig],
         who: NodeContext<'_>,
@@ -273,27 +273,27 @@ impl Resources {
         Ok(())
     }
 
-    /// Starts everything of the group, first resource first; what runs already is adopted. Never
-    /// blocks, never allocates; a newer start or probe replaces one that has not begun.
+    /// Starts the group's resources in order, and adopts those that already run. Never blocks or
+    /// allocates. A newer start or probe replaces one that has not begun.
     pub fn start(&self, group: GroupId, job: JobId) {
         if let Some(slots) = self.slots.get(group.index()) {
             slots.put(&slots.next, 0, job);
         }
     }
 
-    /// Stops everything of the group, last resource first, even when one fails; aborts a start
-    /// that is under way. Never blocks, never allocates.
+    /// Stops the group's resources in reverse order, continuing after a failure, and aborts a
+    /// running start. Never blocks or allocates.
     pub fn stop(&self, group: GroupId, job: JobId) {
         if let Some(slots) = self.slots.get(group.index()) {
             slots.next.store(0, Ordering::Release);
             slots.put(&slots.stop, 0, job);
-            // After that: whoever clears it looks for a waiting stop next.
+            // The order matters: the worker clears this flag and then checks for a pending stop.
             self.shared.set_stopping(group.index(), true);
         }
     }
 
-    /// Finds out what of the group runs. Never blocks, never allocates. A group that is found
-    /// running and is wanted here is then adopted by [`start`](Self::start).
+    /// Finds out which of the group's resources run. Never blocks or allocates.
+    /// [`start`](Self::start) can then adopt them.
     pub fn probe(&self, group: GroupId, job: JobId) {
         if let Some(slots) = self.slots.get(group.index()) {
             slots.put(&slots.next, 1, job);
@@ -305,53 +305,49 @@ impl Resources {
         self.shared.announce_again(group.index());
     }
 
-    /// Whether the other node of a pair is heard both ways: what somebody else's claim to an
-    /// address means depends on it.
+    /// Records whether the nodes of a pair hear each other, which is used to explain address
+    /// conflicts.
     pub fn set_heard(&self, heard: bool) {
         self.shared.set_heard(heard);
     }
 
-    /// Whoever decides which of two machines keeps an address that both have is told from now on.
+    /// Sets the callback for address conflicts. Only the first call has an effect.
     pub fn tell_contests(&self, referee: impl Fn(AddressConflict) + Send + Sync + 'static) {
-        // The first one stays: an engine has one.
         let _ = self.shared.referee.set(Box::new(referee));
     }
 
-    /// From now on no address appears on a new interface before the lease gate stands there.
+    /// Makes addresses wait for the lease gate on new interfaces. Only the first call has an
+    /// effect.
     pub fn wait_for(&self, cover: Cover) {
-        // The first one stays: an engine has one gate.
         let _ = self.shared.cover.set(cover);
     }
 
-    /// From now on a process of its own reads what a service prints after its script has ended,
-    /// even when this engine dies, and keeps the latest part in this directory. The running program
-    /// must know the command `output` (see [`read_on`]).
+    /// Keeps the latest output of services in `dir` after their scripts exit. A separate process
+    /// reads it, and survives the engine. The running program must have the command `output` (see
+    /// [`read_on`]). Only the first call has an effect.
     pub fn keep_output(&self, dir: &Path) {
-        // The first one stays: an engine has one runtime directory.
         let _ = self.shared.outputs.set(dir.to_owned());
         let runtime = dir.parent().unwrap_or(dir);
         self.shared.set_tag(Tag::of_directory(runtime).to_string());
     }
 
-    /// What scripts are told besides what every script is told.
+    /// Adds variables to the scripts' environment. Only the first call has an effect.
     pub fn tell_scripts(&self, environment: &[(String, String)]) {
-        // The first one stays: an engine has one configuration.
         let _ = self.shared.environment.set(environment.to_vec());
     }
 
-    /// Whoever moves groups hears from now on of resources that fail again and again.
+    /// Sets the callback for repeated failures. Only the first call has an effect.
     pub fn tell_troubles(&self, listener: impl Fn(RepeatedFailure) + Send + Sync + 'static) {
-        // The first one stays: an engine has one core.
         let _ = self.shared.listener.set(Box::new(listener));
     }
 
-    /// The same whenever a group's resources begin or cease to serve.
+    /// Sets the callback for changes of a group's health. Only the first call has an effect.
     pub fn tell_health(&self, listener: impl Fn(GroupId, LocalHealth) + Send + Sync + 'static) {
         let _ = self.shared.health_listener.set(Box::new(listener));
     }
 
-    /// When the lease of a group ends: what is left of it then is killed. `None`: there is none.
-    /// Never blocks.
+    /// Sets the end of a group's lease, at which its remaining processes are killed. `None`: no
+    /// lease. Never blocks.
     pub fn set_lease(&self, group: GroupId, until: Option<Instant>) {
         self.shared.set_lease(group.index(), until.map_or(u64::MAX, Instant::micros));
     }
@@ -361,19 +357,19 @@ impl Resources {
         self.shared.expected.clone()
     }
 
-    /// What people are told of each resource.
+    /// The published status of each resource.
     pub fn board(&self) -> ResourceTable {
         self.shared.board.clone()
     }
 
-    /// What a former configuration has left here is stopped from now on. Before the first job.
+    /// Has the workers stop the resources of an earlier configuration. Call it once, before the
+    /// first job.
     pub fn clear_up(&self, leftovers: &Arc<Leftovers>) {
-        // The first one stays: an engine has one configuration.
         let _ = self.shared.leftovers.set(Arc::clone(leftovers));
     }
 
-    /// Ends the scripts that run now, for a process that ends without waiting for anything: they
-    /// would go on beside those of its successor.
+    /// Ends the running scripts before an immediate exit, so that they do not overlap with those of
+    /// the next engine.
     pub fn cut_off(&self) {
         self.shared.scripts.iter().for_each(|script| script.cut_off());
     }
@@ -391,7 +387,7 @@ impl Resources {
         }
         self.shared.quit();
         for thread in self.threads.drain(..) {
-            // A panic of it was printed by itself; there is nothing more to do about it here.
+            // The panic handler has already printed any panic.
             let _ = thread.join();
         }
     }

@@ -1,8 +1,8 @@
 //! The sockets that listen on the interfaces: one for each kind of frame and interface, for all the
 //! addresses there.
 //!
-//! Closing a packet socket takes the kernel 13 ms and more. So none is closed while the engine
-//! runs: one that is not needed lets no frame through, and is used again later.
+//! Closing a packet socket takes the kernel 13 ms or more. So an unused socket is kept for reuse,
+//! with a filter that drops everything.
 use latido_platform::neighbour::{
     self, ADVERTISEMENT, ARP_SENDER_AT, AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, TARGET_END_AT,
 };
@@ -11,21 +11,19 @@ use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-/// After a rival was heard its interface is not listened to for so long, in microseconds: a flood
-/// of claims costs next to nothing.
+/// The pause in reading an interface after a rival's claim, in microseconds. It limits the cost of
+/// a flood.
 const DEAF: u64 = 50_000;
-/// How often it is tried to listen where that has failed, in microseconds.
+/// The retry interval after a socket fails to open, in microseconds.
 const AGAIN: u64 = 1_000_000;
-/// Frames taken at once: more than a socket's buffer holds.
+/// The most frames read in one turn; more than a socket's buffer holds.
 const FRAMES_PER_TURN: usize = 512;
 const FRAME_MAX: usize = 128;
 const ETHERTYPE_IPV4: u16 = 0x0800;
-/// Places and values of the bytes by which an ICMP echo reply (without IP options) is recognised:
-/// the protocol and the type.
+/// The offsets and values that identify an ICMP echo reply without IP options: protocol and type.
 const ECHO_REPLY: [(u32, u8); 2] = [(23, 1), (34, 0)];
 const IPV4_FROM_AT: u32 = 26;
 
-/// A kind of frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum FrameKind {
     /// ARP packets that name an address as their sender's.
@@ -36,7 +34,7 @@ pub(super) enum FrameKind {
     Echo,
 }
 
-/// What is to be heard: frames about this address on this interface.
+/// A request for the frames about one address on one interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Subscription {
     place: (u32, FrameKind),
@@ -45,7 +43,7 @@ pub(super) struct Subscription {
 }
 
 impl Subscription {
-    /// Frames of machines that say to have `address`.
+    /// Frames that claim `address`.
     pub(super) fn holder(index: u32, address: IpAddr) -> Subscription {
         match address {
             IpAddr::V4(v4) => Subscription { place: (index, FrameKind::Arp), value: v4.into() },
@@ -62,12 +60,12 @@ impl Subscription {
     }
 }
 
-/// What was heard on an interface.
+/// A received frame, with its interface index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum HeardFrame {
-    /// A machine says to have an address.
+    /// A claim to an address.
     Holder(u32, AddressHolder),
-    /// A frame with the answer to a ping.
+    /// An echo reply.
     Echo(u32, Vec<u8>),
 }
 
@@ -75,7 +73,7 @@ pub(super) enum HeardFrame {
 #[derive(Default)]
 pub(super) struct Listeners {
     all: Vec<FrameListener>,
-    /// When what could not be opened is tried again.
+    /// When to retry the sockets that failed to open.
     again: Option<u64>,
 }
 
@@ -89,7 +87,7 @@ struct FrameListener {
 }
 
 impl Listeners {
-    /// What has come.
+    /// Reads the pending frames.
     pub(super) fn read(&mut self, now: u64) -> Vec<HeardFrame> {
         let mut heard = Vec::new();
         for listener in self.all.iter().filter(|listener| listener.listens(now)) {
@@ -106,7 +104,7 @@ impl Listeners {
         self.all.iter_mut().filter(there).for_each(|listener| listener.deaf_until = now + DEAF);
     }
 
-    /// Hears this and nothing else from now on.
+    /// Replaces all subscriptions.
     pub(super) fn listen(&mut self, mut wanted: Vec<Subscription>, now: u64) {
         wanted.sort();
         wanted.dedup();
@@ -137,7 +135,7 @@ impl Listeners {
         }
     }
 
-    /// A socket for this place: one that is not needed elsewhere, or a new one.
+    /// Reuses an idle socket for this interface and kind of frame, or opens one.
     fn open(&mut self, place: (u32, FrameKind), values: Vec<u32>) -> io::Result<()> {
         let idle = self
             .all
@@ -151,14 +149,14 @@ impl Listeners {
             }
         };
         (listener.place, listener.deaf_until) = (place, 0);
-        // The filter first: nothing else ever comes in.
+        // Attach the filter before binding, so that no other frame is queued.
         listener.change(values)?;
         listener.socket.listen(place.0, place.1.ethertype())?;
         self.all.push(listener);
         Ok(())
     }
 
-    /// What to wait for.
+    /// The sockets to poll.
     pub(super) fn sockets(&self, now: u64) -> Vec<Arc<packet::PacketSocket>> {
         self.all
             .iter()
@@ -167,7 +165,7 @@ impl Listeners {
             .collect()
     }
 
-    /// When there is something to do that no socket tells.
+    /// The next timer.
     pub(super) fn next(&self, now: u64) -> u64 {
         let deaf = self.all.iter().map(|listener| listener.deaf_until).filter(|until| *until > now);
         deaf.chain(self.again).min().unwrap_or(u64::MAX)
@@ -191,7 +189,7 @@ impl FrameListener {
 
     fn change(&mut self, values: Vec<u32>) -> io::Result<()> {
         if self.values.is_empty() {
-            // What came before anybody wanted to hear it means nothing now.
+            // Discard frames from before the subscription.
             self.read(&mut Vec::new());
         }
         self.values = values;
@@ -211,7 +209,7 @@ impl FrameListener {
         let mut buffer = [0; FRAME_MAX];
         let (index, kind) = self.place;
         for _ in 0..FRAMES_PER_TURN {
-            // An error tells of an interface that was switched off; what comes later counts.
+            // An error means that the interface went down; the socket remains usable.
             let Ok(Some(frame)) = self.socket.receive(&mut buffer) else { break };
             match kind {
                 FrameKind::Echo => heard.push(HeardFrame::Echo(index, frame.to_vec())),

@@ -1,7 +1,7 @@
 //! OCF resource agents: how they are called, and what their exit codes mean.
 //!
-//! The resource agent API 1.1 (github.com/ClusterLabs/OCF-spec), and what Pacemaker tells agents
-//! besides: those of Debian's `resource-agents` rely on both.
+//! Implements the resource agent API 1.1 (github.com/ClusterLabs/OCF-spec) and Pacemaker's
+//! additional variables. Debian's `resource-agents` rely on both.
 use super::script::{ScriptKind, ScriptStatus};
 use super::worker::Worker;
 use latido_config::{Ocf, name_hash, suggest};
@@ -13,21 +13,20 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-/// Where agents live, a directory for each provider.
+/// The root of the agents' directories.
 const ROOT: &str = "/usr/lib/ocf";
-/// Where agents keep their state until the next boot; their package makes it when the machine
-/// starts.
+/// The agents' state directory, which their package creates at boot.
 const STATE: &str = "/run/resource-agents";
-/// A parameter that Pacemaker gives to `monitor` under this very name: how closely it looks.
+/// The depth of `monitor`. Pacemaker passes this parameter without the `OCF_RESKEY_` prefix.
 const LEVEL: &str = "OCF_CHECK_LEVEL";
-/// Stands before the reason of a failure where an agent prints it.
+/// The prefix of an agent's error message.
 const REASON: &str = "ERROR: ";
-/// The version of Pacemaker's interface that agents find: they choose their way by it.
+/// The Pacemaker feature set that is reported to agents, which adapt their behaviour to it.
 const FEATURES: &str = "3.16.2";
-/// An agent prints its own description within this time.
+/// The timeout of `meta-data`.
 const DESCRIBED: Duration = Duration::from_secs(5);
 
-/// Exit codes. Those of 190 and more are Pacemaker's: it works, and will not for long.
+/// Exit codes. 190 and above are Pacemaker's codes for a degraded resource.
 pub(super) const NOT_INSTALLED: i32 = 5;
 const NOT_RUNNING: i32 = 7;
 const PROMOTED: i32 = 8;
@@ -42,7 +41,6 @@ pub(super) struct Agent {
 }
 
 impl Agent {
-    /// Finds it.
     pub(super) fn locate(ocf: &Ocf) -> Result<Agent, Message> {
         let path = Path::new(ROOT).join("resource.d").join(&ocf.provider).join(&ocf.agent);
         super::script::executable(&path)
@@ -76,7 +74,7 @@ impl Agent {
             .env("OCF_RESKEY_CRM_meta_name", action)
             .env("OCF_RESKEY_crm_feature_set", FEATURES)
             .env("HA_RSCTMP", STATE)
-            // The log has the time already. Empty would be their own default.
+            // The log already has timestamps. An empty value would select the agents' default.
             .env("HA_DATEFMT", " ");
         for (name, value) in &self.ocf.params {
             match name.as_str() {
@@ -87,8 +85,8 @@ impl Agent {
         command
     }
 
-    /// What a status means. Only 7 says that it is stopped. An agent that misses a tool ends with 5
-    /// without looking at its resource.
+    /// Interprets the exit of `monitor`. Only 7 means stopped: an agent that lacks a tool exits
+    /// with 5 without examining its resource.
     pub(super) fn state(&self, end: ChildExit) -> ScriptStatus {
         match end {
             ChildExit::Exited(0 | DEGRADED) if self.ocf.promotable => ScriptStatus::Unpromoted,
@@ -99,8 +97,8 @@ impl Agent {
         }
     }
 
-    /// `OCF_RESOURCE_INSTANCE`. Agents name their files after it, so it is the same after a restart
-    /// of Latido, and another one for each resource: its parameters have a part in it.
+    /// `OCF_RESOURCE_INSTANCE`. Agents name their files after it, so it must be stable across
+    /// restarts. It depends on the parameters, to be unique for each resource.
     pub(super) fn instance(&self, group: &str) -> String {
         let usual = |c: char| if c.is_ascii_alphanumeric() || "-_.".contains(c) { c } else { '_' };
         let mut name = format!("{group}.{}", self.ocf.agent).replace(|c| usual(c) != c, "_");
@@ -112,7 +110,7 @@ impl Agent {
     }
 }
 
-/// The end of an agent in words, and what it printed last.
+/// The meaning of an agent's exit code, with its last output.
 pub(super) fn explain(end: ChildExit, last: &str) -> Message {
     let ChildExit::Exited(code) = end else { return last.into() };
     let words = match code {
@@ -132,17 +130,15 @@ pub(super) fn explain(end: ChildExit, last: &str) -> Message {
     }
 }
 
-/// What an agent prints about itself (`meta-data`); `None`: it is not here, or does not answer.
+/// An agent's `meta-data`; `None` if the agent is missing or does not respond.
 pub fn described(ocf: &Ocf) -> Option<String> {
     let agent = Agent::locate(ocf).ok()?;
     printed_by(agent.command("meta-data"), DESCRIBED)
 }
 
 impl Worker {
-    /// Adds what an agent finds in its environment besides its parameters. Other programs get
-    /// nothing of it. `watched`: the resource that is asked again and again whether it runs. An
-    /// agent that hears of no interval takes the question for the first one, whether anything of it
-    /// is there at all.
+    /// Adds the OCF environment if the program is an agent. `watched` is the resource's index for a
+    /// recurring `monitor`; without an interval, an agent treats `monitor` as an initial probe.
     pub(super) fn tell_agent(
         &self,
         mut command: Command,
@@ -151,7 +147,7 @@ impl Worker {
         limit: Duration,
     ) -> Command {
         let ScriptKind::Agent(agent) = program else { return command };
-        // It is there since the boot, except where the agents were installed just now.
+        // It is missing if the agents were installed after boot.
         let _ = std::fs::create_dir_all(STATE);
         let instance = agent.instance(&self.group.name);
         let watched = watched.and_then(|index| self.group.resources.get(index));
@@ -163,7 +159,7 @@ impl Worker {
             .env("OCF_RESKEY_CRM_meta_interval", every.as_millis().to_string())
             .env("OCF_RESKEY_CRM_meta_on_node", &self.node);
         if std::env::var_os("SHELL").is_none() {
-            // Some have it run what only this one understands.
+            // Some agents pass bash syntax to `$SHELL`.
             command.env("SHELL", "/bin/bash");
         }
         let Some((tools, (variable, place))) = self.shared.tools() else { return command };
@@ -175,7 +171,7 @@ impl Worker {
         command.env("PATH", path).env(variable, place);
         if agent.is_promotable() {
             self.tell_promotable(&mut command);
-            // Where they look for Pacemaker's commands; some others look for a server there.
+            // These agents find Pacemaker's commands there; some others expect a server there.
             command.env("HA_SBIN_DIR", &tools);
         }
         command

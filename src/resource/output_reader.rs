@@ -1,10 +1,9 @@
 //! A reader for what a service prints after the script that started it has ended.
 //!
-//! While a script runs, the engine reads and logs what it prints. A service that the script has
-//! started often has the same output; if nobody read that any more, SIGPIPE would kill the service
-//! at its next line. So a small process goes on reading. It lives on when the engine and the
-//! supervisor end, and ends when no process can write any more. It keeps the latest output in a
-//! file of bounded size.
+//! While a script runs, the engine logs its output. A service often inherits that pipe, and would
+//! die of SIGPIPE without a reader. So a small process keeps reading until all writers have exited,
+//! even after the engine and the supervisor end. It keeps the latest output in a file of bounded
+//! size.
 use latido_platform::process::{Child, spawn_to_stay, wait_readable};
 use rustix::fd::{AsFd, OwnedFd};
 use rustix::fs::{Mode, OFlags};
@@ -14,10 +13,10 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Bytes after which a file is renamed to `….old`, which replaces the former one of that name.
+/// The size in bytes at which the file is rotated to `….old`.
 const FILE_MAX: u64 = 64 << 10;
 
-/// A reader that has been started, and reads only when this was dropped, in whatever way.
+/// A reader process that begins to read when this is dropped or the engine exits.
 pub struct OutputReader {
     process: Child,
     /// The reader begins when this is closed.
@@ -28,7 +27,7 @@ impl OutputReader {
     /// Starts a reader of `pipe` for a group's resource.
     ///
     /// # Errors
-    /// No process or no descriptor is to be had.
+    /// A process or a descriptor cannot be created.
     pub fn appoint(
         dir: &Path,
         (group, resource): (&str, &str),
@@ -42,13 +41,13 @@ impl OutputReader {
         Ok(OutputReader { process, _turn: turn })
     }
 
-    /// Lets it read from now on.
+    /// Makes it begin to read.
     pub fn take_over(self) -> Child {
         self.process
     }
 }
 
-/// `GROUP.RESOURCE`, whatever characters these have; of a script's path the last word.
+/// `GROUP.RESOURCE` as a safe file name, using the last component of a script's path.
 fn file_name(group: &str, resource: &str) -> PathBuf {
     let usual = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | '@');
     let resource = resource.rsplit('/').next().unwrap_or(resource);
@@ -58,9 +57,8 @@ fn file_name(group: &str, resource: &str) -> PathBuf {
     name.trim_start_matches('.').into()
 }
 
-/// The reader's process: waits until nobody else reads standard input (its standard output is then
-/// closed at the other end), and reads it to its end. Nothing keeps it from reading: what cannot be
-/// written is lost.
+/// The reader's main function. It waits until the engine closes the other end of standard output,
+/// and then copies standard input to `file`. Write errors are ignored.
 pub fn read_on(file: &Path) {
     let _ = rustix::thread::set_name(c"latido-output");
     let _ = rustix::io::retry_on_intr(|| rustix::io::read(std::io::stdout(), &mut [0; 1]));
@@ -88,7 +86,7 @@ impl OutputTail {
     fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         let full = |file: &OwnedFd| {
             let known = rustix::fs::fstat(file);
-            // Removed, with the runtime directory or by hand: it would take room unseen.
+            // A deleted file would keep using space.
             known.is_ok_and(|known| known.st_nlink == 0 || known.st_size as u64 >= FILE_MAX)
         };
         if self.file.as_ref().is_some_and(full) {
@@ -98,7 +96,7 @@ impl OutputTail {
             Some(file) => file,
             None => {
                 let mut file = self.open()?;
-                // Unless another reader of the same service has made room already.
+                // Another reader of the same service may have rotated it already.
                 if full(&file) {
                     std::fs::rename(&self.path, old(&self.path))?;
                     file = self.open()?;
@@ -114,7 +112,7 @@ impl OutputTail {
 
     fn open(&self) -> io::Result<OwnedFd> {
         if let Some(dir) = self.path.parent() {
-            // It may be there. Without the runtime directory there is no place.
+            // It may already exist. The runtime directory itself is not recreated.
             let _ = std::fs::DirBuilder::new().mode(0o700).create(dir);
         }
         let flags = OFlags::WRONLY
@@ -159,7 +157,7 @@ mod tests {
         let both = read(&old(&path)) + &read(&path);
         assert!(both.ends_with(&format!("0399{}\n", "x".repeat(995))));
         assert!((64_000..140_000).contains(&both.len()), "{}", both.len());
-        // Somebody clears it away.
+        // The directory is deleted while in use.
         std::fs::remove_dir_all(&dir).expect("removed");
         kept.write(b"on it goes\n").expect("written");
         assert_eq!(read(&path), "on it goes\n");

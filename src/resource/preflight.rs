@@ -10,19 +10,19 @@ use std::path::Path;
 /// Where systemd notes which units are enabled.
 const UNITS: &str = "/etc/systemd/system";
 
-/// Refuses a group's address that is this machine's own, from its network configuration: taken over
-/// or removed, it would leave the machine out of reach.
+/// Refuses a floating address that is one of this machine's own: removing it would make the machine
+/// unreachable.
 ///
 /// # Errors
-/// Which address it is, with what to do, or the kernel's error.
+/// The address and the fix, or a netlink error.
 pub fn refuse_own(config: &NodeConfig) -> Result<(), String> {
     own_address(config)?.map_or(Ok(()), Err)
 }
 
-/// The same, told from an error of the kernel's: why an address of a group is the machine's own.
+/// As [`refuse_own`], but returns the refusal separately from other errors.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink request has failed.
 pub fn own_address(config: &NodeConfig) -> Result<Option<String>, String> {
     Ok(find_own_address(config)?.map(|own| own.message().into()))
 }
@@ -30,7 +30,7 @@ pub fn own_address(config: &NodeConfig) -> Result<Option<String>, String> {
 /// The first address of a group that is this machine's own.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink request has failed.
 pub fn find_own_address(config: &NodeConfig) -> Result<Option<OwnAddress>, String> {
     let mut socket = NetlinkSocket::open().map_err(|error| error.to_string())?;
     for resource in config.groups.iter().flat_map(|group| &group.resources) {
@@ -46,7 +46,7 @@ pub fn find_own_address(config: &NodeConfig) -> Result<Option<OwnAddress>, Strin
 /// Whether any address of a group is on this machine.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink request has failed.
 pub fn has_addresses_of(group: &latido_config::GroupConfig) -> Result<bool, String> {
     let all = NetlinkSocket::open().and_then(|mut socket| Ok(socket.addresses()?));
     let all = all.map_err(|error| error.to_string())?;
@@ -65,8 +65,7 @@ pub fn missing(config: &NodeConfig) -> Vec<String> {
     missing
 }
 
-/// What runs for a resource: the family of its processes, by its name, and the service manager's
-/// unit. `None`: it has none.
+/// The name of a resource's process family, and its systemd unit. `None` if it has no processes.
 pub fn processes_of(resource: &Resource) -> Option<(String, Option<String>)> {
     if !resource.ends_by_kill() || resource.is_address() {
         return None;
@@ -74,15 +73,13 @@ pub fn processes_of(resource: &Resource) -> Option<(String, Option<String>)> {
     Some((family_name(resource), super::script::unit_of(&resource.kind)))
 }
 
-/// How the family of a resource's processes is called. Its group has no part in it: that may get
-/// another name while it runs.
+/// The name of a resource's process family. It omits the group, which a reload may rename.
 pub(super) fn family_name(resource: &Resource) -> String {
     let name: String = resource.name.replace('/', ".").chars().take(80).collect();
     format!("{name}-{:08x}", name_hash(&subject(resource)))
 }
 
-/// Services that the init system starts by itself at a boot, too, whoever owns their group: the
-/// group's name, and the service's.
+/// The groups and names of services that are enabled at boot, and so would start on a standby.
 pub fn started_at_boot(config: &NodeConfig) -> Vec<(String, String)> {
     let mut found = Vec::new();
     for group in &config.groups {
@@ -98,8 +95,7 @@ pub fn started_at_boot(config: &NodeConfig) -> Vec<(String, String)> {
     found
 }
 
-/// Whether a unit's own file, or an administrator, has it started with a target: a link to it
-/// stands in one of their directories.
+/// Whether a target's directory has a link to the unit.
 fn is_enabled(units: &Path, name: &str) -> bool {
     let file = if name.contains('.') { name.to_owned() } else { format!("{name}.service") };
     let entries = std::fs::read_dir(units).into_iter().flatten().flatten();

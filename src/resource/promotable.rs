@@ -1,9 +1,9 @@
 //! Agents that run on every node, and are promoted where their group is: databases with replicas,
 //! DRBD.
 //!
-//! To the group such a resource runs where it is promoted. When the group leaves it is demoted, and
-//! goes on. This file keeps it running on the nodes without the group, and stops it there when the
-//! daemon ends in order, or the group is stopped on all nodes.
+//! For its group, such a resource counts as running where it is promoted. When the group leaves, it
+//! is demoted but not stopped. This module keeps it running on the standby nodes until the daemon
+//! shuts down or the group is stopped on all nodes.
 use super::action::ActionError;
 use super::events::{log_error, log_warning};
 use super::orders::{Orders, ResourceOrder};
@@ -20,32 +20,31 @@ use std::collections::BTreeSet;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// OCF: the agent does not know the action; it does not run.
+/// OCF exit codes.
 const UNKNOWN_ACTION: i32 = 3;
 const NOT_RUNNING: i32 = 7;
-/// A status may take so long.
 const STATUS_LIMIT: Duration = Duration::from_secs(20);
 
 /// Where the promotable resources of a group run, and whether they are wanted here.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Roles {
-    /// They are to run here while the group does not.
+    /// They should run here unpromoted while the group is elsewhere.
     pub wanted: bool,
     /// The node where the group runs, and they are promoted.
     pub promoted: Option<String>,
-    /// The other nodes that are there.
+    /// The other nodes that are up.
     pub others: Vec<String>,
 }
 
-/// What a worker knows of those that are not promoted.
+/// A worker's state for its unpromoted resources.
 #[derive(Default)]
 pub(super) struct Unpromoted {
     told: Option<Roles>,
-    /// Those that are as they should be, since the group was started or stopped here.
+    /// The resources that have reached their wanted state since the group's last job.
     settled: BTreeSet<usize>,
-    /// While agents are told that it was promoted: the node.
+    /// The promoted node, while the `notify` action runs.
     notice: Option<String>,
-    /// Those that want to hear of no promotion.
+    /// The resources that do not support `notify`.
     deaf: BTreeSet<usize>,
 }
 
@@ -57,14 +56,14 @@ impl Unpromoted {
 }
 
 impl Orders {
-    /// Where the promotable resources of a group run.
+    /// Passes the current roles to the group's worker.
     pub fn tell_roles(&self, group: GroupId, roles: Roles) {
         self.give(group, ResourceOrder::Roles(roles));
     }
 }
 
 impl Worker {
-    /// The group is started, stopped or asked for: how they are is found out anew after that.
+    /// Discards the known states before a start, stop or probe of the group.
     pub(super) fn unsettle(&mut self) {
         self.unpromoted.settled.clear();
         for index in 0..self.watched.len() {
@@ -74,7 +73,7 @@ impl Worker {
         }
     }
 
-    /// What runs on every node is told that it is the one that serves.
+    /// Runs the `promote` action.
     pub(super) fn promote(
         &mut self,
         label: &str,
@@ -95,7 +94,7 @@ impl Worker {
         }
     }
 
-    /// Ends that. Whether no more is to be done, because the group leaves and the resource stays.
+    /// Runs the `demote` action. Returns true if the resource should keep running unpromoted.
     pub(super) fn demote(
         &mut self,
         label: &str,
@@ -130,11 +129,11 @@ impl Worker {
                 return false;
             }
         }
-        // One that has failed is started anew, and what is no part of the group any more goes.
+        // A failed resource, or one that was removed from the group, must also be stopped.
         index.is_some() && !self.up && !self.killed
     }
 
-    /// What agents of this sort are told besides, in Pacemaker's words.
+    /// Adds Pacemaker's variables for promotable agents.
     pub(super) fn tell_promotable(&self, command: &mut Command) {
         let count = self.group.prefer.len().max(1).to_string();
         let roles = self.unpromoted.told.as_ref();
@@ -165,7 +164,7 @@ impl Worker {
         }
     }
 
-    /// Takes to heart where the group runs.
+    /// Applies new roles.
     pub(super) fn take_roles(&mut self, roles: Roles) {
         let before = self.unpromoted.told.replace(roles.clone());
         if before.as_ref().is_none_or(|before| before.wanted != roles.wanted) {
@@ -181,7 +180,7 @@ impl Worker {
         }
     }
 
-    /// A replica learns whom it follows from now on.
+    /// Notifies a replica of the newly promoted node.
     fn notify(&mut self, index: usize, node: &str) {
         let resource = self.group.resources[index].clone();
         let label = self.label(&resource);
@@ -210,7 +209,7 @@ impl Worker {
         matches!(kind, Some(ResourceSpec::Ocf(ocf)) if ocf.promotable)
     }
 
-    /// Looks after one while its group does not run here.
+    /// Monitors a promotable resource while its group does not run here.
     pub(super) fn watch_unpromoted(&mut self, index: usize) {
         let watched = &mut self.watched[index];
         let Some(wanted) = self.unpromoted.told.as_ref().map(|roles| roles.wanted) else {
@@ -258,7 +257,7 @@ impl Worker {
         self.board(index, ResourceHealth::Failed(why));
     }
 
-    /// Has it run here, or not.
+    /// Starts or stops the unpromoted resource.
     fn settle_unpromoted(&mut self, index: usize, wanted: bool) {
         let resource = self.group.resources[index].clone();
         let label = self.label(&resource);
@@ -350,7 +349,7 @@ impl Worker {
             .map_err(|why| msg!(action_failed, action = "status", how = why.message()))
     }
 
-    /// The daemon ends in order: nobody would look after them any more.
+    /// Stops the unpromoted resources at shutdown, because nothing would monitor them.
     pub(super) fn end_unpromoted(&mut self) {
         if self.up {
             return;

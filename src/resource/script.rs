@@ -1,4 +1,4 @@
-//! The program behind a service or script, how it is called and what its answer means.
+//! The program behind a service or script: its command line, and the meaning of its status.
 use super::native::Native;
 use super::ocf::Agent;
 use super::systemd::{SystemdService, UnitState, stop_command, unit_of_script};
@@ -20,17 +20,17 @@ use std::time::Duration;
 const INIT_D: &str = "/etc/init.d";
 /// systemd is the running init system if this exists (sd_booted(3)).
 pub(super) const SYSTEMD_RUNS: &str = "/run/systemd/system";
-/// The service manager tells of a unit within this time.
+/// The timeout of a systemd query.
 pub(super) const LOOK_UP: Duration = Duration::from_secs(2);
 
-/// What is called.
+/// The program that runs a resource's actions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ScriptKind {
     /// A script, called as `script args… action`.
     Script {
         path: PathBuf,
         args: Vec<String>,
-        /// Written for Heartbeat: the exit code of `status` says nothing.
+        /// Written for Heartbeat, so its output decides the status.
         heartbeat: bool,
         /// The unit that it passes its actions to. Its own status would print the journal.
         unit: Option<String>,
@@ -39,20 +39,20 @@ pub(super) enum ScriptKind {
     Unit(String),
     /// An OCF agent.
     Agent(Agent),
-    /// One of Latido's own.
+    /// A built-in resource.
     Native(Native),
 }
 
-/// What a status says.
+/// The result of a status action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ScriptStatus {
     Running,
-    /// It runs, and waits for its promotion: to its group it is stopped.
+    /// It is running but not promoted, which counts as stopped for its group.
     Unpromoted,
     Stopped,
-    /// It does not work, and some of it may run.
+    /// It has failed, and may be partly running.
     Failed,
-    /// The program cannot tell. That counts as stopped only for what has not run here.
+    /// The status is unknown. This counts as stopped only if the resource has not run here.
     Unknown,
 }
 
@@ -185,7 +185,7 @@ impl ScriptKind {
         if matches!(self, ScriptKind::Native(_)) { output.with_records() } else { output }
     }
 
-    /// What it printed last, with what its end means.
+    /// The last output, with the meaning of the exit code.
     pub(super) fn explain(&self, end: ChildExit, output: &ScriptOutput) -> Message {
         match self {
             ScriptKind::Agent(_) => super::ocf::explain(end, output.last()),
@@ -194,12 +194,12 @@ impl ScriptKind {
         }
     }
 
-    /// What a status means. Heartbeat's rule (`we_own_resource` of its ResourceManager): the exit
-    /// code says nothing; `*[Nn][Oo][Tt]\ *[Rr]unning*` is stopped, also with words between the
-    /// two, else `running`, `Running` or `OK` is running, else stopped. Scripts from elsewhere also
-    /// have an exit code (LSB): 3 is stopped whatever they print — some print a journal, where any
-    /// word may occur — and 0 is running unless they say `stopped`. A script that says none of
-    /// these words and has itself failed ([`cannot_tell`]) has not said that it is stopped.
+    /// Interprets a status. Heartbeat (`we_own_resource` in its ResourceManager) ignores the exit
+    /// code: output that matches `*[Nn][Oo][Tt]\ *[Rr]unning*` is stopped, otherwise `running`,
+    /// `Running` or `OK` is running, and anything else is stopped. For other scripts the LSB exit
+    /// code counts too: 3 is always stopped, because some print a journal with arbitrary words, and
+    /// 0 is running unless they print `stopped`. The status is unknown if a script prints none of
+    /// these words and has itself failed ([`cannot_tell`]).
     pub(super) fn state(&self, end: ChildExit, printed: &[u8]) -> ScriptStatus {
         let has = |word: &str| printed.windows(word.len()).any(|part| part == word.as_bytes());
         match self {
@@ -221,7 +221,7 @@ impl ScriptKind {
                 ScriptStatus::Stopped
             }
             ScriptKind::Script { heartbeat, .. } => {
-                // Of other scripts only the words side by side: some print a whole report.
+                // For other scripts the words must be adjacent, because some print a long report.
                 let beside = ["not running", "Not running", "not Running", "Not Running"];
                 let denied = *heartbeat && denies(printed) || beside.iter().any(|words| has(words));
                 if denied {
@@ -242,8 +242,8 @@ impl ScriptKind {
     }
 }
 
-/// Whether a script has the word `status` outside its comments, or leaves its argument to something
-/// that does. What is no text, or cannot be read, is taken to know it.
+/// Whether a script has the word `status` outside its comments, or passes its argument to another
+/// program. Binary and unreadable files are assumed to support `status`.
 pub(super) fn knows_status(path: &Path) -> bool {
     let Some(text) = text_of(path) else { return true };
     let knows = |line: &str| {
@@ -283,10 +283,9 @@ pub(super) fn text_of(path: &Path) -> Option<String> {
     std::io::read_to_string(std::fs::File::open(path).ok()?.take(READ)).ok()
 }
 
-/// Whether a script's status has failed, and says nothing of its resource. In LSB 1 to 3 are kinds
-/// of "not running" and 4 is "unknown"; the shell ends with 126 and 127 when a command is missing.
-/// Heartbeat's scripts pass on the codes of OCF agents, where 7 is "not running", and print
-/// `ERROR:` (`error`) with the others.
+/// Whether the status action itself has failed. In LSB, 1 to 3 mean "not running" and 4 "unknown";
+/// the shell exits with 126 or 127 if it cannot run a command. Heartbeat's scripts pass on OCF
+/// codes, where 7 is "not running", and print `ERROR:` (`error`) with the others.
 fn cannot_tell(end: ChildExit, error: bool) -> bool {
     match end {
         ChildExit::Exited(0 | 7) => false,
@@ -302,14 +301,13 @@ fn denies(printed: &[u8]) -> bool {
     rest.windows(7).any(|part| matches!(part, b"running" | b"Running"))
 }
 
-/// An executable regular file of this name in the first directory that has one; or why that one
-/// must not be run.
+/// Finds the first executable file of this name in `dirs`. Fails if that file is untrusted.
 fn search(name: &Path, dirs: &[PathBuf]) -> Result<Option<PathBuf>, Message> {
     let found = dirs.iter().map(|dir| dir.join(name)).find(|path| can_run(path).is_ok());
     found.map(|path| reject_untrusted(&path).map(|()| path)).transpose()
 }
 
-/// Whether root may run it, or why not.
+/// Checks that root may run the file.
 pub(super) fn executable(path: &Path) -> Result<(), Message> {
     can_run(path).and_then(|()| reject_untrusted(path))
 }

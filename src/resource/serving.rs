@@ -1,5 +1,5 @@
-//! The record of whether each resource serves its clients. A start does not prove that, and a
-//! restart clears no failure: only a good answer does.
+//! The record of whether each resource serves its clients. Only a passing check or status proves
+//! that; a start or a restart does not.
 use super::recover::RepeatedFailure;
 use super::status::ResourceHealth;
 use super::worker::Worker;
@@ -10,26 +10,26 @@ use latido_core::time::{Duration, Instant};
 use latido_messages::{Message, msg};
 use latido_platform::clock;
 
-/// Without a `start_timeout` of its own, so long may a resource take for its first good answer
-/// before another node tries. With the time to notice and to move, both stay within a minute.
+/// The default grace period for the first passing check after a start. With detection and the move,
+/// recovery stays within a minute.
 const AFTER_A_START: Duration = Duration::from_millis(45_000);
-/// The same after a failure; or twice as long as it took the last time, if that is more.
+/// The minimum grace period after a failure. It is at least twice the last start-up time.
 const AFTER_A_FAILURE: Duration = Duration::from_millis(10_000);
-/// What has failed twice lately and has no check must run for so long to count as serving.
+/// After repeated failures, a resource without checks must run this long to count as serving.
 const STAYS_UP: Duration = Duration::from_millis(1_000);
-/// A check that has said nothing so long after its timeout is not being run.
+/// A check without a result this long after its timeout is assumed not to be running.
 const NOT_RUN: Duration = Duration::from_millis(5_000);
 
-/// The last answer of a check.
+/// The last result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CheckAnswer {
     /// It passes.
     Good,
-    /// It could not be run, which says nothing against the resource.
+    /// It could not be run, which is not a failure of the resource.
     NotAsked,
-    /// It is bad, and not yet often enough to count.
+    /// It has failed, but has not reached its failure threshold.
     Bad,
-    /// It fails, for this reason, since then.
+    /// It has reached the threshold, with the reason and the time of the first failure.
     Failed(Message, Instant),
 }
 
@@ -37,14 +37,14 @@ pub enum CheckAnswer {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ResourceFailure {
     pub(super) why: Message,
-    /// The first bad answer.
+    /// The time of the first failed result.
     pub(super) since: Instant,
     /// It runs, and a check fails.
     pub(super) by_check: bool,
 }
 
 impl ResourceFailure {
-    /// It does not run, or does not work, from now on.
+    /// A failure of the resource itself, beginning now.
     pub(super) fn now(why: impl Into<Message>) -> ResourceFailure {
         ResourceFailure { why: why.into(), since: clock::now(), by_check: false }
     }
@@ -57,37 +57,37 @@ pub(super) enum ServingState {
     Off,
     /// It was found running when the engine started.
     Adopted,
-    /// It was started, and has not answered well yet.
+    /// It was started, and has not passed its checks yet.
     Starting,
-    /// An administrator restarts it, since then.
+    /// An external restart began at this time.
     Restarting(Instant),
-    /// Since its first good answer.
+    /// It has served since this time.
     Serving(Instant),
     Failing(ResourceFailure),
 }
 
-/// What one resource has answered.
+/// The results of one resource's checks and status.
 #[derive(Debug, Default)]
 pub(super) struct ServingRecord {
     pub(super) state: ServingState,
     /// Its last start.
     pub(super) started: Instant,
-    /// Its status does not say that it has ended.
+    /// Its status has not reported it as stopped.
     pub(super) runs: bool,
-    /// Of each check since that start.
+    /// Each check's latest result since that start.
     answers: Vec<Option<CheckAnswer>>,
-    /// One of them was bad.
+    /// A check has failed since that start.
     was_bad: bool,
-    /// How long it took from a start to its first good answer, the last time.
+    /// The last measured time from a start until it served.
     usually_takes: Duration,
-    /// It has failed here, and has not answered well since: also before its group was away.
+    /// It has not served since it last failed on this node. This outlasts a stop of its group.
     suspect: bool,
-    /// A start has brought no good answer.
+    /// It was started, but never served.
     pub(super) restart_failed: bool,
 }
 
 impl ServingRecord {
-    /// It has been started. `speaks`: its status will say whether it runs.
+    /// Records a start. `speaks`: it has a usable status.
     pub(super) fn begin(&mut self, checks: usize, speaks: bool) {
         (self.started, self.answers, self.was_bad) = (clock::now(), vec![None; checks], false);
         let interrupted =
@@ -98,12 +98,12 @@ impl ServingRecord {
         }
     }
 
-    /// Its group has been stopped.
+    /// Records the stop of its group.
     pub(super) fn end(&mut self) {
         (self.state, self.restart_failed) = (ServingState::Off, false);
     }
 
-    /// It has failed. Whether that is without a good answer since its last start.
+    /// Records a failure. Returns true if it has not served since its last start.
     pub(super) fn fail(&mut self, mut failure: ResourceFailure) -> bool {
         let unanswered = match &self.state {
             ServingState::Off | ServingState::Adopted | ServingState::Serving(_) => false,
@@ -130,12 +130,12 @@ impl ServingRecord {
         }
     }
 
-    /// For how long after its start bad answers do not count.
+    /// The grace period after a start, in which failed checks are ignored.
     pub(super) fn patience(&self, resource: &Resource) -> Duration {
         let usual = Resource::new(resource.kind.clone()).start_timeout;
         let limit = latido_config::span(resource.start_timeout);
         let after_a_failure = self.usually_takes.times(2).max(AFTER_A_FAILURE);
-        // What was found running has had its time to start.
+        // An adopted resource has already had time to start.
         match self.suspect || self.state == ServingState::Adopted {
             _ if resource.start_timeout != usual => limit,
             true => after_a_failure.min(AFTER_A_START).min(limit),
@@ -143,8 +143,8 @@ impl ServingRecord {
         }
     }
 
-    /// From when on it counts as serving, unless something else is heard. `None`: it serves
-    /// already, or something speaks against it. `again`: it has failed more than once lately.
+    /// When it will count as serving if no new result arrives. `None` if it already serves or does
+    /// not qualify. `again`: it has failed more than once recently.
     fn proven_at(&self, resource: &Resource, again: bool) -> Option<Instant> {
         if !self.runs || matches!(self.state, ServingState::Off | ServingState::Serving(_)) {
             return None;
@@ -161,7 +161,7 @@ impl ServingRecord {
         Some(at)
     }
 
-    /// It serves. Where no answer was bad, it has done so since its start.
+    /// Marks it as serving; since its start, if no check has failed.
     fn prove(&mut self) {
         let since = if self.was_bad { clock::now() } else { self.started };
         if self.failure().is_none() {
@@ -171,7 +171,7 @@ impl ServingRecord {
             (ServingState::Serving(since), false, false);
     }
 
-    /// What keeps it from serving, the worst the smallest, and since when.
+    /// Why it is not serving: a rank (0 is the worst), the start time and the reason.
     fn fault(&self, place: usize) -> Option<(u8, Instant, HealthReason)> {
         let place = u16::try_from(place).unwrap_or(u16::MAX);
         Some(match &self.state {
@@ -189,8 +189,8 @@ impl ServingRecord {
 }
 
 impl Worker {
-    /// Notes which resources have proven themselves, and tells the engine how the group is. Returns
-    /// when one of them will have, without further news.
+    /// Updates which resources serve, and reports the group's health to the engine. Returns when to
+    /// do so again.
     pub(super) fn judge_serving(&mut self) -> Option<Instant> {
         self.judge_table();
         let mut next: Option<Instant> = None;
@@ -243,7 +243,7 @@ impl Worker {
         }
     }
 
-    /// Tells the engine, if it is news.
+    /// Reports the health to the engine if it has changed.
     pub(super) fn tell_health(&mut self, health: LocalHealth) {
         if std::mem::replace(&mut self.health, health) != health
             && let Some(listener) = self.shared.health_listener.get()

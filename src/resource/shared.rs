@@ -21,30 +21,30 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 const _: () = assert!(GROUPS_MAX <= u32::BITS as usize, "one bit for each group");
 
-/// Another machine says that it has an address which is in service here.
+/// Another machine's claim to an address that is in service here.
 #[derive(Clone, Copy, Debug)]
 pub struct AddressConflict {
-    /// Whose address.
+    /// The address's group.
     pub group: GroupId,
-    /// The interface on which that was heard.
+    /// The index of the interface that received the claim.
     pub interface: u32,
-    /// The Ethernet address at which it is in service here.
+    /// The MAC address that serves it here.
     pub ours: [u8; 6],
-    /// What was said.
+    /// The claim.
     pub holder: AddressHolder,
-    /// The other node is heard, so it was not that one.
+    /// The peer is in contact, so the claim came from a third machine.
     pub heard: bool,
 }
 
-/// Hears of such a thing, at most every ten seconds for an address.
+/// Called for a conflict, at most every ten seconds per address.
 pub(super) type ConflictFn = Box<dyn Fn(AddressConflict) + Send + Sync>;
 
-/// Hears of resources that fail again and again.
+/// Called when a resource fails repeatedly.
 pub(super) type FailureFn = Box<dyn Fn(RepeatedFailure) + Send + Sync>;
 type HealthFn = Box<dyn Fn(GroupId, latido_core::health::LocalHealth) + Send + Sync>;
 
-/// What the workers and the keeper share. A group's lock is held while its addresses are changed,
-/// so that no renewal brings back what a stop has just removed.
+/// The state shared by the workers and the keeper. A group's lock is held while its addresses
+/// change, so that a renewal cannot restore an address that a stop has just removed.
 pub(super) struct ResourcesShared {
     pub(super) groups: Vec<Mutex<Vec<HeldAddress>>>,
     pub(super) names: Vec<String>,
@@ -52,47 +52,45 @@ pub(super) struct ResourcesShared {
     vouch: Arc<[AtomicU64]>,
     /// When the lease of each group ends, in µs of CLOCK_BOOTTIME; [`NEVER`]: there is none.
     leases: Vec<AtomicU64>,
-    /// What people are told of each resource.
+    /// The published status of each resource.
     pub(super) board: ResourceTable,
-    /// `latido maintenance on`: everything is watched, and nothing is done.
+    /// `latido maintenance on`: failures are detected, but not recovered.
     maintained: AtomicBool,
-    /// What scripts are told besides.
+    /// Additional environment variables for scripts.
     pub(super) environment: OnceLock<Vec<(String, String)>>,
-    /// Who is told of resources that fail again and again.
     pub(super) listener: OnceLock<FailureFn>,
-    /// Hears whether each group is served.
+    /// Called when a group's health changes.
     pub(super) health_listener: OnceLock<HealthFn>,
-    /// By what this daemon's processes are told from another one's.
+    /// Distinguishes this daemon's processes from those of other daemons.
     tag: OnceLock<String>,
     pub(super) announce: AtomicU32,
     /// Groups that are to be stopped, or are stopped: one bit each.
     stopping: AtomicU32,
-    /// The other node of a pair is heard, and hears us.
+    /// The two nodes of a pair hear each other.
     pub(super) heard: AtomicBool,
     /// The lease gate, if there is one.
     pub(super) cover: OnceLock<Cover>,
-    /// The interfaces that the lease gate could not cover. While this list is there and empty, the
-    /// gate silences every address here as soon as nobody vouches for its group.
+    /// The interfaces that the lease gate could not cover. If this is set and empty, the gate
+    /// blocks every address as soon as its group's ownership deadline passes.
     silenced: OnceLock<Ungated>,
-    /// Who is told of other machines that have an address of ours.
     pub(super) referee: OnceLock<ConflictFn>,
-    /// The script of each group that runs now.
+    /// Each group's currently running script.
     pub(super) scripts: Vec<ProcessGroup>,
-    /// Where the output of services goes that outlives their scripts.
+    /// The directory for the output of services that outlive their scripts.
     pub(super) outputs: OnceLock<PathBuf>,
-    /// What a former configuration has left here.
+    /// Resources of an earlier configuration that must be stopped.
     pub(super) leftovers: OnceLock<Arc<Leftovers>>,
-    /// Who copies the groups' files.
+    /// The hook for file sync.
     pub(super) carrier: OnceLock<DataHook>,
     pub(super) balancer: OnceLock<Arc<crate::balance::Balancer>>,
-    /// Sends announcements and questions; `None`: not permitted.
+    /// Sends announcements and probes; `None` without permission.
     pub(super) packets: Option<packet::PacketSocket>,
     /// The interfaces on which floating addresses wait for the machine's own.
     pub(super) expected: ExpectedAddresses,
     /// The order of the addresses on their interfaces is to be checked.
     pub(super) check_order: AtomicBool,
-    /// Groups with an address that is suspended, and those with one that was added anew since their
-    /// worker last looked: one bit each.
+    /// Bit sets of the groups with a suspended address, and of those with an address that was added
+    /// again since their worker last checked.
     suspended: AtomicU32,
     resumed: AtomicU32,
     pub(super) workers: OnceLock<Vec<Arc<WorkerSlots>>>,
@@ -148,7 +146,7 @@ impl ResourcesShared {
         })
     }
 
-    /// The engine vouches for the group now.
+    /// Whether the engine's ownership deadline for the group is still in the future.
     pub(super) fn vouched(&self, group: usize) -> bool {
         clock::now().micros() < self.vouched_until(group)
     }
@@ -169,7 +167,6 @@ impl ResourcesShared {
         }
     }
 
-    /// Whether nothing is to be done about what fails.
     pub(super) fn is_maintained(&self) -> bool {
         self.maintained.load(Ordering::Relaxed)
     }
@@ -178,24 +175,22 @@ impl ResourcesShared {
         self.maintained.store(maintained, Ordering::Relaxed);
     }
 
-    /// Tells of a resource that fails again and again, or does not any more.
+    /// Reports the beginning or the end of repeated failures.
     pub(super) fn tell(&self, trouble: RepeatedFailure) {
         if let Some(listener) = self.listener.get() {
             listener(trouble);
         }
     }
 
-    /// By what this daemon's processes are told from another one's.
     pub(super) fn tag(&self) -> &str {
         self.tag.get().map_or("latido", String::as_str)
     }
 
     pub(super) fn set_tag(&self, tag: String) {
-        // The first one stays: an engine has one runtime directory.
         let _ = self.tag.set(tag);
     }
 
-    /// Lets the keeper look at a change.
+    /// Wakes the address keeper.
     pub(super) fn kick(&self) {
         self.wake.set();
     }
@@ -215,14 +210,12 @@ impl ResourcesShared {
         }
     }
 
-    /// The other node of a pair is heard both ways, or is not any more.
     pub(super) fn set_heard(&self, heard: bool) {
         self.heard.store(heard, Ordering::Relaxed);
     }
 
-    /// When to look whether the engine still vouches, if it said so `until` then. Behind the lease
-    /// gate an address whose time is over is silent already: the next renewal is soon enough to
-    /// remove it.
+    /// When to check the ownership deadline `until`. Behind the lease gate an expired address is
+    /// already blocked, so its removal can wait for the next renewal.
     pub(super) fn look_at(&self, until: u64) -> u64 {
         let silenced = self.silenced.get().is_some_and(|ungated| ungated.list().is_empty());
         if silenced { NEVER } else { until }
@@ -261,10 +254,9 @@ impl ResourcesShared {
 }
 
 impl Resources {
-    /// The lease gate stands on every interface where the groups' addresses are served, but for
-    /// those that this list will ever name.
+    /// Declares that the lease gate covers all interfaces with floating addresses, except those in
+    /// `ungated`, which may change later.
     pub fn trust_gate(&self, ungated: &Ungated) {
-        // A second word says the same.
         let _ = self.shared.silenced.set(ungated.clone());
     }
 }

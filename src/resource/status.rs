@@ -5,25 +5,25 @@ use latido_messages::{Message, MessageTable};
 use latido_platform::clock;
 use std::sync::{Arc, Mutex};
 
-/// Response times that are kept of each check.
+/// The number of response times kept for each check.
 const TIMES: usize = 30;
 
-/// How a resource is.
+/// The state of a resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum ResourceHealth {
-    /// Nobody has looked yet.
+    /// It has not been queried yet.
     #[default]
     NotAsked,
     /// It runs.
     Runs,
-    /// It does not run, as it should be: its group does not run here.
+    /// It is stopped because its group does not run here.
     Stopped,
     /// It has failed, for this reason, and has not worked since.
     Failed(String),
-    /// It has failed, for this reason, and nothing is done about it: `latido maintenance`, or
-    /// `on_failure = "report"`.
+    /// It has failed for this reason, and recovery is off: `latido maintenance`, or `on_failure =
+    /// "report"`.
     LeftAlone(String),
-    /// It cannot be asked, for this reason.
+    /// Its status cannot be queried, for this reason.
     Unknown(String),
     /// It runs although its group does not.
     Stray,
@@ -31,45 +31,45 @@ pub enum ResourceHealth {
     Unpromoted,
 }
 
-/// What is known of a resource.
+/// The published status of a resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResourceStatus {
-    /// How it is.
+    /// Its state.
     pub health: ResourceHealth,
-    /// Since when.
+    /// When it entered that state.
     pub since: Instant,
-    /// How often it was started again lately.
+    /// The number of recent restarts.
     pub restarts: u32,
-    /// Another number after each start.
+    /// Changes at each start.
     pub run: u64,
-    /// How its end would be noticed.
+    /// How a failure would be detected.
     pub means: String,
     /// Why it failed last, and when.
     pub last: Option<(Instant, String)>,
-    /// What its checks have said last: each in words, with whether it was well.
+    /// Each check's last result, and whether it passed.
     pub checks: Vec<(String, bool)>,
-    /// More of each of them.
+    /// The details of each check.
     pub check_details: Vec<CheckStatus>,
-    /// Its checks are to be run; for so long after its start, bad answers do not count.
+    /// The grace period for failed checks after a start; `None` if its checks should not run.
     pub checks_patience: Option<Duration>,
-    /// The ids and arguments of its texts, but for those of checks.
+    /// The message ids and arguments of its texts, except those of checks.
     pub messages: MessageTable,
 }
 
-/// What is known of one check.
+/// The status of one check.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CheckStatus {
-    /// What is asked.
+    /// The description of the check.
     pub question: String,
-    /// The question and its last answer.
+    /// The description with the last result.
     pub message: Message,
-    /// The last response times in microseconds, oldest first; none for a bad answer.
+    /// The last response times in microseconds, oldest first; `None` for a failure.
     pub times_us: Vec<Option<u32>>,
     /// When the server's certificate expires, in seconds since 1970.
     pub certificate_expires: Option<i64>,
 }
 
-/// What a worker says of a resource.
+/// A worker's update of a resource's status.
 pub(super) struct ResourceNote {
     pub(super) health: ResourceHealth,
     pub(super) run: u64,
@@ -101,7 +101,7 @@ impl ResourceTable {
         ResourceTable(Arc::new(Mutex::new(resources.map(group).collect())))
     }
 
-    /// What is known of the resources of a group, in their order.
+    /// The status of a group's resources, in their order.
     pub fn of(&self, group: usize) -> Vec<ResourceStatus> {
         lock(&self.0).get(group).cloned().unwrap_or_default()
     }
@@ -144,18 +144,18 @@ impl ResourceTable {
         self.change(place, |known| known.run = run);
     }
 
-    /// Nothing is remembered of what has failed.
+    /// Clears the failure history.
     pub(super) fn clear(&self, place: (usize, usize)) {
         self.change(place, |known| (known.last, known.restarts) = (None, 0));
     }
 
-    /// What a check has said.
+    /// Records a check's result.
     pub fn checked(&self, group: usize, resource: usize, check: usize, said: (String, bool)) {
         let news = CheckStatus { message: said.0.into(), ..CheckStatus::default() };
         self.note_check((group, resource), check, news, said.1);
     }
 
-    /// The same with the response times since the last time.
+    /// Records a check's result with its new response times.
     pub fn note_check(&self, place: (usize, usize), check: usize, mut news: CheckStatus, ok: bool) {
         self.change(place, |known| {
             if known.checks.len() <= check {
@@ -171,7 +171,7 @@ impl ResourceTable {
         });
     }
 
-    /// Another list of resources.
+    /// Resets a group's entries for a new list of resources.
     pub(super) fn resize(&self, group: usize, resources: usize) {
         if let Some(known) = lock(&self.0).get_mut(group) {
             known.clear();

@@ -1,4 +1,4 @@
-//! The periodic query of a resource's status, whose program runs beside the worker.
+//! Periodic status queries, which run in a child process without blocking the worker.
 use super::liveness::{DAEMON_AGE, SeenRunning, StatusSource};
 use super::script::{ScriptKind, ScriptStatus, controls_daemon, reports_on_daemon};
 use super::status::ResourceHealth;
@@ -13,10 +13,10 @@ use latido_platform::process::{Child, ChildExit};
 use latido_platform::process_tree::WatchedProcess;
 use std::time::{Duration, Instant};
 
-/// Where a group does not run its resources are asked no more often than this.
+/// The minimum query interval on a node that does not run the group.
 const STRAYS: Duration = Duration::from_secs(60);
 
-/// A status that was asked for and has not come yet.
+/// A running status query.
 pub(super) struct PendingStatus {
     pub(super) child: Child,
     pub(super) output: ScriptOutput,
@@ -24,22 +24,22 @@ pub(super) struct PendingStatus {
     pub(super) deadline: Instant,
 }
 
-/// What was found out.
+/// The result of a status query.
 pub(super) enum StatusResult {
     Runs,
     /// systemd is starting it.
     Starting,
-    /// It runs, and waits for its promotion.
+    /// It is running but not promoted.
     Unpromoted,
-    /// It does not run, for this reason as far as it is known.
+    /// It is stopped, with the reason if known.
     Stopped(Message),
-    /// It runs, or hangs, and does not work.
+    /// It is running or hung, but does not work.
     Failed(Message),
     /// The query has failed.
     Unknown(Message),
 }
 
-/// Who answers for this kind of resource.
+/// The source of the status for this kind of resource.
 pub(super) fn status_source(kind: &ResourceSpec) -> StatusSource {
     match kind {
         ResourceSpec::Run(_) => StatusSource::Program,
@@ -55,7 +55,7 @@ pub(super) fn status_source(kind: &ResourceSpec) -> StatusSource {
 }
 
 impl Worker {
-    /// What has come in of one resource; asks it if that is due.
+    /// Returns a resource's new status, if any, and starts a query if one is due.
     pub(super) fn news(&mut self, index: usize) -> Option<StatusResult> {
         let monitoring = &self.group.resources[index].monitoring;
         let (every, limit) = (monitoring.every?, monitoring.timeout);
@@ -92,15 +92,15 @@ impl Worker {
         }
     }
 
-    /// The program that runs in the foreground, or what is left of it.
+    /// The status of a foreground program.
     fn look_at_program(&mut self, index: usize) -> StatusResult {
         let watched = &mut self.watched[index];
         let end = watched.main.as_mut().and_then(Child::ended);
         if end.is_some() {
             watched.family.begins_with(0);
         }
-        // One that has gone into the background has ended well. What another one has left behind
-        // may hold its port and answers nobody.
+        // A program that daemonises exits with 0. After any other exit, remaining children may hold
+        // the port without serving.
         if !watched.family.is_empty() && end.is_none_or(|end| end == ChildExit::Exited(0)) {
             return StatusResult::Runs;
         }
@@ -135,7 +135,7 @@ impl Worker {
         None
     }
 
-    /// Asks for the status of a resource.
+    /// Starts a status query.
     fn ask(&mut self, index: usize, limit: Duration) {
         let resource = &self.group.resources[index];
         let label = self.label(resource);
@@ -150,7 +150,7 @@ impl Worker {
             Ok(asking) => self.watched[index].asking = Some(asking),
             // The check of the standby reports what is missing, and when it is back.
             Err(_) if !self.up && !self.unpromoted.stands(index) => {}
-            // It may run all the same: nothing is done about it.
+            // The resource may still be running, so do not recover it.
             Err(why) => {
                 self.log(Level::Warning, index, &why);
                 let why = self.shared.board.explain((self.id.index(), index), &why, false);
@@ -159,7 +159,7 @@ impl Worker {
         }
     }
 
-    /// The answer to such a question, if it has come, or its time is over.
+    /// The result of the running query, if it has finished or timed out.
     fn answer(&mut self, index: usize) -> Option<StatusResult> {
         let watched = &mut self.watched[index];
         let asking = watched.asking.as_mut()?;

@@ -1,13 +1,13 @@
 //! Hooks for file sync between the nodes of a group: the copier is notified before the group starts
 //! on this node, and after it was stopped.
 //!
-//! Nothing of another node may be written here once a service of the group runs; and what the
-//! service wrote last has to arrive before it runs elsewhere.
+//! Incoming replication must stop before a service starts, and its last writes must be replicated
+//! before it starts elsewhere.
 use super::Resources;
 use super::worker::{ScriptAbort, Worker};
 use std::time::Duration;
 
-/// Which of the two.
+/// The point at which the hook is called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DataPhase {
     /// The group starts here.
@@ -16,20 +16,19 @@ pub enum DataPhase {
     Ended,
 }
 
-/// Waits until what is to be done at that moment is done: for the group of this name, at most so
-/// long, and only until the last one says that there are other things to do.
+/// Blocks until file sync is ready. Its arguments are the group, the phase, a timeout, and a
+/// function that returns true to abort.
 pub(super) type DataHook = Box<dyn Fn(&str, DataPhase, Duration, &dyn Fn() -> bool) + Send + Sync>;
 
-/// A start does not wait longer for a companion that hangs.
+/// The limit on how long a hung companion delays a start.
 const START_WAIT: Duration = Duration::from_secs(2);
 
 impl Resources {
-    /// Whoever copies the groups' files is told from now on.
+    /// Sets the hook for file sync. Only the first call has an effect.
     pub fn tell_carrier(
         &self,
         carrier: impl Fn(&str, DataPhase, Duration, &dyn Fn() -> bool) + Send + Sync + 'static,
     ) {
-        // The first one stays: an engine has one companion for this.
         let _ = self.shared.carrier.set(Box::new(carrier));
     }
 }
@@ -42,7 +41,7 @@ impl Worker {
 
     /// After the last one was stopped; `ran`: it had been started here.
     pub(super) fn data_ended(&self, ran: bool) {
-        // Whoever has lost the lease has no time, and others may have begun.
+        // After a lost lease there is no time, and another node may already run the group.
         if ran && !self.killed {
             let limit = self.group.resources.iter().map(|resource| resource.stop_timeout).max();
             self.tell_carrier(DataPhase::Ended, limit.unwrap_or(START_WAIT), ScriptAbort::OnQuit);

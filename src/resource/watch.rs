@@ -1,8 +1,8 @@
-//! Monitoring of the resources of a group while it runs here, each by the fastest signal: the end
-//! of its processes, else its status at an interval.
+//! Monitoring of a running group's resources: by the exit of their processes where possible, and
+//! otherwise by periodic status queries.
 //!
-//! Nothing here waits: the worker sleeps until a process ends, an answer comes, or something is
-//! due, and a job of the engine's always comes first.
+//! Nothing here blocks. The worker sleeps until a process exits, a query finishes or a timer
+//! expires, and the engine's jobs always come first.
 use super::liveness::{
     CONFIRM, LastStatus, Liveness, SeenRunning, StatusRecord, StatusSource, judge,
 };
@@ -37,9 +37,9 @@ enum StandbyState {
     Stray,
 }
 
-/// What is known of a resource while its group runs here.
+/// The monitoring state of one resource.
 pub(super) struct WatchedResource {
-    /// What its start has started.
+    /// The processes that its start created.
     pub(super) family: Family,
     /// The processes of its systemd units.
     pub(super) units: Vec<Family>,
@@ -47,33 +47,33 @@ pub(super) struct WatchedResource {
     /// Since when systemd has reported that it is starting.
     pub(super) starting_since: Option<Instant>,
     pub(super) source: StatusSource,
-    /// Processes whose end is news.
+    /// The main processes, whose exit triggers a status query.
     pub(super) heads: Vec<WatchedProcess>,
-    /// Their command lines: after a restart by hand, they belong to no family of ours.
+    /// Their command lines, to find them again after a manual restart.
     head_lines: Vec<Vec<OsString>>,
-    /// All of them have ended since it last said that it runs.
+    /// All main processes have exited since the status last reported "running".
     replaced: bool,
-    /// It has said that it runs, and none of its processes was found.
+    /// The status reported "running", but no process was found.
     headless: bool,
-    /// When it is asked next.
+    /// The time of the next status query.
     pub(super) next: Option<Instant>,
     pub(super) asking: Option<PendingStatus>,
     pub(super) record: StatusRecord,
     standby: StandbyState,
     pub(super) restarts: Restarts,
-    /// The program in the foreground, and what it prints.
+    /// The foreground program and its output.
     pub(super) main: Option<Child>,
     pub(super) output: Option<ScriptOutput>,
-    /// Goes on reading that when this process has ended.
+    /// Keeps reading that output after the engine exits.
     pub(super) reader: Option<OutputReader>,
     /// It had processes when its group was killed.
     pub(super) hit: bool,
-    /// Another number after each start: what was asked of an earlier one says nothing.
+    /// Changes at each start, so that check results from an earlier run are discarded.
     pub(super) run: u64,
     pub(super) serving: ServingRecord,
-    /// Somebody else restarts it: since when, and when to look whether that is over.
+    /// During an external restart: when it began, and when to poll for its end.
     pub(super) intervention: Option<(latido_core::time::Instant, Instant)>,
-    /// Somebody else has stopped it: if it stays so, it is started, and has not failed.
+    /// It was stopped externally. If it stays stopped, it is started without counting a failure.
     pub(super) excused: bool,
 }
 
@@ -105,12 +105,12 @@ impl WatchedResource {
         }
     }
 
-    /// Its status has said that it runs.
+    /// Records that the status has reported "running".
     pub(super) fn has_spoken(&mut self) {
         self.record.seen = self.record.seen.max(SeenRunning::BeforeStart);
     }
 
-    /// It has been started, or found running: it is watched from now on.
+    /// Begins monitoring after a start or an adoption.
     pub(super) fn begin(&mut self, resource: &Resource) {
         let monitoring = &resource.monitoring;
         self.rest();
@@ -131,18 +131,18 @@ impl WatchedResource {
         }
     }
 
-    /// Its status is asked again, after a [`rest`](Self::rest).
+    /// Resumes status queries after a pause.
     pub(super) fn resume(&mut self, monitoring: &Monitoring) {
         self.next = monitoring.every.map(|_| Instant::now());
     }
 
-    /// Its status is asked after so long at the latest.
+    /// Schedules a status query within `pause`.
     pub(super) fn ask_within(&mut self, pause: Duration) {
         let at = Instant::now() + pause;
         self.next = Some(self.next.map_or(at, |next| next.min(at)));
     }
 
-    /// It has been stopped.
+    /// Resets the state after a stop.
     pub(super) fn end(&mut self, monitoring: &Monitoring) {
         self.rest();
         self.record = StatusRecord::default();
@@ -150,18 +150,18 @@ impl WatchedResource {
         self.restarts.rest();
         self.serving.end();
         (self.excused, self.head_lines) = (false, Vec::new());
-        // Soon for once: what starts with the machine does so in these seconds.
+        // The first query comes early, to catch services that start at boot.
         self.next = monitoring.every.map(|every| Instant::now() + every);
     }
 
-    /// It was just asked, and has said that it does not run.
+    /// Records that the status has reported "stopped".
     pub(super) fn deny(&mut self) {
         if self.standby == StandbyState::Unconfirmed {
             self.standby = StandbyState::Stopped;
         }
     }
 
-    /// Nothing is asked of it, until it is begun with again.
+    /// Pauses monitoring.
     pub(super) fn rest(&mut self) {
         (self.heads, self.next, self.intervention) = (Vec::new(), None, None);
         self.drop_question();
@@ -169,19 +169,19 @@ impl WatchedResource {
 
     fn drop_question(&mut self) {
         if let Some(mut asking) = self.asking.take() {
-            // Else nobody would ever reap it.
+            // This also reaps the child.
             asking.child.kill(Duration::ZERO);
         }
     }
 
-    /// Descriptors that become readable when there is news.
+    /// The descriptors to poll for exits and output.
     pub(super) fn fds(&self) -> impl Iterator<Item = Option<BorrowedFd<'_>>> {
         let asking = self.asking.iter().flat_map(|it| [it.child.fd(), it.output.fd()]);
         let printed = self.output.as_ref().map(ScriptOutput::fd);
         self.heads.iter().map(|head| Some(head.as_fd())).chain(asking).chain(printed)
     }
 
-    /// When something is due without news.
+    /// The next timer.
     pub(super) fn due(&self) -> Option<Instant> {
         let asking = self.asking.as_ref().map(|asking| asking.deadline);
         [asking.or(self.next), self.restarts.due(), self.intervention.map(|(_, due)| due)]
@@ -190,7 +190,7 @@ impl WatchedResource {
             .min()
     }
 
-    /// Remembers the command lines of its processes, or finds others that have these.
+    /// Saves the command lines of the main processes, or finds new processes that match them.
     fn recognise_heads(&mut self) {
         if !self.heads.is_empty() {
             let all = self.heads.iter().filter_map(|head| ListedProcess::of(head.pid()));
@@ -207,8 +207,8 @@ impl WatchedResource {
         }
     }
 
-    /// A frozen process hears no request to end. What was started by hand is known only by its
-    /// command line, which is too little to kill it: it is resumed.
+    /// Kills frozen processes, which cannot handle SIGTERM. Manually started ones are only resumed:
+    /// a matching command line is too little evidence for a kill.
     pub(super) fn end_freeze(&self) {
         if self.family.is_frozen() {
             self.family.kill();
@@ -218,7 +218,7 @@ impl WatchedResource {
         }
     }
 
-    /// Kills what runs of it, as far as it is known.
+    /// Kills all its known processes.
     pub(super) fn kill(&mut self) {
         self.hit |= self.has_processes();
         self.families().for_each(Family::kill);
@@ -228,12 +228,12 @@ impl WatchedResource {
         self.families().any(|family| !family.is_empty())
     }
 
-    /// What runs of it, whoever has started it.
+    /// Its processes, whether Latido or systemd started them.
     pub(super) fn families(&self) -> impl Iterator<Item = &Family> {
         std::iter::once(&self.family).chain(&self.units)
     }
 
-    /// In how many words: by what its end is noticed.
+    /// A description of how a failure would be detected.
     pub(super) fn means(&self, resource: &Resource) -> Message {
         match (
             resource.monitoring.every,
@@ -256,7 +256,7 @@ impl WatchedResource {
 }
 
 impl Worker {
-    /// Does what is due for each resource; when to look again at the latest.
+    /// Monitors each resource, and returns the time until the next timer.
     pub(super) fn watch(&mut self) -> Option<Duration> {
         self.pump();
         if self.up && self.ends_with_lease() {
@@ -272,7 +272,7 @@ impl Worker {
             }
             self.watch_one(index);
             if self.watched[index].restarts.due().is_some() {
-                // Whatever stands behind it needs it, and is started again after it.
+                // Later resources depend on this one and are restarted after it.
                 break;
             }
         }
@@ -283,8 +283,8 @@ impl Worker {
         Some(due.saturating_duration_since(Instant::now()))
     }
 
-    /// Pauses the monitoring while an address is suspended: services and routes fail without it,
-    /// and no restart would help. Afterwards all are asked at once.
+    /// Pauses monitoring while an address is suspended: services and routes fail without it, and no
+    /// restart would help. Afterwards all resources are queried immediately.
     pub(super) fn follow_suspension(&mut self) {
         let suspended = self.up && self.shared.is_suspended(self.id.index());
         let resumed = self.shared.take_resumed(self.id.index()) && self.up;
@@ -301,7 +301,7 @@ impl Worker {
                 watched.drop_question();
             } else {
                 watched.resume(&self.group.resources[index].monitoring);
-                // The checks count their failures anew.
+                // Resets the checks' failure counts.
                 watched.run = clock::now().micros();
                 self.shared.board.note_run((self.id.index(), index), watched.run);
             }
@@ -371,7 +371,7 @@ impl Worker {
         let (watched, resource) = (&mut self.watched[index], &self.group.resources[index]);
         let served = matches!(watched.serving.state, ServingState::Serving(_));
         if std::mem::take(&mut watched.replaced) && served && !resource.checks.is_empty() {
-            // It was restarted before anybody could be seen at it: it may need its time again.
+            // An external restart went unnoticed, so allow the start-up time again.
             watched.serving.state = ServingState::Restarting(clock::now());
             watched.begin(resource);
         }
@@ -382,8 +382,8 @@ impl Worker {
         self.board(index, ResourceHealth::Runs);
     }
 
-    /// A route or a source address that somebody has taken away is put back at once. What stands
-    /// behind it goes on, as it does with an address. False: it is something else, or cannot be.
+    /// Restores a deleted route or source address without restarting later resources. Returns false
+    /// for other kinds of resource, or if it was not restored.
     fn puts_back(&mut self, index: usize) -> bool {
         let resource = self.group.resources[index].clone();
         if !matches!(resource.kind, ResourceSpec::Route(_) | ResourceSpec::Source(_))
@@ -399,7 +399,7 @@ impl Worker {
         done
     }
 
-    /// Finds out whose end would be news.
+    /// Finds the main processes.
     pub(super) fn look_for_heads(&mut self, index: usize) {
         if !self.watched[index].heads.is_empty() {
             return;
@@ -410,8 +410,8 @@ impl Worker {
         let watched = &mut self.watched[index];
         watched.heads = watched.families().flat_map(Family::heads).collect();
         watched.recognise_heads();
-        // Some have none. Others have ended since they said that they run, and nothing else would
-        // tell that before the next regular question.
+        // Either it has no processes, or they exited just after the status query. Query again soon
+        // to find out.
         let before = std::mem::replace(&mut watched.headless, watched.heads.is_empty());
         if watched.headless && !before {
             watched.next = watched.next.map(|next| next.min(Instant::now() + CONFIRM));
@@ -428,13 +428,13 @@ impl Worker {
         }
     }
 
-    /// Looks whether a resource runs here although its group does not.
+    /// Checks whether a resource runs here although its group does not.
     fn watch_stray(&mut self, index: usize) {
         if self.is_promotable(index) {
             return self.watch_unpromoted(index);
         }
         match self.news(index) {
-            // What does not work may run all the same: nobody knows.
+            // A failed status does not show whether it is running.
             None | Some(StatusResult::Failed(_) | StatusResult::Unknown(_)) => {}
             Some(StatusResult::Starting | StatusResult::Unpromoted) => {}
             Some(StatusResult::Stopped(_)) => {
@@ -469,7 +469,7 @@ impl Worker {
         }
     }
 
-    /// Passes on what programs in the foreground print, and notices when they have ended.
+    /// Logs the output of foreground programs, and detects their exit.
     pub(super) fn pump(&mut self) {
         for watched in &mut self.watched {
             if let Some(output) = &mut watched.output {
@@ -482,7 +482,7 @@ impl Worker {
         }
     }
 
-    /// Its group runs here from now on. `adopted`: it was found running.
+    /// Begins monitoring the group. `adopted`: it was already running.
     pub(super) fn begin_watching(&mut self, adopted: bool) {
         for index in 0..self.watched.len() {
             let state = if adopted { ServingState::Adopted } else { ServingState::Starting };
@@ -493,7 +493,7 @@ impl Worker {
         self.judge_serving();
     }
 
-    /// It does not any more.
+    /// Ends monitoring the group.
     pub(super) fn end_watching(&mut self, stopped: bool) {
         for index in 0..self.watched.len() {
             self.watched[index].end(&self.group.resources[index].monitoring);
@@ -503,7 +503,7 @@ impl Worker {
         }
     }
 
-    /// Shows how it is. What runs and has not worked since its failure is shown as failed.
+    /// Publishes a resource's status. After a failure it is shown as failed until it serves again.
     pub(super) fn board(&self, index: usize, health: ResourceHealth) {
         let Some(resource) = self.group.resources.get(index) else { return };
         let Some(watched) = self.watched.get(index) else { return };

@@ -31,11 +31,11 @@ use std::path::{Path, PathBuf};
 
 /// The port of mon's clients (TCP) and of its traps (UDP).
 pub const MON_PORT: u16 = 2583;
-/// The TCP port by which the nodes tell each other what they know of watched services.
+/// The TCP port on which nodes exchange the state of watched services.
 pub const WATCH_PORT: u16 = 7696;
-/// So many monitors run at once, whatever `maxprocs` says.
+/// The limit on concurrent monitors, regardless of `maxprocs`.
 pub const MONITORS_MAX: u64 = 128;
-/// In a check of a watch it stands for each of the hosts.
+/// The placeholder for each host in a watch's check.
 pub const EACH_HOST: &str = "{host}";
 
 /// Keywords with their values, in the order in which they were written. Each value is valid.
@@ -48,7 +48,7 @@ impl MonSettings {
         self.all(keyword).next()
     }
 
-    /// The values of a keyword that may stand many times.
+    /// The values of a repeatable keyword.
     pub fn all<'a>(&'a self, keyword: &str) -> impl Iterator<Item = &'a str> {
         let named = self.0.iter().filter(move |(known, _)| *known == keyword);
         named.map(|(_, value)| value.as_str())
@@ -69,7 +69,7 @@ impl MonSettings {
         self.text(keyword).and_then(flag).unwrap_or(false)
     }
 
-    /// Takes over what `others` say and these do not.
+    /// Copies the keywords that are set only in `others`.
     pub(super) fn inherit(&mut self, others: &MonSettings) {
         let missing = others.0.iter().filter(|(keyword, _)| self.text(keyword).is_none());
         let missing: Vec<_> = missing.cloned().collect();
@@ -77,13 +77,13 @@ impl MonSettings {
         self.sort();
     }
 
-    /// In one order, however they were written: then equal settings are equal.
+    /// Sorts by keyword, so that equality does not depend on the order in the file.
     fn sort(&mut self) {
         self.0.sort_by_key(|(keyword, _)| *keyword);
     }
 }
 
-/// What is watched.
+/// The complete settings of the mon companion.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MonPlan {
     /// `[monitor]`, and mon's global variables.
@@ -92,33 +92,33 @@ pub struct MonPlan {
     pub watches: Vec<Watch>,
     /// Cross views: a name, and the lines of mon's `alias`.
     pub aliases: Vec<(String, Vec<String>)>,
-    /// What a client may want to see alone: a name, and watches.
+    /// Views for clients: a name and its watches.
     pub views: Vec<(String, Vec<String>)>,
 }
 
-/// Hosts, and what they all should offer: mon's `hostgroup` with its `watch`.
+/// Hosts and their services: mon's `hostgroup` with its `watch`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Watch {
     /// Its name.
     pub name: String,
     /// Names or addresses.
     pub hosts: Vec<String>,
-    /// None: it is a list of hosts only.
+    /// Empty for a plain host group.
     pub services: Vec<Service>,
 }
 
-/// Something that hosts offer, or that somebody reports by traps.
+/// A service that is checked on the hosts, or reported by traps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Service {
     /// Its name.
     pub name: String,
-    /// How it is asked, and when.
+    /// Its monitor and schedule.
     pub settings: MonSettings,
-    /// What is asked, if no monitor is named.
+    /// The built-in check, if no monitor is named.
     pub check: Option<Check>,
     /// For monitors and alerts: each as `NAME=value`.
     pub environment: Vec<String>,
-    /// Who is alerted when.
+    /// Its alerts, by time period.
     pub periods: Vec<Period>,
 }
 
@@ -133,30 +133,30 @@ pub struct Period {
     pub settings: MonSettings,
 }
 
-/// Which node asks a service.
+/// The node that checks a service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum On<'a> {
     /// The owner of this group; `None`: of the first one.
     Owner(Option<&'a str>),
     /// A node that does not own the first group.
     Standby,
-    /// Each of them.
+    /// Every node.
     All,
 }
 
-/// What is not done while a service's dependencies fail.
+/// What is suppressed while a service's dependencies fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dependency {
-    /// Nobody is alerted.
+    /// Its alerts.
     Alerts,
-    /// It is not asked.
+    /// Its checks.
     Monitor,
-    /// Hosts that fail there are not asked.
+    /// Its checks of the hosts on which the dependency fails.
     Hosts,
 }
 
 impl MonPlan {
-    /// Whether there is anything to do.
+    /// Whether the companion is needed.
     pub fn is_wanted(&self) -> bool {
         !self.watches.is_empty() || self.settings.text("mon_cf").is_some()
     }
@@ -177,7 +177,7 @@ impl MonPlan {
         all.flat_map(|watch| watch.services.iter().map(move |service| (watch, service)))
     }
 
-    /// Which node asks a service. A condition is a fact about one node: each finds out its own.
+    /// The node that checks a service. A service that sets a condition is checked on every node.
     pub fn on<'a>(&'a self, service: &'a Service) -> On<'a> {
         match service.settings.text("on").or(self.settings.text("on")) {
             _ if service.settings.text("condition").is_some() => On::All,
@@ -204,7 +204,7 @@ impl MonPlan {
 }
 
 impl Service {
-    /// Seconds between two questions; `None`: it is not asked, and waits for traps.
+    /// Seconds between checks; `None` if the service only receives traps.
     pub fn interval(&self, failing: bool) -> Option<u64> {
         let usual = match &self.check {
             Some(check) => Some(check.every.as_secs().max(1)),
@@ -214,7 +214,7 @@ impl Service {
         usual.map(|usual| soon.or(self.settings.seconds("interval")).unwrap_or(usual))
     }
 
-    /// The expression that must hold for this: [`holds`].
+    /// The dependency expression of this kind, for [`holds`].
     pub fn dependency(&self, of: Dependency) -> Option<&str> {
         let (behavior, own) = match of {
             Dependency::Alerts => ("a", "alertdepend"),
@@ -236,7 +236,7 @@ impl Service {
 }
 
 impl Period {
-    /// Within so many seconds the same is not alerted again; and what counts as the same.
+    /// `alertevery`: the seconds before an alert is repeated, and how alerts are compared.
     pub fn every(&self) -> Option<(u64, Sameness)> {
         alert_every(self.settings.text("alertevery")?)
     }
@@ -251,7 +251,7 @@ impl Period {
         range(self.settings.text("alertexitrange")?)
     }
 
-    /// The programs behind a keyword (`alert`, `upalert` …) that are meant for this exit code.
+    /// The commands of a keyword (`alert`, `upalert` …) that apply to this exit code.
     pub fn alerts<'a>(&'a self, keyword: &str, exit: i32) -> impl Iterator<Item = &'a str> {
         let all = self.settings.all(keyword).map(keywords::alert);
         let meant =

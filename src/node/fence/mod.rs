@@ -1,8 +1,8 @@
 //! Fencing: switches other nodes off, and tests beforehand whether that would work.
 //!
-//! Every node that has devices has a thread here, which tests them now and then, and works through
-//! them in their order when the engine wants the node fenced: off, confirmed, reported, and only
-//! then on again. A test that is under way is broken off for that.
+//! There is a thread for each node that has devices. It tests them periodically. To fence, it
+//! aborts any test and tries the devices in order: it switches the node off, confirms that, reports
+//! the result, and only then switches the node on again.
 mod program;
 mod relay;
 mod self_fence;
@@ -32,8 +32,7 @@ pub fn missing(fencing: &Fencing) -> Vec<&str> {
     programs(fencing).filter(|name| program::locate(name).is_none()).collect()
 }
 
-/// The programs of devices and of `self_fence` that are not run because others than root can
-/// change them, each with a sentence that says so.
+/// The programs of devices and of `self_fence` that are refused as untrusted, each with the reason.
 pub fn rejected(config: &NodeConfig) -> Vec<(&str, Message)> {
     let devices = config.fencing.devices.iter().filter_map(|device| {
         Some((program::name(&device.kind)?, program::device_rejection(&device.kind)?))
@@ -49,23 +48,23 @@ fn programs(fencing: &Fencing) -> impl Iterator<Item = &str> {
     fencing.devices.iter().filter_map(|device| program::name(&device.kind))
 }
 
-/// Bytes of a thread's stack. Small, because all of it is locked into memory.
+/// The stack size in bytes. Small, because stacks are locked into memory.
 const STACK: usize = 128 * 1024;
 /// Marks a slot that holds a request.
 const ASKED: u64 = 1 << 63;
 
-/// What came of a fence.
+/// The result of a fence request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FenceResult {
     /// The node that was to be fenced.
     pub node: NodeId,
     /// The number given with the request.
     pub request: JobId,
-    /// It is proven that what ran there when this was asked for runs no more.
+    /// Everything that ran on the node at the time of the request is proven to have stopped.
     pub confirmed: bool,
 }
 
-/// What the engine wants of a node's thread. Written without locks, so that it is never held up.
+/// A thread's pending request. It is lock-free, so that the engine never blocks.
 struct FenceSlot {
     request: AtomicU64,
     quit: AtomicBool,
@@ -81,7 +80,7 @@ impl FenceSlot {
     fn take(&self) -> Option<JobId> {
         match self.request.swap(0, Ordering::AcqRel) {
             0 => None,
-            // cast: the mark lies above.
+            // cast: the flag is in the upper half.
             word => Some(JobId(word as u32)),
         }
     }
@@ -107,7 +106,7 @@ impl Fences {
     /// Starts a thread for each node but `me` that has devices; the first self-tests begin.
     ///
     /// # Errors
-    /// No thread or no eventfd is to be had.
+    /// A thread or an eventfd cannot be created.
     pub fn start<R>(config: &impl ToNodeConfig, me: usize, report: R) -> io::Result<Fences>
     where
         R: Fn(FenceResult) + Clone + Send + 'static,
@@ -143,21 +142,20 @@ impl Fences {
         true
     }
 
-    /// What is asked of witnesses, and their answers.
+    /// The power requests to witnesses, and their replies.
     pub fn post(&self) -> &PowerMailbox {
         &self.post
     }
 
-    /// What is known of the devices.
+    /// The state of the devices.
     pub fn board(&self) -> &FenceStatus {
         &self.board
     }
 }
 
 impl Fences {
-    /// Breaks off tests and fences and ends the threads. A node that is being switched on again is
-    /// not left without power: that is waited for. For the end of the daemon: a new engine must not
-    /// come so late.
+    /// Aborts tests and fences, and joins the threads. It waits for a running power-on, so use it
+    /// only at shutdown: it would delay an engine restart too long.
     pub fn finish(&mut self) {
         self.quit();
         for thread in self.threads.drain(..) {

@@ -12,12 +12,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// Where programs are looked for besides the `PATH`.
+/// Directories that are searched besides `PATH`.
 const DIRS: &str = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin";
 /// Where cluster-glue has the plug-ins of `stonith`.
 const PLUGINS: [&str; 2] = ["/usr/lib/stonith/plugins", "/usr/lib64/stonith/plugins"];
 
-/// The program of a device that is called by one.
+/// The device's program, if it uses one.
 pub(super) fn name(kind: &DeviceKind) -> Option<&str> {
     match kind {
         DeviceKind::Command(command) => command.first().map(String::as_str),
@@ -27,7 +27,7 @@ pub(super) fn name(kind: &DeviceKind) -> Option<&str> {
     }
 }
 
-/// The file that a program's name stands for: as for execvp(3), the first executable one, if any.
+/// Resolves a program's name like execvp(3), preferring the first executable file.
 pub(super) fn locate(name: &str) -> Option<PathBuf> {
     let dirs = if name.contains('/') { String::new() } else { search_path() };
     // Programs start in `/`.
@@ -39,8 +39,8 @@ pub(super) fn locate(name: &str) -> Option<PathBuf> {
     if runs(&first) { Some(first) } else { files.find(runs).or(Some(first)) }
 }
 
-/// Why a command line must not be run: others than root can change its program, or that is empty.
-/// A shell would run an empty one with success, and a node would count as fenced.
+/// The reason to refuse a command: its program is writable by other users, or empty. An empty
+/// script would succeed, and the node would count as fenced.
 pub(super) fn rejection(words: &[String]) -> Option<Message> {
     let (name, arguments) = words.split_first()?;
     let path = locate(name)?;
@@ -67,7 +67,7 @@ pub(super) fn device_rejection(kind: &DeviceKind) -> Option<Message> {
     })
 }
 
-/// The command for the file that [`rejection`] has judged.
+/// The command for the file that [`rejection`] has checked.
 fn located(name: &str) -> Command {
     user_program::command(locate(name).unwrap_or_else(|| name.into()))
 }
@@ -76,18 +76,18 @@ fn search_path() -> String {
     std::env::var("PATH").map_or(DIRS.to_owned(), |path| format!("{path}:{DIRS}"))
 }
 
-/// What is asked of a device.
+/// An action of a fence device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FenceAction {
     /// Switch the node off, and confirm it.
     Off,
     /// Switch it on.
     On,
-    /// Off and on in one.
+    /// Power-cycle it.
     Reset,
-    /// Say whether it has power.
+    /// Report whether it has power.
     Status,
-    /// Say whether the device could be used.
+    /// Test the device.
     Monitor,
 }
 
@@ -103,20 +103,20 @@ impl FenceAction {
     }
 }
 
-/// A device with the node that it fences, and the node that asks for it.
+/// A device, with the names of this node and of the node that it fences.
 pub(super) struct FenceProgram {
     pub(super) device: FenceDevice,
     pub(super) me: String,
     pub(super) node: String,
-    /// It is no program, but a device that Latido drives itself.
+    /// The driver, if the device needs no external program.
     pub(super) hand: Option<BuiltinDevice>,
 }
 
 /// A device that Latido drives itself.
 pub(super) enum BuiltinDevice {
-    /// A relay of this machine's.
+    /// A GPIO relay on this machine.
     Relay(RefCell<GpioRelay>),
-    /// One of a witness's.
+    /// A relay on a witness.
     Remote(WitnessRelay),
 }
 
@@ -143,8 +143,8 @@ impl FenceProgram {
         }
     }
 
-    /// Whether `off` is confirmed only by a `status` that says so: for agents, which may end
-    /// with 0 as soon as the device has taken the order.
+    /// Whether `off` must be confirmed by `status`. Agents may exit with 0 as soon as the device
+    /// has accepted the command.
     pub(super) fn asks_status(&self) -> bool {
         let told = match &self.device.kind {
             DeviceKind::Agent { .. } => true,
@@ -154,7 +154,7 @@ impl FenceProgram {
         told && self.deadly() == FenceAction::Off
     }
 
-    /// The command for an action, and what it is told on its standard input.
+    /// The command for an action, and its standard input.
     pub(super) fn command(&self, action: FenceAction, limit: Duration) -> (Command, Vec<u8>) {
         let (mut command, told) = match &self.device.kind {
             DeviceKind::Command(words) => {
@@ -163,7 +163,7 @@ impl FenceProgram {
                 (command, Vec::new())
             }
             DeviceKind::Agent { agent, options } => {
-                // Some of them know a reset by this name only.
+                // Some agents accept only this name for a reset.
                 let word = if action == FenceAction::Reset { "reboot" } else { action.word() };
                 let mut told = format!("action={word}\n");
                 for (name, value) in &options.0 {
@@ -172,7 +172,7 @@ impl FenceProgram {
                 (located(agent), told.into_bytes())
             }
             DeviceKind::Stonith { plugin, parameters } => self.stonith(plugin, parameters, action),
-            // Nothing to be run: relays are worked from here.
+            // Relays are driven directly, so this command never runs.
             DeviceKind::Gpio(_) | DeviceKind::Witness(_) => (Command::new("false"), Vec::new()),
         };
         command
@@ -213,7 +213,7 @@ impl FenceProgram {
         (command, told)
     }
 
-    /// What an agent's `status` says of the power.
+    /// The power state from the exit code of an agent's `status`.
     pub(super) fn power(end: ChildExit) -> Option<bool> {
         match end {
             ChildExit::Exited(0) => Some(true),
@@ -222,7 +222,7 @@ impl FenceProgram {
         }
     }
 
-    /// What is wrong with a `monitor` that ended with 0: a plug-in that does not know the node.
+    /// An error if a `stonith` plug-in's successful `monitor` does not list the node.
     pub(super) fn unknown(&self, printed: &[u8]) -> Option<Message> {
         if !matches!(self.device.kind, DeviceKind::Stonith { .. }) {
             return None;

@@ -1,5 +1,5 @@
-//! The state of the fence devices, for `latido status`. Written by the threads here, read by the
-//! control socket's; the engine never touches it.
+//! The state of the fence devices, for `latido status`. The fencing threads write it and the
+//! control thread reads it; the engine's thread never locks it.
 use latido_config::NodeConfig;
 use latido_core::id::NodeId;
 use latido_core::time::Instant;
@@ -11,52 +11,52 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 #[derive(Clone, Debug, Default)]
 pub struct FenceStatus(Arc<Mutex<Vec<NodeFencing>>>);
 
-/// What is known of the fencing of one node.
+/// The fencing state of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeFencing {
     /// Its devices, in the order in which they are tried.
     pub devices: Vec<DeviceState>,
     /// The latest fence.
     pub last: Option<LastFence>,
-    /// How many fences have come to an end since the engine's start.
+    /// The number of finished fence operations since the engine started.
     pub count: u32,
-    /// A fence is under way since then.
+    /// The start of the running fence operation.
     pub since: Option<Instant>,
 }
 
-/// What is known of one device.
+/// The state of one device.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DeviceState {
-    /// How people call it.
+    /// Its display name.
     pub name: String,
     /// The latest self-test.
     pub test: Test,
-    /// When that was.
+    /// The time of that test.
     pub tested: Option<Instant>,
-    /// Whether the node has power, as far as the device tells.
+    /// Whether the node has power, if the device reports it.
     pub power: Option<bool>,
     /// The message of a failed `test`.
     pub messages: MessageTable,
 }
 
-/// What a self-test came to.
+/// The result of a self-test.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Test {
     /// None has ended yet.
     #[default]
     Pending,
-    /// The device could be used.
+    /// The device works.
     Good,
-    /// It could not, and why.
+    /// The test failed for this reason.
     Failed(String),
 }
 
-/// What a fence came to.
+/// The result of a fence operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LastFence {
     /// When it ended.
     pub at: Instant,
-    /// The device that confirmed it, or what the last one said.
+    /// The device that confirmed it, or the last device's error.
     pub outcome: Result<String, String>,
     /// Why the node could not be switched on again.
     pub dark: Option<String>,
@@ -75,7 +75,7 @@ impl FenceStatus {
         FenceStatus(Arc::new(Mutex::new((0..config.nodes.len()).map(of).collect())))
     }
 
-    /// What is known of a node's fencing.
+    /// The fencing state of a node.
     pub fn of(&self, node: NodeId) -> NodeFencing {
         self.lock().get(node.index()).cloned().unwrap_or_default()
     }
@@ -84,7 +84,7 @@ impl FenceStatus {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes a self-test; the one before.
+    /// Records a self-test, and returns the previous result.
     pub(super) fn tested(
         &self,
         node: NodeId,

@@ -17,16 +17,16 @@ use std::cell::RefCell;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Between two tries, at most; it is taken from the time of the try before.
+/// The longest pause between attempts. It counts towards the previous attempt's time.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Between two looks whether the power has gone.
+/// The polling interval while waiting for the power to go off.
 const LOOK: Duration = Duration::from_millis(200);
 /// Between SIGTERM and SIGKILL, at most; it is part of the time limit.
 const GRACE: Duration = Duration::from_millis(500);
-/// After a failed self-test the next comes at the latest so soon.
+/// The longest delay before a failed self-test is repeated.
 const TEST_AGAIN: Duration = Duration::from_secs(60);
 
-/// What may break a program off.
+/// The events that abort a running program.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum FenceAbort {
     /// A waiting request, or the end of the daemon.
@@ -37,11 +37,9 @@ enum FenceAbort {
     OnRequest,
 }
 
-/// Why a program did not do what it should.
+/// The failure of a fence program.
 enum AgentError {
-    /// In words.
     Because(Message),
-    /// It was broken off.
     Aborted,
 }
 
@@ -56,11 +54,11 @@ pub(super) struct FenceWorker<R> {
     node: NodeId,
     name: String,
     programs: Vec<FenceProgram>,
-    /// When each is to be tested.
+    /// The time of each device's next self-test.
     due: Vec<Instant>,
-    /// Why the word of a device proves nothing: it does not know the node.
+    /// For each device that does not know the node, the explanation. Its results prove nothing.
     strange: Vec<Option<Message>>,
-    /// Groups start elsewhere on its word.
+    /// A confirmed fence allows a takeover.
     proves: bool,
     slot: Arc<FenceSlot>,
     board: FenceStatus,
@@ -177,7 +175,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
                     return;
                 }
             }
-            // What failed is tested soon, so that it shows when it works again.
+            // Test a failed device soon, so that the status shows its recovery.
             self.due[index] = Instant::now();
         }
         log_node_event(Level::Error, msg!(fence_failed, name, last));
@@ -185,8 +183,8 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         (self.report)(FenceResult { node, request, confirmed: false });
     }
 
-    /// Why a device is not asked at all: its word would prove nothing, and it would be asked again
-    /// and again. By hand, which is all there is under assume-dead, it does what it can.
+    /// The reason to skip a device whose result would prove nothing. Under `assume-dead`, fencing
+    /// is only manual and needs no proof.
     fn useless(&self, index: usize) -> Option<Message> {
         let device = &self.programs[index].device;
         let hollow = device.why_no_proof().filter(|_| self.proves && !device.counts());
@@ -203,7 +201,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
                 ran => Err(AgentError::Because(failure(action, &ran))),
             };
         }
-        // What counts is what the device says afterwards, whatever the order came to.
+        // The following status decides, not the result of the action.
         let mut why = match ran {
             Ok(AgentOutput { end: ChildExit::Exited(0), .. }) => {
                 msg!(fence_still_on)
@@ -233,7 +231,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         Err(AgentError::Because(why))
     }
 
-    /// Switches the node on again. What comes of it changes nothing about the proof.
+    /// Switches the node on again. A failure does not invalidate the fence.
     fn on(&mut self, index: usize) {
         let program = &self.programs[index];
         if !program.device.on || program.deadly() == FenceAction::Reset {
@@ -266,7 +264,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         let result = match self.monitor(index) {
             Ok(power) => Ok(power),
             Err(AgentError::Because(why)) => Err(why),
-            // A request came: it is tested afterwards.
+            // A fence request has priority; the test is repeated afterwards.
             Err(AgentError::Aborted) => return,
         };
         let program = &self.programs[index];
@@ -287,7 +285,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         self.due[index] = Instant::now() + next;
     }
 
-    /// A self-test: whether the node has power, as far as it tells.
+    /// Runs a self-test. Returns whether the node has power, if the device reports that.
     fn monitor(&mut self, index: usize) -> Result<Option<bool>, AgentError> {
         let program = &self.programs[index];
         let deadline = Instant::now() + program.device.timeout;
@@ -311,7 +309,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         }
     }
 
-    /// Runs a program until it ends, its time is over or it is broken off.
+    /// Runs a program until it exits, times out or is aborted.
     fn act(
         &self,
         program: &FenceProgram,
@@ -378,7 +376,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
     }
 }
 
-/// What a program that did not end with 0 has said.
+/// The error message for an unsuccessful program.
 fn failure(action: FenceAction, ran: &AgentOutput) -> Message {
     let word = action.word();
     let how = match ran.end {

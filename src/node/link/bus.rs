@@ -6,23 +6,23 @@ use latido_core::wire::Header;
 use latido_platform::{clock, modem};
 use rustix::fd::BorrowedFd;
 
-/// So few stray bytes are the crackle of a transceiver that is switched.
+/// The number of stray bytes to ignore; switching a transceiver can cause them.
 const CRACKLE: usize = 2;
 
-/// A port's part of the bus.
+/// One port's access to the bus.
 #[derive(Debug)]
 pub(super) struct BusAccess {
     turn: BusArbiter,
-    /// Our number on the bus, and who we are: by the first frame that we send.
+    /// Our node number and incarnation, taken from our outgoing frames.
     me: Option<(u8, Incarnation)>,
     /// We switch the transceiver by RTS.
     by_hand: bool,
     raised: bool,
-    /// Bytes since the last frame that are no delimiters.
+    /// The number of bytes since the last frame, except delimiters.
     stray: usize,
 }
 
-/// What a frame on the bus is to us.
+/// The sender of a received frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FrameOwner {
     Ours,
@@ -30,7 +30,7 @@ pub(super) enum FrameOwner {
 }
 
 impl BusAccess {
-    /// Makes a port that has just been opened one of a bus.
+    /// Configures a newly opened port for the bus.
     pub(super) fn new(bus: &latido_config::Bus, baud: u32, port: BorrowedFd<'_>) -> BusAccess {
         let by_hand = bus.direction == Direction::Rts;
         if by_hand {
@@ -43,14 +43,14 @@ impl BusAccess {
         BusAccess { turn, me: None, by_hand, raised: false, stray: 0 }
     }
 
-    /// A frame of ours waits: what it says of us.
+    /// Takes our identity from an outgoing frame.
     pub(super) fn learn(&mut self, frame: &[u8]) {
         if let Ok(header) = Header::decode(frame) {
             self.me = Some((header.node.into(), header.incarnation));
         }
     }
 
-    /// Bytes came; frames among them follow by [`Bus::frame`].
+    /// Records received bytes. Call [`Self::frame`] for each frame among them.
     pub(super) fn bytes(&mut self, bytes: &[u8]) {
         self.stray += bytes.iter().filter(|byte| **byte != 0).count();
         if self.stray > CRACKLE {
@@ -58,7 +58,7 @@ impl BusAccess {
         }
     }
 
-    /// A whole frame came.
+    /// Records a complete frame.
     pub(super) fn frame(&mut self, frame: &[u8]) -> FrameOwner {
         self.stray = 0;
         let Ok(header) = Header::decode(frame) else { return FrameOwner::Theirs };
@@ -78,7 +78,7 @@ impl BusAccess {
         }
     }
 
-    /// We begin to send so many bytes.
+    /// Begins a transmission.
     pub(super) fn begin(&mut self, port: BorrowedFd<'_>, bytes: usize) {
         if self.by_hand {
             self.raised = modem::set(port, modem::OwnLines::Rts, true).is_ok();
@@ -86,7 +86,8 @@ impl BusAccess {
         self.turn.sent(clock::now().micros(), bytes);
     }
 
-    /// Ends sending when the last byte is out; after how many microseconds to look again.
+    /// Releases the bus if the last byte is sent, or returns the microseconds until the next
+    /// attempt.
     pub(super) fn end(&mut self, port: BorrowedFd<'_>, queued: usize) -> Option<u64> {
         if !self.raised {
             return None;

@@ -1,12 +1,11 @@
-//! Raw Ethernet links: frames of an EtherType of our own, with no IP below or beside them.
+//! Raw Ethernet links: frames with a dedicated EtherType, without IP.
 //!
 //! ```text
 //!  to (6) │ from (6) │ [0x8100, tag (2)] │ EtherType (2) │ 'L' 1 │ length (2) │ frame │ zeros
 //! ```
 //!
-//! The length, because short frames are filled up to the shortest that an Ethernet carries. A tag
-//! is written into the frames that go out; of those that come in the kernel has taken it off, and
-//! its filter knows which it was.
+//! The length is needed because short frames are padded. Outgoing frames include the VLAN tag. The
+//! kernel strips it from incoming frames, where the socket filter checks it.
 use super::udp::{PRIORITY, RECEIVE_BUFFER};
 use super::{LossCause, OpenFailure, PortCounters, Received, Sent};
 use latido_config::Mac;
@@ -24,8 +23,8 @@ use std::io;
 const HEADER: usize = 14;
 /// A VLAN's tag: its own type and 16 bits.
 const TAG: usize = 4;
-/// `L` and the version of what follows: other experiments may use the EtherType too (IEEE Std 802
-/// asks for these two).
+/// A subtype and a version, as IEEE Std 802 requires, because other protocols may share the
+/// experimental EtherType.
 const MARK: [u8; 2] = [b'L', 1];
 /// The mark and the length.
 const PREFIX: usize = 4;
@@ -41,7 +40,7 @@ const ETHERNET: u16 = 1;
 /// `ETH_P_ALL`.
 const EVERY_TYPE: u16 = 3;
 
-/// Which Ethernet.
+/// The settings of a raw Ethernet link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct EthernetSpec<'a> {
     pub(super) interface: &'a str,
@@ -57,7 +56,7 @@ pub(super) struct Ethernet {
     mac: EthernetAddress,
     vlan: Option<u16>,
     ethertype: u16,
-    /// Where every frame goes.
+    /// The destinations of each frame.
     to: Vec<EthernetAddress>,
     buffer: [u8; LONGEST],
 }
@@ -74,8 +73,8 @@ impl std::fmt::Debug for Ethernet {
 }
 
 impl Ethernet {
-    /// `peers`: whom the frames go to, an address of this interface among them left out; none:
-    /// everybody on this Ethernet.
+    /// `peers`: the destinations, among which this interface's address is skipped. If empty, frames
+    /// are broadcast.
     pub(super) fn open(
         place: &EthernetSpec<'_>,
         peers: &[Mac],
@@ -133,7 +132,7 @@ impl Ethernet {
         }
     }
 
-    /// Who sent what was received last; both ways share one buffer.
+    /// The sender of the last received frame. Sending overwrites it.
     pub(super) fn source(&self) -> Option<[u8; 6]> {
         self.buffer.get(6..12)?.first_chunk().copied()
     }
@@ -166,7 +165,7 @@ impl Ethernet {
         }
     }
 
-    /// Whether the interface is the one that was opened, with the address that our frames bear.
+    /// Whether the interface still has the same index and MAC address.
     pub(super) fn still_valid(&self) -> bool {
         netdevice::name_to_index(&self.socket, &self.interface) == Ok(self.index)
             && self.socket.hardware().is_ok_and(|hardware| {
@@ -175,8 +174,8 @@ impl Ethernet {
             })
     }
 
-    /// What an error on an open socket says of the link: an interface that is switched off comes
-    /// back with the same socket, one that has vanished does not.
+    /// Whether a socket error means that the link is lost. The socket survives an interface going
+    /// down, but not its removal.
     fn loss(&self, error: &io::Error) -> Option<LossCause> {
         match errno(error)? {
             Errno::NODEV | Errno::NETDOWN | Errno::NXIO => {
@@ -211,7 +210,7 @@ pub(super) fn suitable(interface: &str) -> Result<u32, OpenFailure> {
     }
     let master = link.master.and_then(|index| netlink.link_by_index(index).ok().flatten());
     match master {
-        // These take what arrives before we would hear it.
+        // These consume incoming frames before they reach our socket.
         Some(master)
             if matches!(
                 master.kind.as_deref(),
@@ -227,7 +226,7 @@ pub(super) fn suitable(interface: &str) -> Result<u32, OpenFailure> {
     }
 }
 
-/// A socket that hears our frames alone, and the interface's address if it is an Ethernet.
+/// Opens a socket for our frames only. Also returns the MAC address, if the interface is Ethernet.
 fn listen(
     index: u32,
     form: &EthernetForm,
@@ -242,14 +241,14 @@ fn listen(
         sockopt::set_socket_recv_buffer_size(&socket, RECEIVE_BUFFER)?;
     }
     socket2::SockRef::from(&socket).set_priority(PRIORITY)?;
-    // Where a VLAN has an interface of its own, frames with its tag go there, and the tag is
-    // forgotten; only those who hear every type hear them before that.
+    // If the VLAN has its own interface, the kernel redirects tagged frames there and discards the
+    // tag. Only `ETH_P_ALL` sockets see them before that.
     socket.listen(index, if form.vlan.is_some() { EVERY_TYPE } else { form.ethertype })?;
     let hardware = socket.hardware()?;
     Ok((socket, hardware.mac.filter(|_| hardware.kind == ETHERNET).map(EthernetAddress)))
 }
 
-/// What an error while opening means.
+/// Explains an error from opening the socket.
 fn obstacle(interface: &str, error: &io::Error) -> OpenFailure {
     match errno(error) {
         Some(Errno::ACCESS | Errno::PERM) => {
@@ -265,7 +264,7 @@ fn obstacle(interface: &str, error: &io::Error) -> OpenFailure {
     }
 }
 
-/// Puts `frame` into an Ethernet frame to and from `ends`; `None` if it is too long.
+/// Wraps `frame` in an Ethernet frame. `ends`: destination and source. `None` if it is too long.
 fn build<'a>(
     buffer: &'a mut [u8; LONGEST],
     ends: [EthernetAddress; 2],
@@ -303,7 +302,7 @@ fn build<'a>(
     buffer.get(..length)
 }
 
-/// The frame in an Ethernet frame, whose tag the kernel has taken off; `None` if there is none.
+/// Extracts our frame from an untagged Ethernet frame.
 fn parse(bytes: &[u8], ethertype: u16) -> Option<&[u8]> {
     let whole = EthernetFrame::new_checked(bytes).ok()?;
     if u16::from(whole.ethertype()) != ethertype {
@@ -326,7 +325,7 @@ mod tests {
         [EthernetAddress([0xFF; 6]), EthernetAddress([2, 0, 0, 0, 0, 1])];
 
     fn built(vlan: Option<u16>, frame: &[u8]) -> Option<Vec<u8>> {
-        // What was there before does not matter.
+        // The buffer's old contents must not matter.
         let mut buffer = [0xEE; LONGEST];
         build(&mut buffer, ENDS, vlan, ETHERTYPE, frame).map(<[u8]>::to_vec)
     }
@@ -347,14 +346,14 @@ mod tests {
         assert!(built(None, &[0; FRAME_MAX + 1]).is_none(), "too long");
     }
 
-    /// Mostly like ours, so that every test of the parser is reached.
+    /// Mostly well-formed frames, to reach every branch of the parser.
     fn bytes() -> impl Strategy<Value = Vec<u8>> {
         let noise = || prop::collection::vec(any::<u8>(), 0..1400);
         let like = (noise(), prop_oneof![Just(MARK), any::<[u8; 2]>()], any::<u16>(), any::<u16>());
         prop_oneof![
             noise(),
             like.prop_map(|(noise, mark, length, share)| {
-                // Often just about what is there.
+                // Often close to the real length.
                 let length =
                     if share % 2 == 0 { length } else { (noise.len() as u16) ^ (length & 3) };
                 let head = [&[0xFF; 12][..], &ETHERTYPE.to_be_bytes(), &mark];

@@ -1,9 +1,7 @@
-//! Monitoring of a serial port's modem lines in a thread of its own: asking a USB adapter may
-//! block.
+//! Monitoring of a serial port's modem lines in a separate thread, because a USB adapter may block.
 //!
-//! A line counts only once it was seen up: one that is not wired never was, and its silence says
-//! nothing. It has changed when several looks in a row agree, and one that keeps on dropping is
-//! no longer believed until the port is opened again.
+//! A line counts only after it was seen up, since it may not be wired. A change needs several equal
+//! samples in a row. A flapping line is ignored until the port is reopened.
 use latido_platform::modem::{Lines, ModemLines};
 use latido_platform::thread;
 use rustix::event::{EventfdFlags, eventfd};
@@ -13,26 +11,25 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-/// Between two looks.
+/// The sampling interval.
 const EVERY: Duration = Duration::from_millis(10);
-/// So many looks in a row must agree: contacts bounce, and long wires catch noise.
+/// Consecutive samples that must agree: contacts bounce, and long wires pick up noise.
 const STEADY: u8 = 3;
-/// A line that drops more often than this within [`WINDOW`] tells nothing.
+/// A line that drops more often than this within [`WINDOW`] is ignored.
 const DROPS_MAX: u8 = 5;
-/// In looks: a minute.
+/// One minute, in samples.
 const WINDOW: u32 = 6000;
-/// Reading needs little.
 const STACK: usize = 64 * 1024;
 const ALL: [Lines; 3] = [Lines::DSR, Lines::DCD, Lines::CTS];
 
-/// What is known of a port's modem lines.
+/// The state of a port's modem lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinesSeen {
     /// Those that were up at some time since the port was opened: they are wired.
     pub wired: Lines,
-    /// Of these, those that are up.
+    /// The wired lines that are up.
     pub up: Lines,
-    /// Of these, those that drop so often that nobody believes them.
+    /// The wired lines that are ignored because they flap.
     pub ignored: Lines,
 }
 
@@ -52,11 +49,11 @@ impl LinesSeen {
     }
 }
 
-/// Decides by look after look.
+/// Debounces the samples.
 #[derive(Debug, Default)]
 struct LineTracker {
     seen: LinesSeen,
-    /// For each line, how many looks in a row it was otherwise.
+    /// For each line, the consecutive samples that differed from its state.
     otherwise: [u8; 3],
     drops: [u8; 3],
     looks: u32,
@@ -95,11 +92,11 @@ impl LineTracker {
     }
 }
 
-/// The watch over one port. Its thread ends soon after this is dropped.
+/// The monitor of one port. Its thread ends soon after this is dropped.
 #[derive(Debug)]
 pub(super) struct LineWatcher {
     shared: Arc<LinesShared>,
-    /// Whether all lines were up when that was last told.
+    /// Whether all lines were up at the last report.
     told: bool,
 }
 
@@ -110,7 +107,7 @@ struct LinesShared {
 }
 
 impl LineWatcher {
-    /// Begins to watch. `read` gives `None` when its port is closed.
+    /// Starts the thread. `read` returns `None` when its port is closed.
     pub(super) fn start(
         read: impl FnMut() -> Option<io::Result<Lines>> + Send + 'static,
     ) -> io::Result<LineWatcher> {
@@ -130,7 +127,7 @@ impl LineWatcher {
         LinesSeen::unpack(self.shared.seen.load(Ordering::Acquire))
     }
 
-    /// Whether the lines are all up again, or not all any more, if that has changed.
+    /// Whether all lines are up, if that has changed since the last call.
     pub(super) fn news(&mut self) -> Option<bool> {
         let _ = rustix::io::read(&self.shared.bell, &mut [0u8; 8]);
         let up = self.seen().dropped().is_empty();
@@ -138,7 +135,7 @@ impl LineWatcher {
     }
 }
 
-/// Looks until the port is closed, or has no lines.
+/// Samples until the port is closed or a read fails.
 fn watch(mut read: impl FnMut() -> Option<io::Result<Lines>>, shared: &Weak<LinesShared>) {
     let mut watched = LineTracker::default();
     let mut before = LinesSeen::default();
@@ -148,7 +145,7 @@ fn watch(mut read: impl FnMut() -> Option<io::Result<Lines>>, shared: &Weak<Line
         if seen != before {
             before = seen;
             shared.seen.store(seen.pack(), Ordering::Release);
-            // Full: it was rung long ago.
+            // If the counter is full, the descriptor is already readable.
             let _ = rustix::io::write(&shared.bell, &1u64.to_ne_bytes());
         }
         drop(shared);
@@ -156,7 +153,7 @@ fn watch(mut read: impl FnMut() -> Option<io::Result<Lines>>, shared: &Weak<Line
     }
 }
 
-/// Lines that need no open port: a file's, in tests.
+/// A reader for lines that need no open port, such as a file in tests.
 pub(super) fn reader(
     mut lines: impl ModemLines + 'static,
 ) -> impl FnMut() -> Option<io::Result<Lines>> + Send + 'static {

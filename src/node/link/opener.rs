@@ -1,4 +1,4 @@
-//! Opening of links, and reopening after a loss, in threads of its own.
+//! Opening of links, and reopening after a loss, in background threads.
 //!
 //! Opening may block: a name server that does not answer, a driver that resets its adapter. So
 //! may closing a serial line. Links whose peers are names have a thread of their own, so that no
@@ -19,9 +19,9 @@ use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
 use std::time::{Duration, Instant};
 
-/// Between two attempts.
+/// The delay between attempts.
 const RETRY: Backoff = Backoff::millis(200, 2000);
-/// A link that lived so long is opened again at once; a shorter life counts as a failed attempt.
+/// A link that stayed open this long is reopened immediately; otherwise the back-off continues.
 const PROVEN: Duration = Duration::from_secs(2);
 /// How often the names of an open link are looked up again.
 const LOOKUP: Duration = Duration::from_secs(60);
@@ -43,13 +43,13 @@ pub struct Opener {
 }
 
 impl Opener {
-    /// Starts opening `links`; `LinkId` is the place in the list, links beyond the table are left
-    /// out. The threads work in the calling thread's network namespace, ignore the signals that
-    /// it blocks, and end when this is dropped (an attempt under way is finished first, alone).
+    /// Starts opening `links`. A `LinkId` is an index into the list; links beyond the maximum are
+    /// ignored. The threads inherit the caller's network namespace and signal mask. When this is
+    /// dropped, they finish their current attempt in the background and exit.
     ///
     /// `priority`: the engine's, for threads that must not be slower than it.
     ///
-    /// Errors: no descriptor or no thread to be had.
+    /// Fails if a descriptor or a thread cannot be created.
     pub fn new(
         links: Vec<latido_config::Link>,
         filter: HeaderFilter,
@@ -76,7 +76,7 @@ impl Opener {
                 OpenWorker { jobs, filter, priority, send: send.clone(), ready: ready.clone() };
             let name = if slow { "open-names" } else { "open-links" };
             let start = || thread::start(name, STACK, move || work.run(&receiver));
-            // Until links are open no heartbeat leaves, and a peer may count in milliseconds.
+            // Keep the real-time priority: no heartbeat is sent until the links are open.
             if slow { start() } else { sched::inherited(start) }?;
             *thread = Some(sender.clone());
             lost.push(sender);
@@ -92,12 +92,12 @@ impl Opener {
     /// A link that was opened, or why it could not be: once for each distinct reason, while the
     /// attempts go on. Call until `None`.
     ///
-    /// A port for a link that has one replaces it: its peers' names stand for other addresses now.
+    /// A new port for an open link replaces the old one, because its peers' addresses have changed.
     pub fn take(&mut self) -> Option<(LinkId, Result<Port, OpenError>)> {
         if let Ok(opened) = self.opened.try_recv() {
             return Some(opened);
         }
-        // Empty: silence the descriptor, then look again for what came in between.
+        // Clear the descriptor, then check again to avoid a race.
         let _ = rustix::io::read(&self.ready, &mut [0u8; 8]);
         self.opened.try_recv().ok()
     }
@@ -106,7 +106,7 @@ impl Opener {
     /// it and opens the link again. Does not block.
     pub fn reopen(&self, link: LinkId, lost: Port) {
         if let Some(thread) = self.lost.get(link.index()) {
-            // It fails only when the thread has ended, and then there is nobody to open links.
+            // Fails only if the thread has exited.
             let _ = thread.try_send((link, lost));
         }
     }
@@ -126,19 +126,19 @@ fn has_names(link: &latido_config::Link) -> bool {
     }
 }
 
-/// One link that a thread looks after.
+/// The state of one link in its thread.
 struct OpenJob {
     id: LinkId,
     link: latido_config::Link,
-    /// When to do something about it; `None`: open, and nothing to look up.
+    /// The time of the next attempt or lookup; `None` if it is open and has no host names.
     due: Option<Instant>,
-    /// Wait before the next attempt but one.
+    /// The delay after the next failed attempt.
     retry: Duration,
     /// Since when it is open.
     open_since: Option<Instant>,
-    /// What its peers stood for when it was opened.
+    /// The peers' addresses when it was opened.
     resolved: Resolved,
-    /// Reported last, and not yet overcome.
+    /// The last reported error, until the link opens.
     reported: Option<OpenError>,
 }
 
@@ -166,13 +166,13 @@ impl OpenJob {
         }
     }
 
-    /// Waits for the next attempt.
+    /// Schedules the next attempt.
     fn wait(&mut self, now: Instant) {
         self.due = Some(now + self.retry);
         self.retry = RETRY.after(self.retry);
     }
 
-    /// Does what is due. Returns what the engine should hear of it.
+    /// Opens the link or resolves its names again. Returns the result if it is new.
     fn attend(
         &mut self,
         filter: &HeaderFilter,
@@ -206,7 +206,7 @@ impl OpenJob {
                 self.wait(now);
                 let news = self.reported.as_ref() != Some(&error);
                 if news {
-                    // Told here: the engine's thread writes no texts.
+                    // Logged here, because the engine's thread formats no text.
                     log::warn!("{error}");
                 }
                 self.reported = Some(error.clone());
@@ -215,15 +215,15 @@ impl OpenJob {
         }
     }
 
-    /// Names may get other addresses; those without one are asked for more often, because a peer
-    /// that is off may not have one (mDNS).
+    /// Schedules the next lookup. Unresolved names are retried sooner: with mDNS, a peer has no
+    /// address while it is off.
     fn look_up_later(&mut self, resolved: &Resolved) {
         let wait = if resolved.unknown.is_empty() { LOOKUP } else { RETRY.longest };
         self.due = has_names(&self.link).then(|| Instant::now() + wait);
     }
 }
 
-/// What a thread works with.
+/// The state of an opener thread.
 struct OpenWorker {
     jobs: Vec<OpenJob>,
     filter: HeaderFilter,
@@ -233,7 +233,7 @@ struct OpenWorker {
 }
 
 impl OpenWorker {
-    /// Until the [`Opener`] is dropped.
+    /// Runs until the [`Opener`] is dropped.
     fn run(mut self, lost: &Receiver<LostPort>) {
         let mut first = true;
         loop {
@@ -250,7 +250,7 @@ impl OpenWorker {
                 }
             }
             if std::mem::take(&mut first) {
-                // It may have begun in a hurry.
+                // Drop the inherited real-time priority.
                 sched::ordinary();
             }
             let due = self.jobs.iter().filter_map(|job| job.due).min();

@@ -1,8 +1,7 @@
-//! The open links of one event loop: the engine's and the witness's work the same way.
+//! The open links of an event loop, for the engine and the witness.
 //!
-//! A loop feeds the core what was received, carries out what it says, and then drops the links that
-//! were lost meanwhile: a port is never closed while something is still being sent. Nothing here
-//! blocks or allocates.
+//! A loop passes received frames to the core, handles its outputs, and only then drops lost links,
+//! so a port is never closed during a send. Nothing here blocks or allocates.
 use super::{LossCause, OpenError, Opener, Port, Received, Sent};
 use latido_core::id::{LinkId, LinkSet};
 use latido_core::limits::{FRAME_MAX, LINKS_MAX};
@@ -14,13 +13,12 @@ use std::io;
 #[derive(Debug)]
 pub struct Ports {
     opener: Opener,
-    /// The loop waits with it, for the ports and for everything else. A port's token is the number
-    /// of its link.
+    /// Polls the ports and the loop's other descriptors. A port's token is its link's number.
     epoll: OwnedFd,
     ports: [Option<Port>; LINKS_MAX],
-    /// Links to be closed as soon as the core has nothing more to say.
+    /// Links to close after the core's outputs are handled.
     lost: LinkSet,
-    /// Why, where the port itself said so.
+    /// The causes that the ports reported.
     losses: [Option<LossCause>; LINKS_MAX],
 }
 
@@ -28,14 +26,14 @@ impl Ports {
     /// No link is open yet: `opener` hands them over.
     ///
     /// # Errors
-    /// No descriptor is to be had.
+    /// The epoll descriptor cannot be created.
     pub fn new(opener: Opener) -> io::Result<Ports> {
         let epoll = epoll::create(CreateFlags::CLOEXEC)?;
         let (ports, losses) = (Default::default(), Default::default());
         Ok(Ports { opener, epoll, ports, lost: LinkSet::EMPTY, losses })
     }
 
-    /// Has the loop woken when `fd` is readable, too. `token`: none of a link.
+    /// Also wakes the loop when `fd` is readable. `token` must not be a link's number.
     pub fn watch(&self, token: u64, fd: BorrowedFd<'_>) -> io::Result<()> {
         Ok(epoll::add(&self.epoll, fd, EventData::new_u64(token), EventFlags::IN)?)
     }
@@ -55,7 +53,7 @@ impl Ports {
         self.opener.fd()
     }
 
-    /// The link of an event's token, if it is one's.
+    /// The link that an event's token refers to, if any.
     pub fn link_of(token: u64) -> Option<LinkId> {
         usize::try_from(token).ok().and_then(LinkId::new)
     }
@@ -71,7 +69,7 @@ impl Ports {
                 self.forget(old.fd());
             }
             let token = link.index() as u64; // lossless: below LINKS_MAX
-            // Not for room to write: a port that has something left becomes readable by itself.
+            // No need to poll for writing: a port with pending output becomes readable.
             if self.watch(token, port.fd()).is_err() {
                 self.opener.reopen(link, port);
                 continue;
@@ -86,14 +84,14 @@ impl Ports {
         self.ports[link.index()].as_ref()
     }
 
-    /// What `ask` says of each link that is open.
+    /// Applies `ask` to each open link.
     pub fn each<T>(&self, ask: impl Fn(&Port) -> Option<T>) -> [Option<T>; LINKS_MAX] {
         self.ports.each_ref().map(|port| port.as_ref().and_then(&ask))
     }
 
-    /// Links that are worth a look where those in `read` have woken the loop. A peer sends each
-    /// frame on all links, one after the other: the copies have mostly come by now, and taken here
-    /// they do not wake the loop again. A serial line is slower than that.
+    /// The other links to read after those in `read` woke the loop. A peer sends each frame on all
+    /// links, so the copies have usually arrived, and reading them now saves a wake-up. Serial
+    /// lines are too slow for this.
     pub fn with_copies(&self, read: LinkSet) -> LinkSet {
         let quick = |link: &LinkId| self.get(*link).is_some_and(|port| !port.is_serial());
         let others = LinkId::all().filter(|link| !read.is_empty() && !read.contains(*link));
@@ -120,7 +118,7 @@ impl Ports {
         }
     }
 
-    /// The link cannot be used any more. `loss`: why, unless that was told already.
+    /// Marks a link as lost. `loss`: the cause, unless it was already reported.
     pub fn lose(&mut self, link: LinkId, loss: Option<LossCause>) {
         self.lost.set(link, true);
         self.losses[link.index()] = loss.or(self.losses[link.index()]);
@@ -131,8 +129,8 @@ impl Ports {
         !self.lost.is_empty()
     }
 
-    /// Hands a lost port back to be opened again. Of this link the core is to be told, and people
-    /// of the reason. Call until `None`.
+    /// Returns a lost port to the opener. The caller must inform the core and log the cause. Call
+    /// until `None`.
     pub fn drop_lost(&mut self) -> Option<(LinkId, Option<LossCause>)> {
         let link = self.lost.iter().next()?;
         self.lost.set(link, false);

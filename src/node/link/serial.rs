@@ -1,8 +1,8 @@
-//! Serial links: 8 data bits, no parity, 1 stop bit, and unless asked for no flow control.
+//! Serial links: 8 data bits, no parity, 1 stop bit, and by default no flow control.
 //!
-//! No flow control, because a peer that is dead or a cable of three wires holds nothing ready: the
-//! line would stand still and take our own frames hostage. What a slow line cannot carry is left
-//! out instead: at most one frame waits behind the driver's, and a newer one replaces it.
+//! With flow control, a dead peer or a three-wire cable would block the output. Instead, frames
+//! that a slow line cannot carry are dropped: at most one waits behind the driver's queue, and a
+//! newer one replaces it.
 //!
 //! DTR and RTS are up for as long as the port is open, and the kernel drops them when it is closed
 //! (HUPCL), however the program ends: the peer sees that as its DSR, DCD and CTS.
@@ -29,7 +29,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Reads of one call of `receive`: at 3 Mbaud a round of 10 ms brings 3 KiB.
+/// The most reads in one call of `receive`. At 3 Mbaud, 10 ms bring 3 KiB.
 const READS_MAX: usize = 8;
 const READ_LEN: usize = 512;
 /// Start bit, eight data bits, stop bit.
@@ -37,12 +37,12 @@ const BITS_PER_BYTE: u64 = 10;
 
 /// An open serial line.
 pub(super) struct Serial {
-    // Shared with the thread that reads its lines, which holds it for a look at a time.
+    // Shared with the threads that read its data and its modem lines.
     port: Arc<TTYPort>,
     device: PathBuf,
     baud: u32,
     intake: SerialReader,
-    /// Readable when something has come, and when the timer says so.
+    /// Readable when there is input or the timer has fired.
     ready: OwnedFd,
     /// Fires when the driver has sent enough for the waiting frame.
     timer: OwnedFd,
@@ -52,7 +52,7 @@ pub(super) struct Serial {
     input: BufferSlice<READ_LEN>,
     /// Being written: the driver took the part before `from`.
     current: BufferSlice<ENCODED_MAX>,
-    /// Waits for the line.
+    /// The next frame to send.
     next: BufferSlice<ENCODED_MAX>,
     /// Several nodes share the line.
     bus: Option<BusAccess>,
@@ -90,7 +90,7 @@ impl fmt::Debug for Serial {
 }
 
 impl Serial {
-    /// `priority`: of the thread that takes in what arrives.
+    /// `priority`: the real-time priority of the reader thread.
     pub(super) fn open(
         device: &Path,
         baud: u32,
@@ -114,7 +114,7 @@ impl Serial {
                 msg!(link_baud_inexact_fix),
             ));
         }
-        // Pseudo-terminals have none.
+        // Pseudo-terminals have no modem lines.
         let _ = modem::set(tty::descriptor(&port), modem::OwnLines::Both, true);
         let bus = line.bus.map(|bus| BusAccess::new(&bus, baud, tty::descriptor(&port)));
         let port = Arc::new(port);
@@ -142,7 +142,7 @@ impl Serial {
         })
     }
 
-    /// What is known of the peer's modem lines; `None`: the port has none, or they are not asked.
+    /// The state of the peer's modem lines; `None` if they are absent or not monitored.
     pub(super) fn lines(&self) -> Option<LinesSeen> {
         self.watch.as_ref().map(LineWatcher::seen)
     }
@@ -190,7 +190,7 @@ impl Serial {
         }
     }
 
-    /// So many bytes were read.
+    /// Accepts `len` bytes that were read into `input`.
     fn take(&mut self, len: usize) {
         self.input.set(len);
         if let Some(bus) = &mut self.bus {
@@ -198,7 +198,7 @@ impl Serial {
         }
     }
 
-    /// Nothing more came: on a bus that may have made it our turn, or put it off.
+    /// Reschedules sending after all input is read, because input changes the turns on a bus.
     fn plan(&mut self, tally: &mut PortCounters) -> Received {
         match self.bus.is_some().then(|| self.go_on(tally)) {
             Some(Sent::Lost(loss)) => Received::Lost(loss),
@@ -206,12 +206,12 @@ impl Serial {
         }
     }
 
-    /// Goes on with what waits, if anything does.
+    /// Continues any pending output.
     fn go_on(&mut self, tally: &mut PortCounters) -> Sent {
         if self.wants_write() || self.bus.is_some() { self.flush(tally) } else { Sent::Done }
     }
 
-    /// The next frame in what was read; our own echo on a bus is none.
+    /// The next frame in the input, skipping our own echo on a bus.
     fn deframe(&mut self, buffer: &mut [u8; FRAME_MAX]) -> Option<usize> {
         loop {
             let mut rest = self.input.bytes.get(self.input.from..self.input.to)?;
@@ -246,14 +246,14 @@ impl Serial {
         sent
     }
 
-    /// Writes what waits, as far as the line takes it. `Busy`: the newest frame still waits.
+    /// Writes as much pending output as the line accepts. `Busy`: the newest frame is still queued.
     pub(super) fn flush(&mut self, tally: &mut PortCounters) -> Sent {
         loop {
             if let Err(loss) = self.write_current() {
                 return Sent::Lost(loss);
             }
             if !self.current.is_empty() {
-                // The driver is full. Not asked by epoll, which may wait as reading does.
+                // The driver is full. Use a timer, because epoll on a terminal can block.
                 self.wake_after(self.current.rest().len());
                 let waits = !self.next.is_empty();
                 return if waits { Sent::Busy } else { Sent::Done };
@@ -274,7 +274,7 @@ impl Serial {
             let queued = match self.port.bytes_to_write() {
                 Ok(queued) => queued as usize,
                 Err(_) if self.intake.has_ended() => return Sent::Lost(LossCause::HangUp),
-                // A driver that cannot tell: its own limit, a full buffer, must do.
+                // The driver does not report its queue, so only its buffer size limits it.
                 Err(_) => 0,
             };
             if queued > len {
@@ -287,7 +287,8 @@ impl Serial {
         }
     }
 
-    /// On a bus: whether a frame waits and its turn has come. Sees to it that we ask again.
+    /// On a bus: whether a frame is pending and may be sent now. Sets the timer for the next
+    /// attempt.
     fn has_turn(&mut self) -> bool {
         let queued = self.port.bytes_to_write().map_or(0, |queued| queued as usize);
         let len = self.next.rest().len();
@@ -314,7 +315,7 @@ impl Serial {
         }
     }
 
-    /// Makes `ready` readable after so many microseconds.
+    /// Makes `ready` readable after `micros`.
     fn wake_in(&mut self, micros: u64) {
         set_timer(&self.timer, micros.saturating_mul(1000).max(1));
         self.armed = true;
@@ -350,14 +351,14 @@ impl Serial {
         }
     }
 
-    /// Throws away what the driver has not sent, so that closing does not wait for it.
+    /// Discards unsent output, so that closing does not wait for it.
     pub(super) fn forget_output(&self) {
-        // On a device that is gone there is nothing to throw away.
+        // This fails if the device is gone.
         let _ = self.port.clear(ClearBuffer::Output);
     }
 }
 
-/// What an error on an open line means. All others than "not now" end it.
+/// The cause of a fatal error on an open line.
 fn loss(error: Errno) -> LossCause {
     match error {
         Errno::IO | Errno::NXIO | Errno::NODEV | Errno::PIPE => LossCause::HangUp,
@@ -365,7 +366,7 @@ fn loss(error: Errno) -> LossCause {
     }
 }
 
-/// Whether `device` is there at all and something that can be a serial line.
+/// Checks that `device` exists and is a character device.
 pub(super) fn check_device(device: &Path) -> Result<(), OpenFailure> {
     match rustix::fs::stat(device) {
         Ok(stat) if FileType::from_raw_mode(stat.st_mode) == FileType::CharacterDevice => Ok(()),
@@ -391,7 +392,7 @@ pub(super) fn open_tty(builder: SerialPortBuilder, flow: Flow) -> serialport::Re
         .stop_bits(StopBits::One)
         .flow_control(flow);
     let port = TTYPort::open(&builder)?;
-    // What came at another speed, or before we were there.
+    // Discard stale input, which may have arrived at another speed.
     port.clear(ClearBuffer::Input)?;
     hang_up_on_close(tty::descriptor(&port)).map_err(std::io::Error::from)?;
     // The crate opens without blocking and then makes it block.
@@ -407,9 +408,9 @@ fn hang_up_on_close(port: BorrowedFd<'_>) -> rustix::io::Result<()> {
     rustix::termios::tcsetattr(port, rustix::termios::OptionalActions::Now, &settings)
 }
 
-/// Watches the peer's modem lines, if there are any. A line is no worse without.
+/// Monitors the peer's modem lines if possible. The link also works without them.
 fn watch_lines(port: &Arc<TTYPort>, line: &SerialLine, ready: &OwnedFd) -> Option<LineWatcher> {
-    // The peer's RTS is not its presence where it stops us by it.
+    // With flow control, CTS does not indicate the peer's presence.
     let flow = if line.flow == Flow::RtsCts { Lines::CTS } else { Lines::NONE };
     let watch = match &line.modem {
         Modem::Off => return None,
@@ -449,7 +450,7 @@ pub(super) fn explain(device: &Path, baud: u32, error: &serialport::Error) -> Op
     }
 }
 
-/// An epoll descriptor that watches what comes in and a timer, and that timer.
+/// Returns an epoll descriptor for the input and a timer, and that timer.
 fn watch(intake: &SerialReader) -> rustix::io::Result<(OwnedFd, OwnedFd)> {
     let ready = epoll::create(epoll::CreateFlags::CLOEXEC)?;
     let timer = rustix::time::timerfd_create(
@@ -467,7 +468,7 @@ fn set_timer(timer: &OwnedFd, nanos: u64) {
     let never = Timespec { tv_sec: 0, tv_nsec: 0 };
     let at = Timespec { tv_sec: (nanos / SECOND) as i64, tv_nsec: (nanos % SECOND) as _ };
     let once = Itimerspec { it_interval: never, it_value: at };
-    // Fails only for times that are none.
+    // Fails only for invalid times.
     let _ = rustix::time::timerfd_settime(timer, TimerfdTimerFlags::empty(), &once);
 }
 
@@ -482,7 +483,7 @@ mod tests {
         poll(&mut polled, Some(&Timespec { tv_sec: wait, tv_nsec: 0 })).expect("poll") == 1
     }
 
-    /// A pseudo-terminal tells no queue, so what a UART's queue sets off is tested by itself.
+    /// A pseudo-terminal reports no output queue, so the timer is tested directly.
     #[test]
     fn the_line_wakes_the_port_when_it_has_sent_enough_and_only_once() {
         let (_master, slave) = TTYPort::pair().expect("a pseudo-terminal");

@@ -1,10 +1,9 @@
 //! Reception on a serial line, in a thread of its own.
 //!
-//! Reading a terminal waits for the kernel's worker that hands over what has arrived, even if it
-//! must not block, and so does asking with poll or epoll whether there is anything (`n_tty_read`,
-//! `n_tty_poll`: `tty_buffer_flush_work`). That worker has ordinary priority: on a busy machine it
-//! took up to 350 ms, and for so long the engine would send no heartbeat on any link. So the engine
-//! reads a pipe, which never makes it wait.
+//! Even a non-blocking read or a poll of a terminal waits for the kernel worker that delivers its
+//! input (`tty_buffer_flush_work` in `n_tty_read` and `n_tty_poll`). That worker has normal
+//! priority and can take 350 ms on a busy machine, which would delay the heartbeats on all links.
+//! So this thread copies the input into a pipe for the engine.
 use super::serial_settings::{CHECK_SECONDS, SerialSettings, release};
 use latido_platform::{sched, tty};
 use rustix::event::{EventfdFlags, PollFd, PollFlags, Timespec, eventfd, poll};
@@ -19,11 +18,11 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 const BUFFER: usize = 512;
-/// A UART brings 16 bytes at a time. The engine is woken for the end of a frame, or so many bytes.
+/// A UART delivers 16 bytes at a time. The engine is woken only at the end of a frame, or after
+/// this many bytes.
 const GATHERED: usize = 64;
-/// Reading needs little.
 const STACK: usize = 64 * 1024;
-/// After a line that was readable without anything to read.
+/// The pause after a spurious wake-up.
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// The engine's end. The port is not used any more once this is dropped.
@@ -37,8 +36,8 @@ pub(super) struct SerialReader {
 }
 
 impl SerialReader {
-    /// Begins to read, with real-time `priority` if there is one. `at_once`: not only whole frames
-    /// matter, but also when bytes come.
+    /// Starts the thread, with real-time `priority` if given. `at_once`: forward each byte
+    /// immediately, because its timing matters.
     pub(super) fn start(
         port: Arc<TTYPort>,
         priority: Option<u8>,
@@ -51,7 +50,7 @@ impl SerialReader {
         let settings = SerialSettings::of(tty::descriptor(&port), port.name().unwrap_or_default())?;
         let work = move || {
             if let Some(priority) = priority {
-                // The engine has told of a refusal: it asks for the same.
+                // The engine requests the same priority and reports a refusal.
                 let _ = sched::realtime(priority);
             }
             let gathered = if at_once { 1 } else { GATHERED };
@@ -69,7 +68,7 @@ impl SerialReader {
         self.bytes.as_fd()
     }
 
-    /// Takes what has come; never waits. `Err(AGAIN)`: nothing; any other error ended the line.
+    /// Reads without blocking. `Err(AGAIN)`: no input; any other error is fatal.
     pub(super) fn take(&self, buffer: &mut [u8]) -> Result<usize, Errno> {
         let len = rustix::io::read(&self.bytes, buffer)?;
         match self.error.load(Ordering::Acquire) {
@@ -88,14 +87,14 @@ impl SerialReader {
 impl Drop for SerialReader {
     fn drop(&mut self) {
         let _ = rustix::io::write(&*self.stop, &1_u64.to_ne_bytes());
-        // Whoever opens the device again must find it closed.
+        // The device must be closed before it is reopened.
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }
     }
 }
 
-/// Reads until told to stop; an error is the line's end.
+/// Copies input to `out` until `stop` is readable or the line fails.
 fn carry(
     port: &TTYPort,
     mut settings: SerialSettings,
@@ -127,7 +126,7 @@ fn carry(
         }
         let bytes = buffer.get(..held).unwrap_or_default();
         if held >= gathered || bytes.contains(&0) {
-            // Nobody reads: lost, as in a UART that overruns.
+            // If the pipe is full, the bytes are lost, as in a UART overrun.
             let _ = rustix::io::write(out, bytes);
             held = 0;
         }

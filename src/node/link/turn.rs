@@ -5,34 +5,33 @@
 //!  frame of 0 ─┤ slot of 1 │ frame of 2 ───────────┤ slot of 0 │ …    1 is missing: costs a slot
 //! ```
 //!
-//! Nobody is the master. The end of every frame starts the count anew: first the node after its
-//! sender, then the next, each for one slot; who begins within its slot has the bus, and all others
-//! wait for the end of that frame. A missing node costs its slot.
+//! There is no master. The end of each frame restarts the sequence of slots, beginning with the
+//! node after the sender. A node that starts sending within its slot has the bus until its frame
+//! ends. A missing node costs one slot.
 //!
-//! Two that began together cannot hear each other. Whoever has heard nobody since its own frame
-//! waits for a time that grows with its number, by more than a frame from one to the next: the
-//! first of them is heard by the others. A node that has just come listens as long.
+//! Nodes whose frames collide cannot hear each other. So a node that has received nothing since its
+//! own frame backs off for a time that depends on its number. These times differ by more than a
+//! frame, so the first node is heard by the others. A starting node waits equally long.
 //!
-//! Only times and numbers: no clock, no device. All times in microseconds.
+//! This module does no I/O. All times are in microseconds.
 use latido_config::BusTiming;
 
-/// What ended last on the bus.
+/// The last activity on the bus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum BusActivity {
-    /// A frame of this node, heard here.
+    /// A frame from the node with this number.
     Frame(u8),
-    /// Our own frame, or our coming: nobody was heard since.
+    /// Our own frame, or our start.
     Ours,
-    /// Bytes that were no frame.
+    /// Bytes that did not form a frame.
     Noise,
 }
 
 /// When to send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SendTime {
-    /// Now.
     Now,
-    /// Ask again then.
+    /// Try again at this time.
     At(u64),
 }
 
@@ -41,18 +40,18 @@ pub(super) enum SendTime {
 pub(super) struct BusArbiter {
     pace: BusTiming,
     last: BusActivity,
-    /// When that ended.
+    /// The end of the last activity.
     since: u64,
-    /// Bytes came after that: the first and the latest.
+    /// The times of the first and the latest bytes since then.
     noise: Option<(u64, u64)>,
-    /// Noise without end is no reason to be silent for ever.
+    /// The noise has lasted too long and is ignored.
     impatient: bool,
     /// Our own frame is on the wire until then.
     sending: u64,
 }
 
 impl BusArbiter {
-    /// A node that comes to the bus at `now`.
+    /// A node that joins the bus at `now`.
     pub(super) fn new(pace: BusTiming, now: u64) -> BusArbiter {
         BusArbiter {
             pace,
@@ -64,16 +63,16 @@ impl BusArbiter {
         }
     }
 
-    /// Bytes came that complete no frame.
+    /// Records bytes that do not complete a frame.
     pub(super) fn bytes(&mut self, now: u64) {
-        // What comes while we send is our own echo, or lost anyway.
+        // Bytes received while sending are our echo or a collision.
         if now >= self.sending && !self.impatient {
             let first = self.noise.map_or(now, |(first, _)| first);
             self.noise = Some((first, now));
         }
     }
 
-    /// A whole frame of `station` came; `ours`: the echo of our own.
+    /// Records a complete frame from `station`; `ours` if it is our echo.
     pub(super) fn frame(&mut self, now: u64, station: u8, ours: bool) {
         self.noise = None;
         self.impatient = false;
@@ -81,7 +80,7 @@ impl BusArbiter {
         self.last = if ours { BusActivity::Ours } else { BusActivity::Frame(station) };
     }
 
-    /// We have begun to send so many bytes.
+    /// Records the start of a transmission.
     pub(super) fn sent(&mut self, now: u64, bytes: usize) {
         self.sending = now.saturating_add(self.pace.byte.saturating_mul(bytes as u64));
         self.since = self.sending;
@@ -113,7 +112,7 @@ impl BusArbiter {
             }
         }
         let (stations, me) = (u64::from(stations.max(1)), u64::from(me));
-        // The transceivers turn round, and slow ones hear the end later.
+        // Transceivers need time to change direction, and slow nodes see the end later.
         let gap = slot / 4;
         let round = stations * slot;
         let (first, period) = match self.last {
@@ -121,10 +120,10 @@ impl BusArbiter {
                 let after = me + stations - (u64::from(station) + 1) % stations;
                 (after % stations * slot, round)
             }
-            // After the rounds of those who made it, if they were two: they have not heard it.
+            // Skip a round: if two nodes collided, they have not noticed it.
             BusActivity::Noise => (round + me * slot, 2 * round),
-            // Our own slot in the others' rounds is the last; then so many rounds that a frame of
-            // the next number would end before.
+            // Our slot is the last of the round. Add whole rounds for each node number, enough for
+            // one frame.
             BusActivity::Ours => {
                 let apart = (frame + slot).div_ceil(round) * round;
                 (round - slot + me * apart, stations * apart)
@@ -135,7 +134,7 @@ impl BusArbiter {
             return SendTime::At(self.since.saturating_add(first));
         };
         let into = into % period;
-        // Later than that, the next one may not notice before its own slot begins.
+        // After a later start, the next node might not notice us before its own slot.
         if into <= self.pace.window() {
             SendTime::Now
         } else {

@@ -1,7 +1,6 @@
-//! The log files as Linux-HA Heartbeat 3.0.6 wrote them, for programs that look for its lines.
+//! The log format of Linux-HA Heartbeat 3.0.6, for programs that match its lines.
 //!
-//! Every line has Heartbeat's form. What happens is told in Latido's words, and then once more in
-//! those that Heartbeat had for it, if it had any.
+//! Each event is logged with Latido's text, and again with Heartbeat's if it had one.
 use super::sink::{LogLine, short_date};
 use latido_api::{Level, Names};
 use latido_core::id::{GroupId, GroupSet, NodeId};
@@ -11,10 +10,10 @@ use latido_core::time::{Duration, Instant};
 use latido_platform::calendar::Calendar;
 use std::time::SystemTime;
 
-/// If nothing is acquired for so long after the start, nothing is to be acquired.
+/// The initial acquisition counts as complete if no group is claimed within this time.
 const QUIET: Duration = Duration::from_millis(1000);
 
-/// Who says it: the daemon itself, or one of its scripts, whose lines looked different.
+/// The source of a line. Heartbeat's scripts used a different format from its daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Author {
     Daemon,
@@ -39,7 +38,7 @@ impl HeartbeatLine {
         HeartbeatLine { author: Author::Script(script), level, text }
     }
 
-    /// As it stands in the file.
+    /// The formatted line.
     pub(super) fn line(&self, wall: SystemTime) -> String {
         let HeartbeatLine { author, level, text } = self;
         match author {
@@ -67,7 +66,7 @@ pub(super) fn line(line: LogLine<'_>) -> String {
     daemon(line.wall, "heartbeat", level, line.text)
 }
 
-/// `Nov  3 12:00:01 alice heartbeat: [74]: info: …`; without a date while nobody has set the clock.
+/// `Nov  3 12:00:01 alice heartbeat: [74]: info: …`; without a date if the clock is not set.
 pub fn daemon(wall: SystemTime, program: &str, level: &str, text: &str) -> String {
     let date = Calendar::local(wall).map_or(String::new(), short_date);
     let (host, pid) = (host(), std::process::id());
@@ -78,10 +77,10 @@ fn host() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
-/// Knows what Heartbeat would have said: some of its lines tell of several events together.
+/// Translates events into Heartbeat's lines, some of which summarise several events.
 #[derive(Debug)]
 pub(super) struct HeartbeatLog {
-    /// Of each group that is being taken over, from whom.
+    /// The previous owner of each group that is being taken over.
     taken: [Option<NodeId>; GROUPS_MAX],
     /// Groups that were claimed and do not run yet.
     begun: GroupSet,
@@ -100,7 +99,7 @@ impl Default for HeartbeatLog {
 }
 
 impl HeartbeatLog {
-    /// What Heartbeat would have said of this.
+    /// Heartbeat's lines for an event.
     pub(super) fn of(&mut self, event: Event, names: &Names, now: Instant) -> Vec<HeartbeatLine> {
         let (node, group) = (|id| names.node(id), |id| names.group(id));
         let info = |text: String| vec![HeartbeatLine::new("info", text)];
@@ -118,7 +117,7 @@ impl HeartbeatLog {
                 let id = node(id);
                 vec![
                     HeartbeatLine::new("info", format!("Received shutdown notice from '{id}'.")),
-                    // Alerts look for this one whatever a node ended by.
+                    // Alerts match this line, even after a clean shutdown.
                     HeartbeatLine::new("WARN", format!("node {id}: is dead")),
                     HeartbeatLine::new("info", format!("Dead node {id} gave up resources.")),
                 ]
@@ -171,7 +170,7 @@ impl HeartbeatLog {
             Reason::OwnerDead(node) => {
                 let news = !self.taken.contains(&Some(node));
                 self.taken[id.index()] = Some(node);
-                // Once for all that was its.
+                // Logged once for all groups of that node.
                 news.then(|| format!("Resources being acquired from {}.", names.node(node)))
             }
             Reason::HandedOver => {
@@ -220,7 +219,7 @@ impl HeartbeatLog {
         self.handed = self.handed.without(id);
     }
 
-    /// This node ends in order.
+    /// The first lines of a clean shutdown.
     pub(super) fn shutdown(&mut self) -> Vec<HeartbeatLine> {
         if std::mem::replace(&mut self.ending, true) {
             return Vec::new();
@@ -232,19 +231,19 @@ impl HeartbeatLog {
         ]
     }
 
-    /// The last lines of an orderly end.
+    /// The last lines of a clean shutdown.
     pub(super) fn end(&mut self) -> Vec<HeartbeatLine> {
         let mut told = self.shutdown();
         told.push(HeartbeatLine::new("info", format!("{} Heartbeat shutdown complete.", host())));
         told
     }
 
-    /// Whether [`quiet`](Self::quiet) may soon have something to say.
+    /// Whether [`quiet`](Self::quiet) must be called soon.
     pub(super) fn waits(&self) -> bool {
         self.ready.is_some()
     }
 
-    /// Nothing has happened until now: perhaps there is nothing to be acquired.
+    /// The line that completes the initial acquisition if nothing was claimed.
     pub(super) fn quiet(&mut self, now: Instant) -> Option<HeartbeatLine> {
         let over = self.ready.is_some_and(|since| now.since(since) >= QUIET);
         (over && self.begun.is_empty()).then(|| self.acquired("T_RESOURCES(us)")).flatten()

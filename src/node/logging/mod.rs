@@ -1,8 +1,8 @@
 //! Logging: log lines, and the last events for `latido status`.
 //!
-//! The engine hands over [`Notice`]s, small `Copy` values, through a bounded queue; one thread
-//! makes sentences of them and writes them wherever the configuration says. Nobody who has
-//! something to say ever waits: what does not fit is counted, and the count is told.
+//! The engine passes [`Notice`]s through a bounded queue. One thread formats them and writes them
+//! to the configured destinations. Logging never blocks: if the queue is full, entries are dropped
+//! and their number is logged.
 mod groups;
 mod health;
 mod heartbeat;
@@ -30,22 +30,22 @@ use latido_core::id::LinkId;
 use latido_core::io::Event;
 use latido_core::time::Duration;
 
-/// Something worth telling, from the engine. `Copy`, so that handing it over allocates nothing.
+/// An event from the engine. `Copy`, so that queueing it does not allocate.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Notice {
-    /// The core's.
+    /// An event of the core.
     Core(Event),
     /// A link cannot be opened or was lost, with the kernel's `errno`.
     LinkTrouble(LinkId, i32),
-    /// Another cluster has our name and our key; its frames come from there.
+    /// Frames from this source belong to another cluster with our name and key.
     CopyFrom(LinkId, Origin),
-    /// The engine's turn came this much too late.
+    /// The event loop woke up this much too late.
     Overslept(Duration),
-    /// The supervisor is gone: nobody starts the engine again if it dies.
+    /// The supervisor has exited, so the engine would not be restarted after a crash.
     SupervisorGone,
     /// The runtime directory could not be written, with the kernel's `errno`.
     CannotRemember(i32),
-    /// The engine was asked to end by a signal.
+    /// The engine received a termination signal.
     AskedToEnd,
     /// This node's role in a group that has notify programs.
     Role(latido_core::id::GroupId, latido_core::tracking::GroupRole),

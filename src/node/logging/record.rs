@@ -1,4 +1,4 @@
-//! Events as records of the history: what happened to whom, why, and what it cost the clients.
+//! Conversion of events to history records, with their subject, cause and downtime.
 use super::Notice;
 use super::text::LogMessage;
 use latido_api::history::{self, Record};
@@ -44,10 +44,10 @@ impl EventNames {
     }
 }
 
-/// What happens to a group between two records.
+/// A group's state between two records.
 #[derive(Clone, Copy, Debug, Default)]
 struct Progress {
-    /// Since when nobody has served it, as far as this node knows, and why this node takes it.
+    /// The start of its outage, as far as this node knows, and the reason for the takeover.
     taken: Option<(Instant, &'static str)>,
     /// Since when it is being stopped here, and why.
     stopping: Option<(Instant, &'static str)>,
@@ -55,7 +55,7 @@ struct Progress {
     fault: Option<(Instant, NodeId, NodeId, Handicap)>,
 }
 
-/// Makes records of events, one after the other.
+/// Converts a sequence of events to records.
 #[derive(Debug)]
 pub(super) struct RecordBuilder {
     groups: [Progress; GROUPS_MAX],
@@ -69,19 +69,19 @@ impl Default for RecordBuilder {
     }
 }
 
-/// What a record says besides who and when.
+/// The optional fields of a record.
 #[derive(Default)]
 struct Details {
     cause: Option<&'static str>,
     term: Option<Term>,
-    /// Since when this node has been at it.
+    /// When this node began the operation.
     since: Option<Instant>,
-    /// Since when nobody has served the group.
+    /// The start of the group's outage.
     unserved: Option<Instant>,
 }
 
 impl RecordBuilder {
-    /// The record of what happened at `at`; `None`: it is not worth one.
+    /// The record for a notice; `None` if it does not belong in the history.
     pub(super) fn of(
         &mut self,
         notice: Notice,
@@ -209,7 +209,7 @@ impl RecordBuilder {
         Some((kind, Details { cause: Some(cause), term: Some(term), ..Details::default() }))
     }
 
-    /// Its services may have ended right after that.
+    /// The earliest time at which a silent node's services may have stopped.
     fn last_heard(&self, node: NodeId, at: Instant) -> Instant {
         self.heard.get(node.index()).copied().flatten().unwrap_or(at)
     }
@@ -242,8 +242,7 @@ fn doubt_word(doubt: Doubt) -> &'static str {
     }
 }
 
-/// A line that others have said, which belongs into the history: a resource's last words, or why a
-/// node is silent.
+/// The record for a log line: a resource's event, or the diagnosis of a silent node.
 pub(super) fn of_line(
     level: Level,
     message: &Message,
@@ -261,7 +260,7 @@ pub(super) fn of_line(
     Record { group, resource: subject, ..Record::saying("resource", word(level), message) }
 }
 
-/// How a level is written.
+/// The level's name in records.
 pub(super) fn word(level: Level) -> &'static str {
     match level {
         Level::Error => "error",

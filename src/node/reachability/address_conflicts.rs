@@ -5,12 +5,12 @@ use latido_platform::neighbour::AddressHolder;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// How long a claim counts. Every minute the address is asked for, and who has it claims it again.
+/// How long a claim is remembered. The announcement every minute provokes a new one.
 const LATELY: Duration = Duration::from_millis(150_000);
 /// How long after a split brain the loser's claims are expected: its kernel answers for the address
 /// until the group's services have stopped, and a claim is noted up to ten seconds after it came.
 const LETTING_GO: Duration = Duration::from_millis(150_000);
-/// Rivals that are kept; more would help nobody.
+/// The most rivals that are kept.
 const MOST: usize = 32;
 
 /// A machine that claims such an address.
@@ -18,19 +18,19 @@ const MOST: usize = 32;
 pub struct Rival {
     /// The group.
     pub group: GroupId,
-    /// The interface by which that was heard.
+    /// The index of the interface that received the claim.
     pub interface: u32,
     /// The address, and who has it.
     pub holder: AddressHolder,
-    /// When it claimed it last.
+    /// The time of its last claim.
     pub at: Instant,
-    /// The other node was heard then, and was not giving the address up: it was not that one.
+    /// It cannot be the peer, which was in contact and not releasing the address.
     pub certain: bool,
-    /// How many claims followed each other.
+    /// The number of consecutive claims.
     count: u32,
 }
 
-/// Noted by the thread that keeps the addresses.
+/// The rivals that the address keeper has reported.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rivals {
     known: Arc<Mutex<Vec<Rival>>>,
@@ -57,7 +57,7 @@ impl Rivals {
         self.letting_go.store(now.micros() + LETTING_GO.micros(), Ordering::Relaxed);
     }
 
-    /// Those that claim an address again and again: once is what a switchover may look like.
+    /// The machines with repeated claims. A switchover can cause a single one.
     pub(super) fn at(&self, now: Instant, may_be_peer: impl Fn(&Rival) -> bool) -> Vec<Rival> {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let lasting = |one: &&Rival| one.count > 1 && now.since(one.at) < LATELY;

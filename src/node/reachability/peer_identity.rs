@@ -1,12 +1,11 @@
-//! Identification of the other node's machine: where its frames came from, and which Ethernet
-//! addresses answer for it on the LAN.
+//! Identification of the peer's machine: the source addresses of its frames, and its MAC addresses
+//! on the LAN.
 //!
-//! When the other node is silent, two things are looked at: who answers for its addresses, and
-//! whether the references answer. Both can mislead. A router that answers ARP for everybody is not
-//! the owner of an address, and a reference that is the silent node itself says nothing of the way
-//! to the clients.
+//! When the peer is silent, Latido probes its addresses and pings the references. Both can mislead:
+//! a router with proxy ARP answers for addresses that it does not own, and a reference that is the
+//! peer itself does not test the path to the clients.
 //!
-//! The rule `assume-dead` has exactly two nodes: "the other node" is always the same one.
+//! The rule `assume-dead` has exactly two nodes, so there is only one peer.
 use latido_core::id::LinkId;
 use latido_core::limits::LINKS_MAX;
 use latido_messages::Message;
@@ -18,7 +17,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 /// An Ethernet address.
 pub(super) type MacBytes = [u8; 6];
 
-/// From where a frame came: by UDP, or as an Ethernet frame.
+/// The source of a UDP or raw Ethernet frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Origin {
     /// The sender's address and port.
@@ -27,14 +26,14 @@ pub struct Origin {
     pub mac: Option<[u8; 6]>,
 }
 
-/// Shared between the engine, which notes what is new, and the threads that ask.
+/// The peer's known addresses, shared between the engine and the probing threads.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PeerAddresses(Arc<AddressesShared>);
 
 #[derive(Debug, Default)]
 struct AddressesShared {
     known: Mutex<KnownAddresses>,
-    /// Counts what has changed.
+    /// Incremented at each change.
     version: AtomicU64,
     /// When the other node was heard last, in microseconds.
     heard_at: AtomicU64,
@@ -42,10 +41,11 @@ struct AddressesShared {
 
 #[derive(Debug, Default)]
 struct KnownAddresses {
-    /// From where its frames came, on each link; and those in its name that were not opened.
+    /// The sources on each link: of authenticated frames, and of unauthenticated ones in the peer's
+    /// name.
     origins: [[Origin; LINKS_MAX]; 2],
-    /// Addresses that are no references, because they say nothing of the way to the clients: those
-    /// that our links send to, and those that move with a group.
+    /// Addresses that cannot serve as references: the links' destinations and the floating
+    /// addresses.
     named: Vec<IpAddr>,
     /// Ethernet addresses that move with a group.
     moving: Vec<MacBytes>,
@@ -62,13 +62,12 @@ pub(super) struct Neighbourhood {
     pub(super) index: u32,
     /// Ethernet addresses of the other node.
     pub(super) peer: Vec<MacBytes>,
-    /// Those of machines that answer for addresses which they do not have.
+    /// Ethernet addresses of ARP proxies.
     pub(super) proxies: Vec<MacBytes>,
 }
 
 impl PeerAddresses {
-    /// `named`: addresses of the other node, or of whatever moves, that are known from the start.
-    /// `moving`: Ethernet addresses that move with a group.
+    /// `named`: the configured peer addresses and floating addresses. `moving`: the virtual MACs.
     pub(super) fn new(named: Vec<IpAddr>, moving: Vec<MacBytes>) -> PeerAddresses {
         let known = KnownAddresses { named, moving, ..KnownAddresses::default() };
         PeerAddresses(Arc::new(AddressesShared {
@@ -77,8 +76,8 @@ impl PeerAddresses {
         }))
     }
 
-    /// A frame came from there: one of the other node, or (not `opened`) one in its name. For the
-    /// engine: never waits, never allocates. False: not noted, to be tried again.
+    /// Records a frame's source; `opened` if it was authenticated. Never blocks or allocates.
+    /// Returns false if the lock is busy and the caller must retry.
     pub(super) fn note(&self, link: LinkId, origin: Origin, opened: bool) -> bool {
         let mut known = match self.0.known.try_lock() {
             Ok(known) => known,
@@ -90,7 +89,7 @@ impl PeerAddresses {
         true
     }
 
-    /// Has the threads find out again what they know: it may have changed.
+    /// Makes the threads repeat their discovery.
     pub(super) fn renew(&self) {
         self.0.version.fetch_add(1, Ordering::Release);
     }
@@ -112,13 +111,13 @@ impl PeerAddresses {
         self.0.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Its addresses: where its frames came from, and what else its machine answers for.
+    /// The peer's addresses: the sources of its frames, and others that its machine answers for.
     pub(super) fn addresses(&self) -> Vec<IpAddr> {
         let known = self.lock();
         sorted(known.heard_from(0).chain(known.found.iter().copied()))
     }
 
-    /// The same, and where frames in its name came from that prove nothing.
+    /// The peer's addresses, including the sources of unauthenticated frames in its name.
     pub(super) fn suspected(&self) -> Vec<IpAddr> {
         let known = self.lock();
         let all = known.heard_from(0).chain(known.heard_from(1));
@@ -131,15 +130,15 @@ impl PeerAddresses {
         known.origins.iter().filter_map(|origins| origins[link.index()].mac).collect()
     }
 
-    /// Whether a host is the other node's machine (or moves between the two): whether it answers
-    /// says nothing of our own connection when that node is silent.
+    /// Whether a host is the peer's machine or a floating address, and so useless as a reference
+    /// while the peer is silent.
     pub(super) fn is_the_peer(&self, host: IpAddr) -> bool {
         let known = self.lock();
         let listed = known.named.contains(&host) || known.found.contains(&host);
         listed || known.heard_from(0).any(|address| address == host)
     }
 
-    /// The other node's machine has these addresses, too.
+    /// Records further addresses of the peer's machine.
     pub(super) fn note_found(&self, found: Vec<IpAddr>) {
         let mut known = self.lock();
         if known.found != found {
@@ -160,7 +159,7 @@ impl PeerAddresses {
         found.unwrap_or(Neighbourhood { index, ..Neighbourhood::default() })
     }
 
-    /// Whether an answer that was heard on an interface is one of the other node's machine.
+    /// Whether a reply on this interface is attributed to the peer's machine.
     pub(super) fn speaks_for_the_peer(&self, index: u32, holder: &AddressHolder) -> bool {
         let known = self.lock();
         let heard = known.origins.iter().flatten().filter_map(|origin| origin.mac);
@@ -170,12 +169,11 @@ impl PeerAddresses {
         certain || place.is_none_or(|place| place.believes(holder))
     }
 
-    /// What was noticed that should be fixed.
     pub(super) fn warnings(&self) -> Vec<Message> {
         self.lock().warnings.clone()
     }
 
-    /// Returns those that are new.
+    /// Replaces the warnings, and returns the new ones.
     pub(super) fn warn(&self, warnings: Vec<Message>) -> Vec<Message> {
         let mut known = self.lock();
         let news = warnings.iter().filter(|one| !known.warnings.contains(one)).cloned().collect();
@@ -192,7 +190,7 @@ fn sorted(all: impl Iterator<Item = IpAddr>) -> Vec<IpAddr> {
 }
 
 impl KnownAddresses {
-    /// Where its frames came from (0), or others in its name (1).
+    /// The sources of authenticated (0) or unauthenticated (1) frames.
     fn heard_from(&self, which: usize) -> impl Iterator<Item = IpAddr> {
         let all = self.origins.get(which).into_iter().flatten();
         all.filter_map(|origin| origin.address).map(|address| address.ip().to_canonical())
@@ -200,30 +198,30 @@ impl KnownAddresses {
 }
 
 impl Neighbourhood {
-    /// Whether an answer may come from the other node's machine. While its Ethernet address is not
-    /// known here, that is every machine which does not answer for everybody.
+    /// Whether a reply may come from the peer. While its MAC address is unknown, any machine but an
+    /// ARP proxy qualifies.
     fn believes(&self, holder: &AddressHolder) -> bool {
         let is = |list: &[MacBytes]| list.contains(&holder.mac) || list.contains(&holder.sender);
         is(&self.peer) || self.peer.is_empty() && !is(&self.proxies)
     }
 }
 
-/// Why an address is asked for.
+/// The reason for probing an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AddressRole {
     /// It moves with a group.
     Group,
     /// The other node's frames came from there.
     Peer,
-    /// It is a reference: is it the other node's, too?
+    /// A reference, which may turn out to belong to the peer.
     Reference,
     /// It is this machine's own: nobody should answer.
     Own,
-    /// Probably nobody has it.
+    /// It is probably unused.
     Free,
 }
 
-/// A machine said that it has an address.
+/// A reply to an address probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct SeenClaim {
     pub(super) address: IpAddr,
@@ -231,8 +229,8 @@ pub(super) struct SeenClaim {
     pub(super) mac: MacBytes,
 }
 
-/// Machines that answer for everybody: for at least two addresses that are not theirs. For a single
-/// one a machine may answer because it has that address.
+/// The ARP proxies: machines that answer for at least two addresses that should get no reply. A
+/// single such address might really be theirs.
 pub(super) fn proxies(claims: &[SeenClaim]) -> Vec<MacBytes> {
     let count = |mac: MacBytes, wanted: &[AddressRole]| {
         claims.iter().filter(|one| one.mac == mac && wanted.contains(&one.role)).count()
@@ -240,7 +238,7 @@ pub(super) fn proxies(claims: &[SeenClaim]) -> Vec<MacBytes> {
     let mut found: Vec<MacBytes> = claims.iter().map(|one| one.mac).collect();
     found.sort();
     found.dedup();
-    // With a free one among them: two machines may have been given the same addresses.
+    // One must be unused, because a cloned machine could have all of our addresses.
     found.retain(|mac| {
         count(*mac, &[AddressRole::Free]) > 0
             && count(*mac, &[AddressRole::Free, AddressRole::Own]) > 1
@@ -248,7 +246,7 @@ pub(super) fn proxies(claims: &[SeenClaim]) -> Vec<MacBytes> {
     found
 }
 
-/// Who answers in this role, and not for everybody.
+/// The machines that answer for addresses with this role, except proxies.
 pub(super) fn claimants(
     claims: &[SeenClaim],
     role: AddressRole,
@@ -261,8 +259,8 @@ pub(super) fn claimants(
     found
 }
 
-/// How the other node looks on this Ethernet while it is well, and who else answers for an address
-/// that it answers for. `heard`: what its frames came from.
+/// The healthy peer's MAC addresses, and those of other machines that answer for the same
+/// addresses. `heard`: the sources of its frames.
 pub(super) fn peer(
     claims: &[SeenClaim],
     proxies: &[MacBytes],
@@ -278,7 +276,7 @@ pub(super) fn peer(
         if holders.clone().any(|mac| known.contains(&mac)) {
             others.extend(holders.filter(|mac| !known.contains(mac)));
         } else {
-            // The address lives on another of its cards than the one that its frames come from.
+            // The address is on a different card from the one that sends its frames.
             peer.extend(holders);
         }
     }
@@ -328,15 +326,15 @@ mod tests {
     #[test]
     fn the_other_node_is_known_by_what_it_answers_for() {
         use AddressRole::{Group, Peer};
-        // By the address that its frames came from, and the rest is somebody else's.
+        // The source address of its frames identifies the peer.
         let list = claims(&[(Peer, 1, PI), (Group, 20, PI), (Group, 20, ROUTER)]);
         assert_eq!(peer(&list, &[], &[]), (vec![PI], vec![ROUTER]));
-        // An Ethernet address that moves with a group is its, too.
+        // A virtual MAC also belongs to the peer.
         let list = claims(&[(Peer, 1, PI), (Group, 20, PI), (Group, 21, VIRTUAL)]);
         assert_eq!(peer(&list, &[], &[]), (vec![PI, VIRTUAL], vec![]));
-        // By a group's address alone: its frames come by a serial cable.
+        // With only a serial link, the floating address identifies the peer.
         assert_eq!(peer(&claims(&[(Group, 20, PI)]), &[], &[]), (vec![PI], vec![]));
-        // Who answers for everybody is nobody.
+        // Proxies are ignored.
         let list = claims(&[(Peer, 1, ROUTER), (Group, 20, ROUTER)]);
         assert_eq!(peer(&list, &[ROUTER], &[]), (vec![], vec![]));
         assert_eq!(peer(&list, &[ROUTER], &[PI]), (vec![PI], vec![]));

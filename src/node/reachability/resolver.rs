@@ -1,5 +1,5 @@
-//! Resolution of the names of references, in a thread of its own: a name server is often behind the
-//! very connection that is in doubt, and may take many seconds to stay silent.
+//! Name resolution for references, in a separate thread: the name server is often behind the
+//! connection in doubt, and a lookup can take many seconds to time out.
 use latido_platform::host_names;
 use latido_platform::process::{Wake, wait_readable};
 use latido_platform::thread;
@@ -10,13 +10,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-/// How often a name is looked up again, once it was found, and before.
+/// The lookup intervals after a success and after a failure.
 const AGAIN: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_secs(2);
-/// Bytes of the thread's stack; `getaddrinfo` needs a good part of them.
+/// The stack size in bytes; `getaddrinfo` needs much of it.
 const STACK: usize = 256 * 1024;
 
-/// What became of a name.
 pub(super) type LookupResult = Result<IpAddr, String>;
 
 /// The addresses of some names. The thread ends some time after this is dropped.
@@ -31,10 +30,10 @@ struct ResolverShared {
 }
 
 impl NameResolver {
-    /// Starts looking up; `changed` is called by the thread after something was found.
+    /// Starts the thread, which calls `changed` when a result changes.
     ///
     /// # Errors
-    /// No descriptor or no thread to be had.
+    /// A descriptor or the thread cannot be created.
     pub(super) fn look_up(
         names: Vec<String>,
         changed: impl Fn() + Send + 'static,
@@ -53,7 +52,7 @@ impl NameResolver {
         Ok(NameResolver { shared })
     }
 
-    /// What was found of a name so far.
+    /// The latest result for a name.
     pub(super) fn get(&self, index: usize) -> Option<LookupResult> {
         self.shared.found.lock().unwrap_or_else(PoisonError::into_inner).get(index)?.clone()
     }
@@ -61,7 +60,7 @@ impl NameResolver {
 
 impl Drop for NameResolver {
     fn drop(&mut self) {
-        // Not joined: a lookup under way cannot be called off.
+        // Not joined, because a running lookup cannot be cancelled.
         self.shared.ended.store(true, Ordering::Release);
         self.shared.end.set();
     }
@@ -76,7 +75,7 @@ impl ResolverShared {
             complete &= found.is_ok();
             let mut all = self.found.lock().unwrap_or_else(PoisonError::into_inner);
             let Some(place) = all.get_mut(index) else { continue };
-            // What was found once stays, as long as nothing else is.
+            // A failed lookup keeps the last known address.
             let keep = found.is_err() && matches!(place, Some(Ok(_)));
             if !keep && place.as_ref() != Some(&found) {
                 *place = Some(found);

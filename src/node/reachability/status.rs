@@ -8,11 +8,11 @@ use latido_platform::neighbour::AddressHolder;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Shared between the thread that asks and those who want to see. Neither is the engine's.
+/// The state of the references, shared between the probing threads and the status.
 #[derive(Clone, Debug, Default)]
 pub struct ReferenceStatus {
     seen: Arc<Mutex<Vec<ReferenceState>>>,
-    /// What is known of the other node's machine.
+    /// The peer's known addresses.
     pub(super) whereabouts: PeerAddresses,
     pub(super) rivals: Rivals,
 }
@@ -24,21 +24,21 @@ pub struct ReferenceState {
     pub name: String,
     /// Whether it answers; `None`: not known yet.
     pub reached: Option<bool>,
-    /// Since when.
+    /// When `reached` last changed.
     pub since: Instant,
     /// Round trip of the last answer, in microseconds.
     pub rtt: Option<u64>,
-    /// What stands in the way, if the kernel or a name server says so.
+    /// The error from the kernel or the name server, if any.
     pub why: Option<String>,
     /// Its addresses, as far as they are known.
     pub addresses: Vec<IpAddr>,
-    /// It is one of the two nodes: it says nothing when the other one is silent.
+    /// It is one of the two nodes, and so is ignored while the peer is silent.
     pub node: bool,
 }
 
 impl ReferenceStatus {
-    /// Whether this machine, which has an address at the Ethernet address `ours`, leaves it to
-    /// `holder`, who has it, too: if that may be the other node. Of two that ask this, one does.
+    /// Whether to yield a duplicate address to `holder`. That must be the peer, and the lower MAC
+    /// address wins, so exactly one node yields.
     pub fn gives_way(&self, interface: u32, ours: [u8; 6], holder: &AddressHolder) -> bool {
         holder.mac < ours && self.whereabouts.speaks_for_the_peer(interface, holder)
     }
@@ -56,12 +56,12 @@ impl ReferenceStatus {
         ReferenceStatus { seen, whereabouts, rivals: Rivals::default() }
     }
 
-    /// Another machine says that it has an address which is in service here.
+    /// Records another machine's claim to an address that is in service here.
     pub fn note_rival(&self, rival: Rival) {
         self.rivals.note(rival);
     }
 
-    /// Those that do so again and again.
+    /// The machines that claim an address repeatedly.
     pub fn rivals(&self, now: Instant) -> Vec<Rival> {
         self.rivals.at(now, |one| self.whereabouts.speaks_for_the_peer(one.interface, &one.holder))
     }
@@ -71,7 +71,7 @@ impl ReferenceStatus {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// What was noticed on the LAN that should be fixed, each with what to do.
+    /// Problems found on the LAN, each with its fix.
     pub fn warnings(&self) -> Vec<String> {
         self.problems().into_iter().map(String::from).collect()
     }
@@ -81,7 +81,7 @@ impl ReferenceStatus {
         self.whereabouts.warnings()
     }
 
-    /// The known addresses of each reference that has any and is no node.
+    /// The addresses of each resolved reference that is not a node.
     pub(super) fn apart(&self) -> Vec<Vec<IpAddr>> {
         let all = self.look().into_iter().filter(|seen| !seen.node && !seen.addresses.is_empty());
         all.map(|seen| seen.addresses).collect()
