@@ -396,7 +396,7 @@ impl Worker {
         let command = self.prepare(program.command(action), action, limit);
         // The status of a running resource is polled repeatedly.
         let watched = index.filter(|_| action == "status");
-        spawn_as(self.tell_agent(command, program, watched, limit), &launch)
+        spawn_as(self.with_agent_env(command, program, watched, limit), &launch)
     }
 
     /// Starts a process that goes on reading `pipe` when we stop: a service whose output is closed

@@ -85,7 +85,7 @@ impl AddressKeeper {
             NetChange::Link { index, carrier, up, .. } if index == lan => {
                 let changed = carrier != held.plan.lan.carrier || up && !held.up;
                 if carrier && !held.plan.lan.carrier {
-                    held.teach(clock::now().micros());
+                    held.announce_and_verify(clock::now().micros());
                 }
                 (held.plan.lan.carrier, held.up) = (carrier, up);
                 if changed {

@@ -91,11 +91,11 @@ impl AddressKeeper {
         for (index, group) in shared.groups.iter().enumerate() {
             let (mut all, mut added) = (lock(group), false);
             for held in all.iter_mut() {
-                give_way();
+                yield_to_engine();
                 let now = clock::now().micros();
                 let until = shared.vouched_until(index);
                 if announce & (1 << index) != 0 {
-                    held.teach(now);
+                    held.announce_and_verify(now);
                 }
                 let name = &shared.names[index];
                 if now >= until {
@@ -103,7 +103,9 @@ impl AddressKeeper {
                     continue;
                 }
                 if shared.is_stopping(index) {
-                    next = next.min(self.last_renewals(name, held, now)).min(shared.look_at(until));
+                    next = next
+                        .min(self.last_renewals(name, held, now))
+                        .min(shared.deadline_check_at(until));
                     continue;
                 }
                 if let Some(interfaces) = &out_of_order {
@@ -111,17 +113,17 @@ impl AddressKeeper {
                 }
                 self.keep(name, held, now);
                 if let Some(claim) = self.defend(name, held, &heard, now)
-                    && let Some(referee) = shared.referee.get()
+                    && let Some(on_conflict) = shared.on_conflict.get()
                     && let (Some(group), Some(ours)) = (GroupId::new(index), held.plan.link.mac)
                 {
                     let address = held.plan.address.address;
                     let holder = AddressHolder { address, mac: claim.mac, sender: claim.mac };
                     let heard = shared.heard.load(Ordering::Relaxed);
                     let interface = held.plan.lan.index;
-                    referee(AddressConflict { group, interface, ours, holder, heard });
+                    on_conflict(AddressConflict { group, interface, ours, holder, heard });
                 }
                 self.check(name, held, &heard, now);
-                next = next.min(held.next()).min(shared.look_at(until));
+                next = next.min(held.next()).min(shared.deadline_check_at(until));
                 wanted.extend(held.wanted());
             }
             let is_suspended =
@@ -136,7 +138,7 @@ impl AddressKeeper {
     /// Renews an address of a stopping group until the stop removes it. Returns the next renewal
     /// time.
     fn last_renewals(&mut self, group: &str, held: &mut HeldAddress, now: u64) -> u64 {
-        held.be_silent();
+        held.stop_announcing();
         if now >= held.refresh_at {
             held.refresh_at = now + REFRESH;
             if held.missing.is_none()
@@ -197,7 +199,7 @@ impl AddressKeeper {
             return;
         }
         held.removed_at = now;
-        held.be_silent();
+        held.stop_announcing();
         // If this fails, it expires within a second.
         let _ = self.socket.delete_address(&held.plan.address);
         let (name, carrier) = (&held.plan.lan.name, held.plan.lan.carrier);
@@ -216,14 +218,14 @@ impl AddressKeeper {
         } else if is_due {
             held.refresh_at = now + REFRESH;
             match self.refresh(held) {
-                Ok(true) => put_back(group, held, now),
+                Ok(true) => log_restored(group, held, now),
                 Ok(false) => self.suspend(group, held, now),
                 Err(why) => {
                     if self.gate_late {
                         held.refresh_at = now + RECHECK;
                     }
                     let gone = held.moved && !self.gate_late;
-                    let again = gone && std::mem::replace(&mut held.said_gone, true);
+                    let again = gone && std::mem::replace(&mut held.removal_logged, true);
                     if !again && (gone || held.complain(now)) {
                         log_error(&held.label(group), &msg!(address_not_renewed, why));
                     }
@@ -295,7 +297,7 @@ impl AddressKeeper {
     /// Removes an address whose ownership deadline has passed. Returns when to check again.
     fn withdraw(&mut self, group: &str, held: &mut HeldAddress, now: u64) -> u64 {
         if held.missing != Some(Missing::Withdrawn) {
-            held.be_silent();
+            held.stop_announcing();
             match self.socket.delete_address(&held.plan.address) {
                 Ok(_) => {
                     held.missing = Some(Missing::Withdrawn);
@@ -354,7 +356,7 @@ impl AddressKeeper {
                 macs.get_or_insert_with(all).contains(&mac)
             };
             if *index == lan && held.claims.hear(&held.plan, *holder, ours) {
-                self.listeners.rest(lan, now);
+                self.listeners.pause_interface(lan, now);
             }
         }
         held.listens = true;
@@ -399,31 +401,31 @@ impl AddressKeeper {
 
 /// Called after each address: the engine has the same real-time priority, and its heartbeat must
 /// not wait for hundreds of addresses.
-pub(super) fn give_way() {
+pub(super) fn yield_to_engine() {
     std::thread::yield_now();
 }
 
 /// Logs why an address was restored, if it was missing.
-fn put_back(group: &str, held: &mut HeldAddress, now: u64) {
+fn log_restored(group: &str, held: &mut HeldAddress, now: u64) {
     let Some(missing) = held.missing.take() else { return };
     let (label, name) = (&held.label(group), held.plan.lan.name.clone());
-    held.unsaid += u32::from(missing != Missing::Suspended);
+    held.unlogged += u32::from(missing != Missing::Suspended);
     match missing {
         Missing::Suspended => {
             info!(target: "resource", "{label}: added on {name} again, and announced");
-            held.teach(now);
+            held.announce_and_verify(now);
         }
         Missing::Withdrawn => log_warning(label, &msg!(address_vouched_again)),
         Missing::InterfaceGone => {
             let virtual_mac = held.plan.wanted.virtual_mac.is_some();
             log_warning(label, &msg!(address_interface_back, name, virtual_mac));
-            held.teach(now);
+            held.announce_and_verify(now);
         }
         Missing::SwitchedOff if held.complain(now) => {
             log_warning(label, &msg!(address_mac_switched_on, name))
         }
         Missing::Taken(by) if held.complain(now) => {
-            let times = std::mem::take(&mut held.unsaid);
+            let times = std::mem::take(&mut held.unlogged);
             log_warning(label, &msg!(address_taken, name, times, by = culprit(by)));
         }
         Missing::SwitchedOff | Missing::Taken(_) => {}

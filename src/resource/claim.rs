@@ -12,7 +12,7 @@ pub(super) const DEFEND_INTERVAL: u64 = 10_000_000;
 pub(super) struct AddressClaims {
     /// The time of the last defence, the number of claims since, and the last claimant.
     defended: Option<u64>,
-    unsaid: u32,
+    unanswered: u32,
     claimant: [u8; 6],
 }
 
@@ -28,7 +28,7 @@ pub(super) struct RivalClaim {
 impl AddressClaims {
     /// When the next deferred claim is due.
     pub(super) fn next(&self) -> u64 {
-        if self.unsaid > 0 { self.defend_at() } else { u64::MAX }
+        if self.unanswered > 0 { self.defend_at() } else { u64::MAX }
     }
 
     fn defend_at(&self) -> u64 {
@@ -45,7 +45,7 @@ impl AddressClaims {
     ) -> bool {
         let claim = is_claim(holder, plan, ours);
         if claim {
-            self.unsaid = self.unsaid.saturating_add(1);
+            self.unanswered = self.unanswered.saturating_add(1);
             self.claimant = holder.mac;
         }
         claim
@@ -54,11 +54,11 @@ impl AddressClaims {
     /// The claim to answer now. Rate-limited claims are deferred rather than dropped, because they
     /// have misled the neighbours.
     pub(super) fn due(&mut self, now: u64) -> Option<RivalClaim> {
-        if self.unsaid == 0 || now < self.defend_at() {
+        if self.unanswered == 0 || now < self.defend_at() {
             return None;
         }
         self.defended = Some(now);
-        let more = std::mem::take(&mut self.unsaid) - 1;
+        let more = std::mem::take(&mut self.unanswered) - 1;
         Some(RivalClaim { mac: self.claimant, more })
     }
 }

@@ -44,9 +44,9 @@ pub(super) struct HeldAddress {
     /// The interface with its virtual MAC is down while the parent interface is up.
     pub(super) off: bool,
     /// The removal has been logged.
-    pub(super) said_gone: bool,
+    pub(super) removal_logged: bool,
     /// How many times it was restored without a log message.
-    pub(super) unsaid: u32,
+    pub(super) unlogged: u32,
     /// Time of the next announcement, and the step of [`AGAIN`] that follows it.
     pub(super) announce_at: u64,
     announce_from: u64,
@@ -77,8 +77,8 @@ impl HeldAddress {
             missing: None,
             moved: false,
             off: false,
-            said_gone: false,
-            unsaid: 0,
+            removal_logged: false,
+            unlogged: 0,
             announce_at: NEVER,
             announce_from: now,
             step: 0,
@@ -117,14 +117,14 @@ impl HeldAddress {
 
     /// Announces it and checks that the neighbours have learnt it, because another machine may have
     /// announced it too.
-    pub(super) fn teach(&mut self, now: u64) {
+    pub(super) fn announce_and_verify(&mut self, now: u64) {
         self.announce_anew(now);
         self.check_wanted = true;
     }
 
     /// Stops announcements and neighbour checks. Discards the claims received so far, which may
     /// come from a legitimate owner.
-    pub(super) fn be_silent(&mut self) {
+    pub(super) fn stop_announcing(&mut self) {
         (self.claims, self.listens) = (AddressClaims::default(), false);
         (self.check, self.check_wanted) = (None, false);
     }
@@ -169,7 +169,7 @@ impl HeldAddress {
     pub(super) fn move_to(&mut self, plan: AddressPlan) {
         self.up = plan.lan.up;
         (self.claims, self.listens, self.check) = (AddressClaims::default(), false, None);
-        (self.moved, self.off, self.said_gone) = (false, false, false);
+        (self.moved, self.off, self.removal_logged) = (false, false, false);
         self.plan = plan;
     }
 }

@@ -17,7 +17,7 @@ use std::path::Path;
 use std::time::Duration;
 
 /// The polling interval during an external restart.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The actions of init scripts, `service`, `invoke-rc.d` and `systemctl` that stop a service.
 const ACTIONS: [&str; 6] =
     ["stop", "restart", "try-restart", "condrestart", "force-reload", "reload-or-restart"];
@@ -88,7 +88,7 @@ impl Worker {
         }
         watched.rest();
         watched.excused = true;
-        watched.intervention = Some((now, std::time::Instant::now() + LOOK));
+        watched.intervention = Some((now, std::time::Instant::now() + POLL_INTERVAL));
         (watched.serving.state, watched.serving.runs) = (ServingState::Restarting(now), false);
         self.log(Level::Notice, index, &msg!(resource_restarted_by_hand));
         self.board(index, ResourceHealth::Runs);
@@ -97,19 +97,19 @@ impl Worker {
 
     /// Checks whether the external restart is over, and then resumes monitoring.
     pub(super) fn await_intervention(&mut self, index: usize) {
-        let runs = matches!(self.news(index), Some(StatusResult::Runs));
+        let runs = matches!(self.poll_status(index), Some(StatusResult::Runs));
         let (watched, resource) = (&mut self.watched[index], &self.group.resources[index]);
         let Some((since, due)) = &mut watched.intervention else { return };
         let now = std::time::Instant::now();
         if now < *due && !runs {
             return;
         }
-        *due = now + LOOK;
+        *due = now + POLL_INTERVAL;
         let lasts = clock::now().since(*since) < limit(resource);
         match Intervention::of(resource, *since).filter(|_| lasts) {
             Some(Intervention::Command) => {}
             // The other packages may take long.
-            Some(Intervention::Upgrade) if !runs => watched.ask_within(LOOK),
+            Some(Intervention::Upgrade) if !runs => watched.query_within(POLL_INTERVAL),
             Some(Intervention::Upgrade) | None => {
                 watched.begin(resource);
                 self.board(index, ResourceHealth::Runs);

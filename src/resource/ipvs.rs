@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 const START_WAIT: Duration = Duration::from_secs(5);
 const STOP_WAIT: Duration = Duration::from_millis(500);
 /// Interval at which a waiting start looks for a stop.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 impl Resources {
     /// Connects the workers to the load balancer. Call this before the first job.
@@ -30,7 +30,7 @@ impl Worker {
     pub(super) fn install_table(&self) {
         let Some(balancer) = self.shared.balancer.get() else { return };
         let until = Instant::now() + START_WAIT;
-        while !balancer.set_role(self.id, DirectorRole::Director, LOOK) {
+        while !balancer.set_role(self.id, DirectorRole::Director, POLL_INTERVAL) {
             if self.slots.stop_waits() || Instant::now() >= until {
                 return;
             }

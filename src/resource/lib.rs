@@ -312,8 +312,8 @@ impl Resources {
     }
 
     /// Sets the callback for address conflicts. Only the first call has an effect.
-    pub fn tell_contests(&self, referee: impl Fn(AddressConflict) + Send + Sync + 'static) {
-        let _ = self.shared.referee.set(Box::new(referee));
+    pub fn tell_contests(&self, on_conflict: impl Fn(AddressConflict) + Send + Sync + 'static) {
+        let _ = self.shared.on_conflict.set(Box::new(on_conflict));
     }
 
     /// Makes addresses wait for the lease gate on new interfaces. Only the first call has an

@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 /// The pause in reading an interface after a rival's claim, in microseconds. It limits the cost of
 /// a flood.
-const DEAF: u64 = 50_000;
+const FLOOD_PAUSE: u64 = 50_000;
 /// The retry interval after a socket fails to open, in microseconds.
 const AGAIN: u64 = 1_000_000;
 /// The most frames read in one turn; more than a socket's buffer holds.
@@ -83,7 +83,7 @@ struct FrameListener {
     values: Vec<u32>,
     socket: Arc<packet::PacketSocket>,
     /// Nothing is read before this moment, in microseconds.
-    deaf_until: u64,
+    paused_until: u64,
 }
 
 impl Listeners {
@@ -96,12 +96,15 @@ impl Listeners {
         heard
     }
 
-    /// Does not listen on this interface for [`DEAF`]: another machine claims an address there.
-    pub(super) fn rest(&mut self, index: u32, now: u64) {
+    /// Stops reading this interface for [`FLOOD_PAUSE`] after a rival's claim.
+    pub(super) fn pause_interface(&mut self, index: u32, now: u64) {
         let there = |listener: &&mut FrameListener| {
             listener.place.0 == index && listener.place.1 != FrameKind::Echo
         };
-        self.all.iter_mut().filter(there).for_each(|listener| listener.deaf_until = now + DEAF);
+        self.all
+            .iter_mut()
+            .filter(there)
+            .for_each(|listener| listener.paused_until = now + FLOOD_PAUSE);
     }
 
     /// Replaces all subscriptions.
@@ -145,10 +148,10 @@ impl Listeners {
             Some(at) => self.all.swap_remove(at),
             None => {
                 let socket = Arc::new(packet::PacketSocket::sender()?);
-                FrameListener { place, values: Vec::new(), socket, deaf_until: 0 }
+                FrameListener { place, values: Vec::new(), socket, paused_until: 0 }
             }
         };
-        (listener.place, listener.deaf_until) = (place, 0);
+        (listener.place, listener.paused_until) = (place, 0);
         // Attach the filter before binding, so that no other frame is queued.
         listener.change(values)?;
         listener.socket.listen(place.0, place.1.ethertype())?;
@@ -167,7 +170,8 @@ impl Listeners {
 
     /// The next timer.
     pub(super) fn next(&self, now: u64) -> u64 {
-        let deaf = self.all.iter().map(|listener| listener.deaf_until).filter(|until| *until > now);
+        let deaf =
+            self.all.iter().map(|listener| listener.paused_until).filter(|until| *until > now);
         deaf.chain(self.again).min().unwrap_or(u64::MAX)
     }
 }
@@ -184,7 +188,7 @@ impl FrameKind {
 
 impl FrameListener {
     fn listens(&self, now: u64) -> bool {
-        !self.values.is_empty() && now >= self.deaf_until
+        !self.values.is_empty() && now >= self.paused_until
     }
 
     fn change(&mut self, values: Vec<u32>) -> io::Result<()> {

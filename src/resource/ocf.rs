@@ -24,7 +24,7 @@ const REASON: &str = "ERROR: ";
 /// The Pacemaker feature set that is reported to agents, which adapt their behaviour to it.
 const FEATURES: &str = "3.16.2";
 /// The timeout of `meta-data`.
-const DESCRIBED: Duration = Duration::from_secs(5);
+const METADATA_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Exit codes. 190 and above are Pacemaker's codes for a degraded resource.
 pub(super) const NOT_INSTALLED: i32 = 5;
@@ -133,13 +133,13 @@ pub(super) fn explain(end: ChildExit, last: &str) -> Message {
 /// An agent's `meta-data`; `None` if the agent is missing or does not respond.
 pub fn described(ocf: &Ocf) -> Option<String> {
     let agent = Agent::locate(ocf).ok()?;
-    printed_by(agent.command("meta-data"), DESCRIBED)
+    printed_by(agent.command("meta-data"), METADATA_TIMEOUT)
 }
 
 impl Worker {
     /// Adds the OCF environment if the program is an agent. `watched` is the resource's index for a
     /// recurring `monitor`; without an interval, an agent treats `monitor` as an initial probe.
-    pub(super) fn tell_agent(
+    pub(super) fn with_agent_env(
         &self,
         mut command: Command,
         program: &ScriptKind,
@@ -170,7 +170,7 @@ impl Worker {
         path.push(known.or_else(|| std::env::var_os("PATH")).unwrap_or_default());
         command.env("PATH", path).env(variable, place);
         if agent.is_promotable() {
-            self.tell_promotable(&mut command);
+            self.add_promotable_env(&mut command);
             // These agents find Pacemaker's commands there; some others expect a server there.
             command.env("HA_SBIN_DIR", &tools);
         }

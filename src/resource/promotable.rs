@@ -39,19 +39,19 @@ pub struct Roles {
 /// A worker's state for its unpromoted resources.
 #[derive(Default)]
 pub(super) struct Unpromoted {
-    told: Option<Roles>,
+    known_roles: Option<Roles>,
     /// The resources that have reached their wanted state since the group's last job.
     settled: BTreeSet<usize>,
     /// The promoted node, while the `notify` action runs.
     notice: Option<String>,
     /// The resources that do not support `notify`.
-    deaf: BTreeSet<usize>,
+    without_notify: BTreeSet<usize>,
 }
 
 impl Unpromoted {
     /// Whether it runs here without the group.
-    pub(super) fn stands(&self, index: usize) -> bool {
-        self.settled.contains(&index) && self.told.as_ref().is_some_and(|roles| roles.wanted)
+    pub(super) fn runs_here(&self, index: usize) -> bool {
+        self.settled.contains(&index) && self.known_roles.as_ref().is_some_and(|roles| roles.wanted)
     }
 }
 
@@ -134,9 +134,9 @@ impl Worker {
     }
 
     /// Adds Pacemaker's variables for promotable agents.
-    pub(super) fn tell_promotable(&self, command: &mut Command) {
+    pub(super) fn add_promotable_env(&self, command: &mut Command) {
         let count = self.group.prefer.len().max(1).to_string();
-        let roles = self.unpromoted.told.as_ref();
+        let roles = self.unpromoted.known_roles.as_ref();
         let promoted = roles.and_then(|roles| roles.promoted.as_deref()).unwrap_or_default();
         let others = roles.map(|roles| roles.others.join(" ")).unwrap_or_default();
         let notice = self.unpromoted.notice.as_deref();
@@ -166,15 +166,16 @@ impl Worker {
 
     /// Applies new roles.
     pub(super) fn take_roles(&mut self, roles: Roles) {
-        let before = self.unpromoted.told.replace(roles.clone());
+        let before = self.unpromoted.known_roles.replace(roles.clone());
         if before.as_ref().is_none_or(|before| before.wanted != roles.wanted) {
             self.unsettle();
         }
         let news = before.and_then(|before| before.promoted) != roles.promoted;
         let Some(node) = roles.promoted.filter(|_| news) else { return };
         for index in 0..self.group.resources.len() {
-            let runs = self.up || self.unpromoted.stands(index);
-            if runs && self.is_promotable(index) && !self.unpromoted.deaf.contains(&index) {
+            let runs = self.up || self.unpromoted.runs_here(index);
+            if runs && self.is_promotable(index) && !self.unpromoted.without_notify.contains(&index)
+            {
                 self.notify(index, &node);
             }
         }
@@ -192,7 +193,7 @@ impl Worker {
         match ran {
             Ok(ran) if ran.end == ChildExit::Exited(0) => {}
             Ok(ran) if ran.end == ChildExit::Exited(UNKNOWN_ACTION) => {
-                self.unpromoted.deaf.insert(index);
+                self.unpromoted.without_notify.insert(index);
             }
             Err(ActionError::Aborted) => {}
             Ok(ran) => {
@@ -212,7 +213,7 @@ impl Worker {
     /// Monitors a promotable resource while its group does not run here.
     pub(super) fn watch_unpromoted(&mut self, index: usize) {
         let watched = &mut self.watched[index];
-        let Some(wanted) = self.unpromoted.told.as_ref().map(|roles| roles.wanted) else {
+        let Some(wanted) = self.unpromoted.known_roles.as_ref().map(|roles| roles.wanted) else {
             return watched.rest();
         };
         if !self.unpromoted.settled.contains(&index) {
@@ -225,11 +226,11 @@ impl Worker {
             }
             return;
         }
-        let why = match self.news(index) {
+        let why = match self.poll_status(index) {
             None | Some(StatusResult::Starting) => return,
             Some(StatusResult::Unpromoted) => {
                 self.watched[index].restarts.settle();
-                self.look_for_heads(index);
+                self.find_heads(index);
                 return self.board(index, ResourceHealth::Unpromoted);
             }
             Some(StatusResult::Runs) => {
@@ -276,7 +277,8 @@ impl Worker {
                 }
                 self.watched[index].begin(&resource);
                 self.board(index, ResourceHealth::Unpromoted);
-                let promoted = self.unpromoted.told.as_ref().and_then(|it| it.promoted.clone());
+                let promoted =
+                    self.unpromoted.known_roles.as_ref().and_then(|it| it.promoted.clone());
                 if let Some(node) = promoted {
                     self.notify(index, &node);
                 }

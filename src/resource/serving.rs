@@ -87,12 +87,12 @@ pub(super) struct ServingRecord {
 }
 
 impl ServingRecord {
-    /// Records a start. `speaks`: it has a usable status.
-    pub(super) fn begin(&mut self, checks: usize, speaks: bool) {
+    /// Records a start. `has_status`: it has a usable status.
+    pub(super) fn begin(&mut self, checks: usize, has_status: bool) {
         (self.started, self.answers, self.was_bad) = (clock::now(), vec![None; checks], false);
         let interrupted =
             matches!(self.state, ServingState::Failing(_) | ServingState::Restarting(_));
-        self.runs = !interrupted || !speaks;
+        self.runs = !interrupted || !has_status;
         if !interrupted && self.state != ServingState::Adopted {
             self.state = ServingState::Starting;
         }
@@ -131,7 +131,7 @@ impl ServingRecord {
     }
 
     /// The grace period after a start, in which failed checks are ignored.
-    pub(super) fn patience(&self, resource: &Resource) -> Duration {
+    pub(super) fn grace_period(&self, resource: &Resource) -> Duration {
         let usual = Resource::new(resource.kind.clone()).start_timeout;
         let limit = latido_config::span(resource.start_timeout);
         let after_a_failure = self.usually_takes.times(2).max(AFTER_A_FAILURE);

@@ -73,7 +73,7 @@ pub(super) struct ResourcesShared {
     /// The interfaces that the lease gate could not cover. If this is set and empty, the gate
     /// blocks every address as soon as its group's ownership deadline passes.
     silenced: OnceLock<Ungated>,
-    pub(super) referee: OnceLock<ConflictFn>,
+    pub(super) on_conflict: OnceLock<ConflictFn>,
     /// Each group's currently running script.
     pub(super) scripts: Vec<ProcessGroup>,
     /// The directory for the output of services that outlive their scripts.
@@ -130,7 +130,7 @@ impl ResourcesShared {
             heard: AtomicBool::new(false),
             cover: OnceLock::new(),
             silenced: OnceLock::new(),
-            referee: OnceLock::new(),
+            on_conflict: OnceLock::new(),
             outputs: OnceLock::new(),
             leftovers: OnceLock::new(),
             carrier: OnceLock::new(),
@@ -216,7 +216,7 @@ impl ResourcesShared {
 
     /// When to check the ownership deadline `until`. Behind the lease gate an expired address is
     /// already blocked, so its removal can wait for the next renewal.
-    pub(super) fn look_at(&self, until: u64) -> u64 {
+    pub(super) fn deadline_check_at(&self, until: u64) -> u64 {
         let silenced = self.silenced.get().is_some_and(|ungated| ungated.list().is_empty());
         if silenced { NEVER } else { until }
     }

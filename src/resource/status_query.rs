@@ -14,7 +14,7 @@ use latido_platform::process_tree::WatchedProcess;
 use std::time::{Duration, Instant};
 
 /// The minimum query interval on a node that does not run the group.
-const STRAYS: Duration = Duration::from_secs(60);
+const STANDBY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// A running status query.
 pub(super) struct PendingStatus {
@@ -56,11 +56,14 @@ pub(super) fn status_source(kind: &ResourceSpec) -> StatusSource {
 
 impl Worker {
     /// Returns a resource's new status, if any, and starts a query if one is due.
-    pub(super) fn news(&mut self, index: usize) -> Option<StatusResult> {
+    pub(super) fn poll_status(&mut self, index: usize) -> Option<StatusResult> {
         let monitoring = &self.group.resources[index].monitoring;
         let (every, limit) = (monitoring.every?, monitoring.timeout);
-        let every =
-            if self.up || self.unpromoted.stands(index) { every } else { every.max(STRAYS) };
+        let every = if self.up || self.unpromoted.runs_here(index) {
+            every
+        } else {
+            every.max(STANDBY_INTERVAL)
+        };
         let watched = &mut self.watched[index];
         if watched.heads.iter().any(WatchedProcess::has_ended) {
             // Only systemd knows whether the rest of a unit is enough.
@@ -72,7 +75,7 @@ impl Worker {
         }
         let now = Instant::now();
         let watched = &mut self.watched[index];
-        if watched.asking.is_some() || watched.next.is_none_or(|at| now < at) {
+        if watched.pending_query.is_some() || watched.next.is_none_or(|at| now < at) {
             return None;
         }
         watched.next = Some(now + every);
@@ -83,8 +86,8 @@ impl Worker {
                 None
             }
             ResourceSpec::Address(_) | ResourceSpec::Ipvs(_) => None,
-            ResourceSpec::Run(_) => Some(self.look_at_program(index)),
-            _ if self.is_mute(&self.group.resources[index]) => self.look_at_processes(index),
+            ResourceSpec::Run(_) => Some(self.program_status(index)),
+            _ if self.is_mute(&self.group.resources[index]) => self.process_status(index),
             _ => {
                 self.ask(index, limit);
                 None
@@ -93,7 +96,7 @@ impl Worker {
     }
 
     /// The status of a foreground program.
-    fn look_at_program(&mut self, index: usize) -> StatusResult {
+    fn program_status(&mut self, index: usize) -> StatusResult {
         let watched = &mut self.watched[index];
         let end = watched.main.as_mut().and_then(Child::ended);
         if end.is_some() {
@@ -108,7 +111,7 @@ impl Worker {
     }
 
     /// The status of a script without that action: its daemon's processes, if it has one.
-    fn look_at_processes(&mut self, index: usize) -> Option<StatusResult> {
+    fn process_status(&mut self, index: usize) -> Option<StatusResult> {
         self.watched[index].source = StatusSource::Processes;
         let script = ScriptKind::locate(&self.group.resources[index].kind);
         if self.up
@@ -118,10 +121,10 @@ impl Worker {
             let is_known = watched.record.seen != SeenRunning::Never;
             let age = Duration::from_micros(clock::now().micros().saturating_sub(watched.run));
             if !is_known && age < DAEMON_AGE {
-                watched.ask_within(DAEMON_AGE.saturating_sub(age));
+                watched.query_within(DAEMON_AGE.saturating_sub(age));
                 return None;
             }
-            self.look_for_heads(index);
+            self.find_heads(index);
             if !self.watched[index].heads.is_empty() {
                 return Some(StatusResult::Runs);
             } else if is_known {
@@ -147,9 +150,9 @@ impl Worker {
             Ok(PendingStatus { child, output, program, deadline: Instant::now() + limit })
         });
         match asked {
-            Ok(asking) => self.watched[index].asking = Some(asking),
+            Ok(pending_query) => self.watched[index].pending_query = Some(pending_query),
             // The check of the standby reports what is missing, and when it is back.
-            Err(_) if !self.up && !self.unpromoted.stands(index) => {}
+            Err(_) if !self.up && !self.unpromoted.runs_here(index) => {}
             // The resource may still be running, so do not recover it.
             Err(why) => {
                 self.log(Level::Warning, index, &why);
@@ -162,27 +165,27 @@ impl Worker {
     /// The result of the running query, if it has finished or timed out.
     fn answer(&mut self, index: usize) -> Option<StatusResult> {
         let watched = &mut self.watched[index];
-        let asking = watched.asking.as_mut()?;
-        let end = asking.child.ended();
-        asking.output.read();
-        if end.is_none() && Instant::now() < asking.deadline {
+        let pending_query = watched.pending_query.as_mut()?;
+        let end = pending_query.child.ended();
+        pending_query.output.read();
+        if end.is_none() && Instant::now() < pending_query.deadline {
             return None;
         }
-        let mut asking = watched.asking.take()?;
+        let mut pending_query = watched.pending_query.take()?;
         let Some(end) = end else {
-            asking.child.kill(Duration::ZERO);
+            pending_query.child.kill(Duration::ZERO);
             return Some(StatusResult::Unknown(msg!(resource_status_timeout)));
         };
-        asking.output.finish();
-        let last = asking.program.explain(end, &asking.output);
+        pending_query.output.finish();
+        let last = pending_query.program.explain(end, &pending_query.output);
         let output = Some(last).filter(|last| !last.is_empty());
-        if self.up && asking.program.unit().is_some() {
-            return Some(match SystemdService::from_output(asking.output.head()) {
+        if self.up && pending_query.program.unit().is_some() {
+            return Some(match SystemdService::from_output(pending_query.output.head()) {
                 Some(service) => self.unit_status(index, &service),
                 None => StatusResult::Unknown(msg!(resource_status_unknown, output)),
             });
         }
-        Some(match asking.program.state(end, asking.output.head()) {
+        Some(match pending_query.program.state(end, pending_query.output.head()) {
             ScriptStatus::Running => StatusResult::Runs,
             ScriptStatus::Unpromoted => StatusResult::Unpromoted,
             ScriptStatus::Stopped => StatusResult::Stopped(msg!(script_status_stopped)),

@@ -57,7 +57,7 @@ pub(super) struct WatchedResource {
     headless: bool,
     /// The time of the next status query.
     pub(super) next: Option<Instant>,
-    pub(super) asking: Option<PendingStatus>,
+    pub(super) pending_query: Option<PendingStatus>,
     pub(super) record: StatusRecord,
     standby: StandbyState,
     pub(super) restarts: Restarts,
@@ -90,7 +90,7 @@ impl WatchedResource {
             replaced: false,
             headless: false,
             next: None,
-            asking: None,
+            pending_query: None,
             record: StatusRecord::default(),
             standby: StandbyState::Unconfirmed,
             restarts: Restarts::default(),
@@ -137,7 +137,7 @@ impl WatchedResource {
     }
 
     /// Schedules a status query within `pause`.
-    pub(super) fn ask_within(&mut self, pause: Duration) {
+    pub(super) fn query_within(&mut self, pause: Duration) {
         let at = Instant::now() + pause;
         self.next = Some(self.next.map_or(at, |next| next.min(at)));
     }
@@ -155,7 +155,7 @@ impl WatchedResource {
     }
 
     /// Records that the status has reported "stopped".
-    pub(super) fn deny(&mut self) {
+    pub(super) fn note_stopped(&mut self) {
         if self.standby == StandbyState::Unconfirmed {
             self.standby = StandbyState::Stopped;
         }
@@ -164,27 +164,28 @@ impl WatchedResource {
     /// Pauses monitoring.
     pub(super) fn rest(&mut self) {
         (self.heads, self.next, self.intervention) = (Vec::new(), None, None);
-        self.drop_question();
+        self.cancel_query();
     }
 
-    fn drop_question(&mut self) {
-        if let Some(mut asking) = self.asking.take() {
+    fn cancel_query(&mut self) {
+        if let Some(mut pending_query) = self.pending_query.take() {
             // This also reaps the child.
-            asking.child.kill(Duration::ZERO);
+            pending_query.child.kill(Duration::ZERO);
         }
     }
 
     /// The descriptors to poll for exits and output.
     pub(super) fn fds(&self) -> impl Iterator<Item = Option<BorrowedFd<'_>>> {
-        let asking = self.asking.iter().flat_map(|it| [it.child.fd(), it.output.fd()]);
+        let pending_query =
+            self.pending_query.iter().flat_map(|it| [it.child.fd(), it.output.fd()]);
         let printed = self.output.as_ref().map(ScriptOutput::fd);
-        self.heads.iter().map(|head| Some(head.as_fd())).chain(asking).chain(printed)
+        self.heads.iter().map(|head| Some(head.as_fd())).chain(pending_query).chain(printed)
     }
 
     /// The next timer.
     pub(super) fn due(&self) -> Option<Instant> {
-        let asking = self.asking.as_ref().map(|asking| asking.deadline);
-        [asking.or(self.next), self.restarts.due(), self.intervention.map(|(_, due)| due)]
+        let pending_query = self.pending_query.as_ref().map(|pending_query| pending_query.deadline);
+        [pending_query.or(self.next), self.restarts.due(), self.intervention.map(|(_, due)| due)]
             .into_iter()
             .flatten()
             .min()
@@ -298,7 +299,7 @@ impl Worker {
             }
             if suspended {
                 (watched.heads, watched.next) = (Vec::new(), None);
-                watched.drop_question();
+                watched.cancel_query();
             } else {
                 watched.resume(&self.group.resources[index].monitoring);
                 // Resets the checks' failure counts.
@@ -329,7 +330,7 @@ impl Worker {
                 return;
             }
         }
-        if let Some(news) = self.news(index) {
+        if let Some(news) = self.poll_status(index) {
             self.take_status(index, news);
         }
     }
@@ -343,7 +344,7 @@ impl Worker {
             StatusResult::Unknown(why) => (LastStatus::Missing, Some(why)),
         };
         let WatchedResource { source, record, .. } = self.watched[index];
-        if why.is_some() && record.seen != SeenRunning::Never && self.puts_back(index) {
+        if why.is_some() && record.seen != SeenRunning::Never && self.restore_route(index) {
             return;
         }
         let watched = &mut self.watched[index];
@@ -378,13 +379,13 @@ impl Worker {
         watched.record = StatusRecord { seen: SeenRunning::SinceStart, bad: 0 };
         (watched.serving.runs, watched.excused) = (true, false);
         watched.restarts.settle();
-        self.look_for_heads(index);
+        self.find_heads(index);
         self.board(index, ResourceHealth::Runs);
     }
 
     /// Restores a deleted route or source address without restarting later resources. Returns false
     /// for other kinds of resource, or if it was not restored.
-    fn puts_back(&mut self, index: usize) -> bool {
+    fn restore_route(&mut self, index: usize) -> bool {
         let resource = self.group.resources[index].clone();
         if !matches!(resource.kind, ResourceSpec::Route(_) | ResourceSpec::Source(_))
             || self.is_left_alone(index)
@@ -400,7 +401,7 @@ impl Worker {
     }
 
     /// Finds the main processes.
-    pub(super) fn look_for_heads(&mut self, index: usize) {
+    pub(super) fn find_heads(&mut self, index: usize) {
         if !self.watched[index].heads.is_empty() {
             return;
         }
@@ -433,7 +434,7 @@ impl Worker {
         if self.is_promotable(index) {
             return self.watch_unpromoted(index);
         }
-        match self.news(index) {
+        match self.poll_status(index) {
             // A failed status does not show whether it is running.
             None | Some(StatusResult::Failed(_) | StatusResult::Unknown(_)) => {}
             Some(StatusResult::Starting | StatusResult::Unpromoted) => {}
@@ -520,7 +521,7 @@ impl Worker {
             run: watched.run,
             restarts: watched.restarts.count(),
             means: if self.up { watched.means(resource) } else { Message::default() },
-            checks_patience: is_checked.then(|| serving.patience(resource)),
+            checks_patience: is_checked.then(|| serving.grace_period(resource)),
         };
         self.shared.board.note((self.id.index(), index), note);
     }

@@ -1,6 +1,6 @@
 //! The thread of one group: does its jobs, one after the other.
 use super::address::{OwnAddress, among, machines, places, resolve};
-use super::address_upkeep::give_way;
+use super::address_upkeep::yield_to_engine;
 use super::events::{kernel_error, log_error, log_warning};
 use super::held_address::{HeldAddress, Missing};
 use super::promotable::Unpromoted;
@@ -175,7 +175,7 @@ impl Worker {
                     if self.settled {
                         self.remove_table();
                         self.end_watching(true);
-                        self.watched.iter_mut().for_each(WatchedResource::deny);
+                        self.watched.iter_mut().for_each(WatchedResource::note_stopped);
                     }
                     (self.report)(JobResult { group: self.id, job, outcome });
                     continue;
@@ -239,7 +239,7 @@ impl Worker {
     fn start(&mut self) -> Outcome {
         let resources = self.group.resources.clone();
         for (index, resource) in resources.iter().enumerate() {
-            give_way();
+            yield_to_engine();
             let label = self.label(resource);
             if self.slots.stop_waits() {
                 info!(target: "resource", "{}: start aborted", self.group.name);
@@ -350,7 +350,7 @@ impl Worker {
         let mut outcome = Outcome::Stopped;
         let resources = self.group.resources.clone();
         for (index, resource) in resources.iter().enumerate().rev() {
-            give_way();
+            yield_to_engine();
             let label = self.label(resource);
             let started = self.started[index];
             let resource = self.to_stop(index, self.watched[index].serving.failure().is_some());
@@ -427,7 +427,7 @@ impl Worker {
         let all = self.socket.addresses().map_err(kernel_error);
         for resource in &resources {
             if let ResourceSpec::Address(address) = &resource.kind {
-                give_way();
+                yield_to_engine();
                 let label = self.label(resource);
                 let there = all.as_ref().map(|all| among(all, address)).map_err(Clone::clone);
                 let state = there.and_then(|there| self.probe_address(&label, address, there));
@@ -450,7 +450,7 @@ impl Worker {
                 ResourceSpec::Run(_) => Ok(ScriptStatus::Running),
                 _ => self.probe_script(&self.label(resource), resource),
             };
-            give_way();
+            yield_to_engine();
             found[index] = matches!(
                 state,
                 Ok(ScriptStatus::Running | ScriptStatus::Failed | ScriptStatus::Unknown)

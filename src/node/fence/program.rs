@@ -136,7 +136,7 @@ impl BuiltinDevice {
 
 impl FenceProgram {
     /// The action that makes sure that the node runs nothing.
-    pub(super) fn deadly(&self) -> FenceAction {
+    pub(super) fn fencing_action(&self) -> FenceAction {
         match self.device.method {
             Method::Off if !self.device.proves_by_reset() => FenceAction::Off,
             Method::Off | Method::Reset => FenceAction::Reset,
@@ -145,13 +145,13 @@ impl FenceProgram {
 
     /// Whether `off` must be confirmed by `status`. Agents may exit with 0 as soon as the device
     /// has accepted the command.
-    pub(super) fn asks_status(&self) -> bool {
+    pub(super) fn needs_status(&self) -> bool {
         let told = match &self.device.kind {
             DeviceKind::Agent { .. } => true,
             DeviceKind::Gpio(relay) => relay.sense.is_some(),
             DeviceKind::Command(_) | DeviceKind::Stonith { .. } | DeviceKind::Witness(_) => false,
         };
-        told && self.deadly() == FenceAction::Off
+        told && self.fencing_action() == FenceAction::Off
     }
 
     /// The command for an action, and its standard input.

@@ -320,7 +320,7 @@ fn stonith_is_called_as_its_manual_says_and_shows_no_password() {
     assert_eq!((passwd.as_deref(), told.as_str()), (Some("x"), ""));
     assert_eq!(words(&ipmi, FenceAction::Monitor).0, "-t external/ipmi -E -lS");
     let baytech = program("stonith = \"baytech\"\nparams = \"10.0.0.3 u s\"\nmethod = \"reset\"");
-    let (line, _, told) = words(&baytech, baytech.deadly());
+    let (line, _, told) = words(&baytech, baytech.fencing_action());
     assert_eq!(line, "-t baytech -F /dev/stdin -T reset b");
     assert_eq!(told, "10.0.0.3 u s\n");
     let listed = baytech.unknown(b"a c\n").expect("it does not know b");

@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 /// The longest pause between attempts. It counts towards the previous attempt's time.
 const PAUSE: Duration = Duration::from_secs(1);
 /// The polling interval while waiting for the power to go off.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Between SIGTERM and SIGKILL, at most; it is part of the time limit.
 const GRACE: Duration = Duration::from_millis(500);
 /// The longest delay before a failed self-test is repeated.
@@ -57,7 +57,7 @@ pub(super) struct FenceWorker<R> {
     /// The time of each device's next self-test.
     due: Vec<Instant>,
     /// For each device that does not know the node, the explanation. Its results prove nothing.
-    strange: Vec<Option<Message>>,
+    unknown_node: Vec<Option<Message>>,
     /// A confirmed fence allows a takeover.
     proves: bool,
     slot: Arc<FenceSlot>,
@@ -100,9 +100,9 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
             })
             .collect();
         let due = vec![Instant::now(); programs.len()];
-        let (strange, name) = (vec![None; programs.len()], name(node.index()));
+        let (unknown_node, name) = (vec![None; programs.len()], name(node.index()));
         let proves = config.rule != Rule::AssumeDead;
-        FenceWorker { node, name, programs, due, strange, proves, slot, board, report }
+        FenceWorker { node, name, programs, due, unknown_node, proves, slot, board, report }
     }
 
     pub(super) fn run(&mut self) {
@@ -143,7 +143,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
         for index in 0..self.programs.len() {
             let device = self.programs[index].device.name();
             let tries = self.programs[index].device.tries;
-            if let Some(why) = self.useless(index) {
+            if let Some(why) = self.skip_reason(index) {
                 log_event(Level::Warning, &device, &msg!(fence_device_skipped, name, why));
                 last = msg!(labelled, label = device, text = why);
                 continue;
@@ -185,17 +185,17 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
 
     /// The reason to skip a device whose result would prove nothing. Under `assume-dead`, fencing
     /// is only manual and needs no proof.
-    fn useless(&self, index: usize) -> Option<Message> {
+    fn skip_reason(&self, index: usize) -> Option<Message> {
         let device = &self.programs[index].device;
         let hollow = device.why_no_proof().filter(|_| self.proves && !device.counts());
-        hollow.or_else(|| self.strange[index].clone())
+        hollow.or_else(|| self.unknown_node[index].clone())
     }
 
     /// Switches the node off, and makes sure that it is.
     fn off(&self, program: &FenceProgram, deadline: Instant) -> Result<(), AgentError> {
-        let action = program.deadly();
+        let action = program.fencing_action();
         let ran = self.act(program, action, deadline, FenceAbort::OnQuit);
-        if !program.asks_status() {
+        if !program.needs_status() {
             return match ran? {
                 AgentOutput { end: ChildExit::Exited(0), .. } => Ok(()),
                 ran => Err(AgentError::Because(failure(action, &ran))),
@@ -220,7 +220,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
                 Some(true) => {}
                 None => why = Message::join([why, failure(FenceAction::Status, &ran)], "; "),
             }
-            self.pause((Instant::now() + LOOK).min(deadline));
+            self.pause((Instant::now() + POLL_INTERVAL).min(deadline));
             if self.slot.quits() {
                 return Err(AgentError::Aborted);
             }
@@ -234,7 +234,7 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
     /// Switches the node on again. A failure does not invalidate the fence.
     fn on(&mut self, index: usize) {
         let program = &self.programs[index];
-        if !program.device.on || program.deadly() == FenceAction::Reset {
+        if !program.device.on || program.fencing_action() == FenceAction::Reset {
             return;
         }
         let (device, name) = (program.device.name(), &self.name);
@@ -294,12 +294,12 @@ impl<R: Fn(FenceResult)> FenceWorker<R> {
             return Err(AgentError::Because(failure(FenceAction::Monitor, &ran)));
         }
         let unknown = program.unknown(&ran.head);
-        self.strange[index].clone_from(&unknown);
+        self.unknown_node[index].clone_from(&unknown);
         if let Some(why) = unknown {
             return Err(AgentError::Because(why));
         }
         let program = &self.programs[index];
-        if !program.asks_status() {
+        if !program.needs_status() {
             return Ok(None);
         }
         let ran = self.act(program, FenceAction::Status, deadline, FenceAbort::Any)?;

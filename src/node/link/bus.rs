@@ -7,7 +7,7 @@ use latido_platform::{clock, modem};
 use rustix::fd::BorrowedFd;
 
 /// The number of stray bytes to ignore; switching a transceiver can cause them.
-const CRACKLE: usize = 2;
+const STRAY_MAX: usize = 2;
 
 /// One port's access to the bus.
 #[derive(Debug)]
@@ -16,7 +16,7 @@ pub(super) struct BusAccess {
     /// Our node number and incarnation, taken from our outgoing frames.
     me: Option<(u8, Incarnation)>,
     /// We switch the transceiver by RTS.
-    by_hand: bool,
+    uses_rts: bool,
     raised: bool,
     /// The number of bytes since the last frame, except delimiters.
     stray: usize,
@@ -32,15 +32,15 @@ pub(super) enum FrameOwner {
 impl BusAccess {
     /// Configures a newly opened port for the bus.
     pub(super) fn new(bus: &latido_config::Bus, baud: u32, port: BorrowedFd<'_>) -> BusAccess {
-        let by_hand = bus.direction == Direction::Rts;
-        if by_hand {
+        let uses_rts = bus.direction == Direction::Rts;
+        if uses_rts {
             // Listening. A port without RTS has an adapter that switches by itself.
             let _ = modem::set(port, modem::OwnLines::Rts, false);
         } else if !modem::kernel_rs485(port) {
             log::info!("RS-485: the driver does not switch the transceiver; its adapter must");
         }
         let turn = BusArbiter::new(bus.pace(baud), clock::now().micros());
-        BusAccess { turn, me: None, by_hand, raised: false, stray: 0 }
+        BusAccess { turn, me: None, uses_rts, raised: false, stray: 0 }
     }
 
     /// Takes our identity from an outgoing frame.
@@ -53,7 +53,7 @@ impl BusAccess {
     /// Records received bytes. Call [`Self::frame`] for each frame among them.
     pub(super) fn bytes(&mut self, bytes: &[u8]) {
         self.stray += bytes.iter().filter(|byte| **byte != 0).count();
-        if self.stray > CRACKLE {
+        if self.stray > STRAY_MAX {
             self.turn.bytes(clock::now().micros());
         }
     }
@@ -80,7 +80,7 @@ impl BusAccess {
 
     /// Begins a transmission.
     pub(super) fn begin(&mut self, port: BorrowedFd<'_>, bytes: usize) {
-        if self.by_hand {
+        if self.uses_rts {
             self.raised = modem::set(port, modem::OwnLines::Rts, true).is_ok();
         }
         self.turn.sent(clock::now().micros(), bytes);

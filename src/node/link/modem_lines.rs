@@ -54,29 +54,29 @@ impl LinesSeen {
 struct LineTracker {
     seen: LinesSeen,
     /// For each line, the consecutive samples that differed from its state.
-    otherwise: [u8; 3],
+    differing: [u8; 3],
     drops: [u8; 3],
-    looks: u32,
+    samples: u32,
 }
 
 impl LineTracker {
     fn look(&mut self, raw: Lines) -> LinesSeen {
-        self.looks += 1;
-        if self.looks >= WINDOW {
-            self.looks = 0;
+        self.samples += 1;
+        if self.samples >= WINDOW {
+            self.samples = 0;
             self.drops = [0; 3];
         }
         let seen = &mut self.seen;
-        for ((line, otherwise), drops) in
-            ALL.into_iter().zip(&mut self.otherwise).zip(&mut self.drops)
+        for ((line, differing), drops) in
+            ALL.into_iter().zip(&mut self.differing).zip(&mut self.drops)
         {
             let is_in = |lines: Lines| lines.without(line) != lines;
             let (was, is) = (is_in(seen.up), is_in(raw));
-            *otherwise = if was == is { 0 } else { otherwise.saturating_add(1) };
-            if *otherwise < STEADY {
+            *differing = if was == is { 0 } else { differing.saturating_add(1) };
+            if *differing < STEADY {
                 continue;
             }
-            *otherwise = 0;
+            *differing = 0;
             if is {
                 seen.up = seen.up.with(line);
                 seen.wired = seen.wired.with(line);
@@ -97,7 +97,7 @@ impl LineTracker {
 pub(super) struct LineWatcher {
     shared: Arc<LinesShared>,
     /// Whether all lines were up at the last report.
-    told: bool,
+    reported_up: bool,
 }
 
 #[derive(Debug)]
@@ -115,7 +115,7 @@ impl LineWatcher {
         let shared = Arc::new(LinesShared { bell, seen: AtomicU32::new(0) });
         let weak = Arc::downgrade(&shared);
         thread::start("modem-lines", STACK, move || watch(read, &weak))?;
-        Ok(LineWatcher { shared, told: true })
+        Ok(LineWatcher { shared, reported_up: true })
     }
 
     /// Becomes readable when [`LineWatcher::news`] has something.
@@ -131,7 +131,7 @@ impl LineWatcher {
     pub(super) fn news(&mut self) -> Option<bool> {
         let _ = rustix::io::read(&self.shared.bell, &mut [0u8; 8]);
         let up = self.seen().dropped().is_empty();
-        (std::mem::replace(&mut self.told, up) != up).then_some(up)
+        (std::mem::replace(&mut self.reported_up, up) != up).then_some(up)
     }
 }
 
@@ -164,53 +164,53 @@ pub(super) fn reader(
 mod tests {
     use super::*;
 
-    fn looks(watched: &mut LineTracker, raw: Lines, count: usize) -> LinesSeen {
+    fn samples(watched: &mut LineTracker, raw: Lines, count: usize) -> LinesSeen {
         (0..count).map(|_| watched.look(raw)).last().expect("at least one")
     }
 
     #[test]
     fn a_line_that_was_never_up_has_not_dropped() {
         let mut watched = LineTracker::default();
-        let three_wires = looks(&mut watched, Lines::NONE, 100);
+        let three_wires = samples(&mut watched, Lines::NONE, 100);
         assert_eq!(three_wires, LinesSeen::default());
-        let seen = looks(&mut watched, Lines::DSR, 3);
+        let seen = samples(&mut watched, Lines::DSR, 3);
         assert_eq!((seen.wired, seen.dropped()), (Lines::DSR, Lines::NONE));
-        let seen = looks(&mut watched, Lines::NONE, 3);
+        let seen = samples(&mut watched, Lines::NONE, 3);
         assert_eq!(seen.dropped(), Lines::DSR);
-        assert_eq!(looks(&mut watched, Lines::DSR, 3).dropped(), Lines::NONE);
+        assert_eq!(samples(&mut watched, Lines::DSR, 3).dropped(), Lines::NONE);
     }
 
     #[test]
     fn bounces_and_crackles_are_no_change() {
         let mut watched = LineTracker::default();
-        looks(&mut watched, Lines::CTS, 3);
+        samples(&mut watched, Lines::CTS, 3);
         for _ in 0..1000 {
-            assert!(looks(&mut watched, Lines::NONE, 2).dropped().is_empty());
-            looks(&mut watched, Lines::CTS, 1);
+            assert!(samples(&mut watched, Lines::NONE, 2).dropped().is_empty());
+            samples(&mut watched, Lines::CTS, 1);
         }
-        assert!(looks(&mut watched, Lines::DCD, 2).wired == Lines::CTS);
+        assert!(samples(&mut watched, Lines::DCD, 2).wired == Lines::CTS);
     }
 
     #[test]
     fn a_line_that_keeps_dropping_is_not_believed_the_others_are() {
         let both = Lines::DSR.with(Lines::CTS);
         let mut watched = LineTracker::default();
-        looks(&mut watched, both, 3);
+        samples(&mut watched, both, 3);
         for drop in 1..=DROPS_MAX {
-            assert_eq!(looks(&mut watched, Lines::DSR, 3).dropped(), Lines::CTS, "{drop}");
-            looks(&mut watched, both, 3);
+            assert_eq!(samples(&mut watched, Lines::DSR, 3).dropped(), Lines::CTS, "{drop}");
+            samples(&mut watched, both, 3);
         }
-        let seen = looks(&mut watched, Lines::DSR, 3);
+        let seen = samples(&mut watched, Lines::DSR, 3);
         assert_eq!((seen.ignored, seen.dropped()), (Lines::CTS, Lines::NONE));
-        assert_eq!(looks(&mut watched, Lines::NONE, 3).dropped(), Lines::DSR);
+        assert_eq!(samples(&mut watched, Lines::NONE, 3).dropped(), Lines::DSR);
     }
 
     #[test]
     fn an_hour_brings_more_drops_than_a_minute() {
         let mut watched = LineTracker::default();
         for _ in 0..60 {
-            looks(&mut watched, Lines::DSR, 3000);
-            assert_eq!(looks(&mut watched, Lines::NONE, 3000).dropped(), Lines::DSR);
+            samples(&mut watched, Lines::DSR, 3000);
+            assert_eq!(samples(&mut watched, Lines::NONE, 3000).dropped(), Lines::DSR);
         }
     }
 }

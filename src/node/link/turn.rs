@@ -45,7 +45,7 @@ pub(super) struct BusArbiter {
     /// The times of the first and the latest bytes since then.
     noise: Option<(u64, u64)>,
     /// The noise has lasted too long and is ignored.
-    impatient: bool,
+    ignores_noise: bool,
     /// Our own frame is on the wire until then.
     sending: u64,
 }
@@ -58,7 +58,7 @@ impl BusArbiter {
             last: BusActivity::Ours,
             since: now,
             noise: None,
-            impatient: false,
+            ignores_noise: false,
             sending: now,
         }
     }
@@ -66,7 +66,7 @@ impl BusArbiter {
     /// Records bytes that do not complete a frame.
     pub(super) fn bytes(&mut self, now: u64) {
         // Bytes received while sending are our echo or a collision.
-        if now >= self.sending && !self.impatient {
+        if now >= self.sending && !self.ignores_noise {
             let first = self.noise.map_or(now, |(first, _)| first);
             self.noise = Some((first, now));
         }
@@ -75,7 +75,7 @@ impl BusArbiter {
     /// Records a complete frame from `station`; `ours` if it is our echo.
     pub(super) fn frame(&mut self, now: u64, station: u8, ours: bool) {
         self.noise = None;
-        self.impatient = false;
+        self.ignores_noise = false;
         self.since = now;
         self.last = if ours { BusActivity::Ours } else { BusActivity::Frame(station) };
     }
@@ -86,7 +86,7 @@ impl BusArbiter {
         self.since = self.sending;
         self.last = BusActivity::Ours;
         self.noise = None;
-        self.impatient = false;
+        self.ignores_noise = false;
     }
 
     /// Until when our own frame is on the wire.
@@ -103,7 +103,7 @@ impl BusArbiter {
         if let Some((first, latest)) = self.noise {
             let patience = self.pace.turn().as_micros().try_into().unwrap_or(u64::MAX);
             if now.saturating_sub(first) > patience {
-                self.impatient = true;
+                self.ignores_noise = true;
                 (self.last, self.since, self.noise) = (BusActivity::Ours, now, None);
             } else if now < latest.saturating_add(slot) {
                 return SendTime::At(latest.saturating_add(slot));

@@ -28,7 +28,7 @@ const RECORDS: usize = 256;
 /// Events kept for `latido status`.
 const KEPT: usize = 64;
 /// Interval between warnings about an unwritable log file.
-const TELL_APART: std::time::Duration = std::time::Duration::from_secs(3600);
+const WARNING_INTERVAL: std::time::Duration = std::time::Duration::from_secs(3600);
 /// Longest text of one record, in characters: a script may print anything.
 const TEXT_MAX: usize = 512;
 
@@ -324,25 +324,25 @@ pub fn start(settings: LogSettings, names: Names) -> std::io::Result<(Logger, No
     let factor = if settings.log.debug > 0 { 16.0 } else { 1.0 };
     let (sinks, complaints) = Sinks::open(settings);
     let limit = RateLimiter::new(std::time::Instant::now(), factor);
-    let chronicle = sinks.is_heartbeat().then(HeartbeatLog::default);
+    let heartbeat_log = sinks.is_heartbeat().then(HeartbeatLog::default);
     let shared_too = shared.clone();
     let recorder = RecordBuilder::default();
-    let scribe = LogWriter {
+    let writer = LogWriter {
         shared: shared_too,
         notices,
         records,
         sinks,
         limit,
-        told: None,
-        chronicle,
+        warned_at: None,
+        heartbeat_log,
         recorder,
     };
-    thread::start("tell", STACK, move || scribe.run())?;
-    let teller = Logger { records: sender, shared: shared.clone() };
+    thread::start("tell", STACK, move || writer.run())?;
+    let log_handle = Logger { records: sender, shared: shared.clone() };
     for complaint in complaints {
-        teller.say(Level::Warning, complaint);
+        log_handle.say(Level::Warning, complaint);
     }
-    Ok((teller, NoticeSender { queue: producer, shared }))
+    Ok((log_handle, NoticeSender { queue: producer, shared }))
 }
 
 struct LogWriter {
@@ -352,9 +352,9 @@ struct LogWriter {
     sinks: Sinks,
     limit: RateLimiter,
     /// When a log file error was last reported.
-    told: Option<std::time::Instant>,
+    warned_at: Option<std::time::Instant>,
     /// If the files are written as Heartbeat wrote them.
-    chronicle: Option<HeartbeatLog>,
+    heartbeat_log: Option<HeartbeatLog>,
     /// Makes records of what happens, for the history.
     recorder: RecordBuilder,
 }
@@ -372,7 +372,7 @@ impl LogWriter {
                 return;
             }
             // Wake up to report suppressed lines even if nothing else happens.
-            let waits = self.chronicle.as_ref().is_some_and(HeartbeatLog::waits);
+            let waits = self.heartbeat_log.as_ref().is_some_and(HeartbeatLog::waits);
             let patience = Timespec { tv_sec: if waits { 1 } else { 5 }, tv_nsec: 0 };
             let words: Vec<_> = self.shared.hooks().iter().filter_map(HookSender::words).collect();
             let fds = words.iter().map(|words| words.as_fd()).chain([self.shared.bell.as_fd()]);
@@ -395,9 +395,9 @@ impl LogWriter {
             let uptime = at.since(Instant::default());
             let written = self.put(sentence.level, text::source(notice), &sentence.text, uptime);
             if written {
-                self.repeat(|chronicle| match notice {
-                    Notice::Core(event) => chronicle.of(event, &names, at),
-                    Notice::AskedToEnd => chronicle.shutdown(),
+                self.repeat(|heartbeat_log| match notice {
+                    Notice::Core(event) => heartbeat_log.of(event, &names, at),
+                    Notice::AskedToEnd => heartbeat_log.shutdown(),
                     _ => Vec::new(),
                 });
             }
@@ -408,7 +408,7 @@ impl LogWriter {
             self.shared.history.push(PastEvent { wall, at, level, text, cause: None, message });
         }
         let now = latido_platform::clock::now();
-        self.repeat(|chronicle| chronicle.quiet(now).into_iter().collect());
+        self.repeat(|heartbeat_log| heartbeat_log.quiet(now).into_iter().collect());
         self.call_hooks(HookSender::begin);
         self.call_hooks(HookSender::hear);
         while let Ok(record) = self.records.try_recv() {
@@ -436,7 +436,7 @@ impl LogWriter {
 
     /// Writes Heartbeat-style lines to the files.
     fn repeat(&mut self, say: impl FnOnce(&mut HeartbeatLog) -> Vec<HeartbeatLine>) {
-        let phrases = self.chronicle.as_mut().map(say).unwrap_or_default();
+        let phrases = self.heartbeat_log.as_mut().map(say).unwrap_or_default();
         phrases.iter().for_each(|phrase| self.sinks.repeat(phrase, SystemTime::now()));
     }
 
@@ -477,10 +477,11 @@ impl LogWriter {
         drop(shown);
         let Some(text) = trouble else { return };
         let now = std::time::Instant::now();
-        if self.told.is_some_and(|told| now.duration_since(told) < TELL_APART) {
+        if self.warned_at.is_some_and(|warned_at| now.duration_since(warned_at) < WARNING_INTERVAL)
+        {
             return;
         }
-        self.told = Some(now);
+        self.warned_at = Some(now);
         self.put(Level::Warning, kin(&text), &text, uptime());
         self.keep(Level::Warning, text, None);
     }
@@ -529,7 +530,7 @@ mod tests {
 
     struct Scene {
         dir: TempDir,
-        teller: Logger,
+        log_handle: Logger,
         notices: NoticeSender,
     }
 
@@ -537,13 +538,14 @@ mod tests {
         let dir = TempDir::new();
         let log = Log { file: Some(dir.path("log")), ..Log::default() };
         let names = Names { nodes: vec!["debian".into(), "pi".into()], ..Names::default() };
-        let (teller, notices) = start(LogSettings { log, journal: true }, names).expect("start");
-        Scene { dir, teller, notices }
+        let (log_handle, notices) =
+            start(LogSettings { log, journal: true }, names).expect("start");
+        Scene { dir, log_handle, notices }
     }
 
     impl Scene {
         fn end(self) -> String {
-            self.teller.finish();
+            self.log_handle.finish();
             std::fs::read_to_string(self.dir.path("log")).expect("log")
         }
     }
@@ -555,15 +557,15 @@ mod tests {
             let node = NodeId::new(index).expect("in range");
             scene.notices.tell(Instant::from_micros(7), Notice::Core(Event::NodeAlive(node)));
         }
-        scene.teller.say(Level::Debug, "not wanted");
-        let teller = scene.teller.clone();
+        scene.log_handle.say(Level::Debug, "not wanted");
+        let log_handle = scene.log_handle.clone();
         let text = scene.end();
         assert_eq!(text.lines().count(), 2, "{text}");
         assert!(text.find("debian is alive") < text.find("pi is alive"), "{text}");
         let past: Vec<String> =
-            teller.history().last(20).into_iter().map(|past| past.text).collect();
+            log_handle.history().last(20).into_iter().map(|past| past.text).collect();
         assert_eq!(past, ["node debian is alive", "node pi is alive"]);
-        assert_eq!(teller.history().last(1)[0].text, "node pi is alive");
+        assert_eq!(log_handle.history().last(1)[0].text, "node pi is alive");
     }
 
     #[test]
@@ -573,13 +575,13 @@ mod tests {
         let late = Event::NodeLate(node, Duration::from_millis(5));
         for index in 0..20_000u64 {
             scene.notices.tell(Instant::from_micros(index), Notice::Core(late));
-            scene.teller.say(Level::Warning, format!("frame {index} of a stranger"));
+            scene.log_handle.say(Level::Warning, format!("frame {index} of a stranger"));
         }
-        let teller = scene.teller.clone();
+        let log_handle = scene.log_handle.clone();
         let text = scene.end();
         assert!(text.len() < 8_000, "{} bytes", text.len());
         assert!(text.contains("were lost") || text.contains("lines suppressed"), "{text}");
-        assert!(teller.history().last(1000).len() <= KEPT);
+        assert!(log_handle.history().last(1000).len() <= KEPT);
     }
 
     #[test]
@@ -589,19 +591,19 @@ mod tests {
         let log = |target: &str, level, text: &str| {
             let args = format_args!("{text}");
             scene
-                .teller
+                .log_handle
                 .log(&log::Record::builder().target(target).level(level).args(args).build());
         };
         log::set_max_level(log::LevelFilter::Info);
         let failure = "web/httpd: start failed: ended with 1: no such port";
-        scene.teller.event(Level::Error, Some("web/httpd"), failure.into());
+        scene.log_handle.event(Level::Error, Some("web/httpd"), failure.into());
         log("resource", log::Level::Info, "web/httpd: started");
         log("engine", log::Level::Error, "something else");
-        let teller = scene.teller.clone();
+        let log_handle = scene.log_handle.clone();
         scene.end();
         let past: Vec<String> =
-            teller.history().last(9).into_iter().map(|past| past.text).collect();
+            log_handle.history().last(9).into_iter().map(|past| past.text).collect();
         assert_eq!(past, [failure]);
-        assert_eq!(teller.trouble(), None);
+        assert_eq!(log_handle.trouble(), None);
     }
 }

@@ -330,7 +330,7 @@ struct PeerProbes<'a> {
     sockets: [Option<IcmpSocket>; 2],
     resolvers: Vec<ArpProbe>,
     macs: Vec<[u8; 6]>,
-    whereabouts: &'a PeerAddresses,
+    peer_addresses: &'a PeerAddresses,
     answers: ProbeReplies,
 }
 
@@ -395,7 +395,7 @@ impl<'a> PeerProbes<'a> {
                 IcmpSocket::open(true, mark.identifier).ok(),
             ],
             resolvers: places.into_iter().filter_map(resolver).collect(),
-            whereabouts: &board.whereabouts,
+            peer_addresses: &board.peer_addresses,
             macs: links.iter().filter_map(|link| link.mac).collect(),
             answers: ProbeReplies {
                 reached: vec![false; references.len()],
@@ -469,7 +469,7 @@ impl<'a> PeerProbes<'a> {
                 let ours = self.macs.contains(&holder.mac) || self.macs.contains(&holder.sender);
                 let news = !self.answers.resolved.contains(&one.address);
                 // A proxy ARP reply is no evidence about the peer.
-                let theirs = self.whereabouts.speaks_for_the_peer(one.index, &holder);
+                let theirs = self.peer_addresses.is_from_peer(one.index, &holder);
                 if holder.address == one.address && !ours && theirs && news {
                     self.answers.resolved.push(one.address);
                 }

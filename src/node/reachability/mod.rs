@@ -129,7 +129,7 @@ impl ProbeRequest {
 
 impl Guards {
     /// An instance without threads, which probes nothing.
-    fn idle(references: &References, whereabouts: PeerAddresses) -> io::Result<Guards> {
+    fn idle(references: &References, peer_addresses: PeerAddresses) -> io::Result<Guards> {
         let shared = Arc::new(GuardsShared {
             asked: AtomicU64::new(0),
             every: AtomicU64::new(0),
@@ -138,7 +138,7 @@ impl Guards {
             pinger: Wake::new()?,
             prober: Wake::new()?,
         });
-        let board = ReferenceStatus::of(references, whereabouts);
+        let board = ReferenceStatus::of(references, peer_addresses);
         let (asking, origins) = (ProbeId::default(), Default::default());
         Ok(Guards {
             shared,
@@ -232,10 +232,10 @@ impl Guards {
     /// Never blocks or allocates.
     pub fn heard(&mut self, now: Instant, link: LinkId, origin: Origin, opened: bool) {
         let Some(dead) = self.dead else { return };
-        let whereabouts = &self.board.whereabouts;
+        let peer_addresses = &self.board.peer_addresses;
         let mut news = false;
         if opened {
-            whereabouts.heard(now.micros());
+            peer_addresses.heard(now.micros());
             let before = std::mem::replace(&mut self.heard_at, now.micros());
             news = now.micros() > before + dead;
             if news && before > 0 {
@@ -244,12 +244,12 @@ impl Guards {
         }
         let noted = &mut self.origins[usize::from(!opened)][link.index()];
         // Nearly always it is the same as before.
-        if *noted != origin && whereabouts.note(link, origin, opened) {
+        if *noted != origin && peer_addresses.note(link, origin, opened) {
             (*noted, news) = (origin, news || opened);
         }
         // After a silence the other node may have another network card.
         if news {
-            whereabouts.renew();
+            peer_addresses.renew();
             self.shared.prober.set();
             self.shared.pinger.set();
         }

@@ -160,7 +160,7 @@ impl PeerAddresses {
     }
 
     /// Whether a reply on this interface is attributed to the peer's machine.
-    pub(super) fn speaks_for_the_peer(&self, index: u32, holder: &AddressHolder) -> bool {
+    pub(super) fn is_from_peer(&self, index: u32, holder: &AddressHolder) -> bool {
         let known = self.lock();
         let heard = known.origins.iter().flatten().filter_map(|origin| origin.mac);
         let mut certain = heard.chain(known.moving.iter().copied());
@@ -342,21 +342,21 @@ mod tests {
 
     #[test]
     fn an_answer_counts_when_it_is_the_other_nodes_or_may_be() {
-        let whereabouts = PeerAddresses::default();
+        let peer_addresses = PeerAddresses::default();
         let says = |mac| {
             let holder = AddressHolder { address: IpAddr::from([10, 0, 0, 20]), mac, sender: mac };
-            whereabouts.speaks_for_the_peer(2, &holder)
+            peer_addresses.is_from_peer(2, &holder)
         };
         assert!(says(PI) && says(ROUTER), "nothing is known yet");
         let known = Neighbourhood { index: 2, peer: vec![], proxies: vec![ROUTER] };
-        whereabouts.note_neighbourhood(known);
+        peer_addresses.note_neighbourhood(known);
         assert!(says(PI) && !says(ROUTER));
         let known = Neighbourhood { index: 2, peer: vec![PI], proxies: vec![] };
-        whereabouts.note_neighbourhood(known);
+        peer_addresses.note_neighbourhood(known);
         assert!(says(PI) && !says(ROUTER));
         // A frame in its name came from there.
         let origin = Origin { address: None, mac: Some(ROUTER) };
-        assert!(whereabouts.note(LinkId::default(), origin, false));
+        assert!(peer_addresses.note(LinkId::default(), origin, false));
         assert!(says(PI) && says(ROUTER));
     }
 }

@@ -189,18 +189,18 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
 
     /// Determines which hosts are nodes, after the peer's known addresses have changed.
     fn tell_apart(&mut self) {
-        let version = self.board.whereabouts.version();
+        let version = self.board.peer_addresses.version();
         if self.version.replace(version) == Some(version) {
             return;
         }
-        self.notes.note(self.board.whereabouts.addresses());
+        self.notes.note(self.board.peer_addresses.addresses());
         let own = local_addresses::addresses().unwrap_or_default();
         let mut routes = netlink::NetlinkSocket::open().ok();
         let mut router = |host: IpAddr| routes.as_mut()?.route_to(host, None).ok()??.gateway;
         for host in &mut self.hosts {
             let Some(address) = host.address else { continue };
             let is_peer =
-                |one: &IpAddr| self.board.whereabouts.is_the_peer(*one) && !own.contains(one);
+                |one: &IpAddr| self.board.peer_addresses.is_the_peer(*one) && !own.contains(one);
             let peer = is_peer(&address);
             let through = router(address).filter(is_peer).filter(|_| !peer);
             let node = peer || through.is_some() || own.contains(&address);
@@ -256,7 +256,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         }
         let silent = self.hosts.iter().filter(|host| host.lost && !host.node);
         let router = self.router.as_mut().and_then(|it| it.find(silent.map(|host| host.address)));
-        if let Some(router) = router.filter(|it| !self.board.whereabouts.is_the_peer(*it)) {
+        if let Some(router) = router.filter(|it| !self.board.peer_addresses.is_the_peer(*it)) {
             // The hosts behind it report the error.
             let _ = self.ping(router, request);
         }
@@ -378,7 +378,10 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         }
         self.apart = apart;
         // While the nodes hear each other, they compare the hosts themselves.
-        if self.router.as_ref().is_some_and(|it| it.counts(self.board.whereabouts.heard_at(), now))
+        if self
+            .router
+            .as_ref()
+            .is_some_and(|it| it.counts(self.board.peer_addresses.heard_at(), now))
         {
             reached = self.substitutes(now.saturating_sub(self.dead)).max(reached);
         }
@@ -398,7 +401,7 @@ impl<T: Fn(GuardFinding)> Pinger<T> {
         let count = (0..self.references.len()).filter(confirmed).count();
         let mut count = u8::try_from(count).unwrap_or(u8::MAX);
         // A peer that has reached those hosts may still do so, through another router.
-        if self.board.whereabouts.heard_at() == 0 {
+        if self.board.peer_addresses.heard_at() == 0 {
             count = count.max(self.substitutes(since));
         }
         if told != count {

@@ -178,7 +178,7 @@ impl Planner {
     pub(super) fn heard_on(&self, name: &str) -> Vec<MacBytes> {
         let links = self.links.iter().zip(LinkId::all());
         let there = links.filter(|(link, _)| link.medium.interface() == Some(name));
-        there.flat_map(|(_, link)| self.references.whereabouts.macs(link)).collect()
+        there.flat_map(|(_, link)| self.references.peer_addresses.macs(link)).collect()
     }
 
     /// Chooses the probes and opens the sockets.
@@ -265,7 +265,7 @@ impl Planner {
             }
         }
         let own = self.netlink.addresses().unwrap_or_default();
-        let peers = self.references.whereabouts.suspected();
+        let peers = self.references.peer_addresses.suspected();
         let moving: Vec<IpAddr> = self.addresses.iter().map(|one| one.address.address).collect();
         for plan in plans {
             let mut first = Vec::new();

@@ -38,7 +38,7 @@ const CONTROLS: u32 = 4;
 
 pub(super) struct Prober<T> {
     shared: Arc<GuardsShared>,
-    whereabouts: PeerAddresses,
+    peer_addresses: PeerAddresses,
     planner: Planner,
     monitor: NetlinkMonitor,
     places: Vec<ProbeSocket>,
@@ -74,7 +74,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
     ) -> io::Result<Self> {
         let mut prober = Prober {
             shared,
-            whereabouts: board.whereabouts.clone(),
+            peer_addresses: board.peer_addresses.clone(),
             warn: settings.warn,
             planner: Planner::new(settings, board)?,
             // Any address change may affect the interface of an address configured without one. But
@@ -136,7 +136,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             // Postpone the survey: an overdue node may not reply as it does when healthy.
             self.survey = SurveyState::At(clock::now().micros() + SURVEY_SOON);
             // The interface of an address that was ours until now must be looked up again.
-            if self.planner.lacks() || self.version != self.whereabouts.version() {
+            if self.planner.lacks() || self.version != self.peer_addresses.version() {
                 self.plan();
             }
             self.forget();
@@ -187,7 +187,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
                 let Some(group) = group.filter(|group| self.asked >> group.index() & 1 != 0) else {
                     continue;
                 };
-                if !self.whereabouts.speaks_for_the_peer(self.places[at].index, &holder) {
+                if !self.peer_addresses.is_from_peer(self.places[at].index, &holder) {
                     continue;
                 }
                 let bit = 1 << group.index();
@@ -210,7 +210,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         if news.is_empty() {
             return news;
         }
-        let mut known = self.whereabouts.neighbourhood(place.index);
+        let mut known = self.peer_addresses.neighbourhood(place.index);
         let before = known.clone();
         for mac in peer_identity::proxies(&place.claims) {
             if !known.proxies.contains(&mac) {
@@ -225,7 +225,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
         }
         known.peer.retain(|mac| !known.proxies.contains(mac));
         if known != before {
-            self.whereabouts.note_neighbourhood(known);
+            self.peer_addresses.note_neighbourhood(known);
         }
         news
     }
@@ -234,12 +234,12 @@ impl<T: Fn(GuardFinding)> Prober<T> {
     fn look_round(&mut self, now: u64) {
         match self.survey {
             SurveyState::At(at) if now < at => {
-                if self.version != self.whereabouts.version() {
+                if self.version != self.peer_addresses.version() {
                     self.survey = SurveyState::At(at.min(now + SURVEY_SOON));
                 }
             }
             SurveyState::At(_) => {
-                if self.planner.lacks() || self.version != self.whereabouts.version() {
+                if self.planner.lacks() || self.version != self.peer_addresses.version() {
                     self.plan();
                 }
                 self.forget();
@@ -260,7 +260,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
                     place.hear(&self.planner.macs);
                 }
                 self.conclude(began);
-                let news = self.version != self.whereabouts.version();
+                let news = self.version != self.peer_addresses.version();
                 self.survey = SurveyState::At(now + if news { SURVEY_SOON } else { SURVEY_EVERY });
             }
         }
@@ -270,7 +270,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
     fn conclude(&mut self, began: u64) {
         let own = local_addresses::addresses().unwrap_or_default();
         // The replies identify the peer only if it was alive during the survey.
-        let there = self.whereabouts.heard_at() + self.warn > began;
+        let there = self.peer_addresses.heard_at() + self.warn > began;
         let (mut warnings, mut found) = (Vec::new(), Vec::new());
         for place in &mut self.places {
             // A conflict over one of our addresses is reported by the code that holds the address.
@@ -282,7 +282,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             proxies.retain(|mac| !heard.contains(mac));
             warnings.extend(proxies.iter().map(|mac| answers_for_everybody(&place.name, *mac)));
             let (peer, others) = peer_identity::peer(&place.claims, &proxies, &heard);
-            let mut known = self.whereabouts.neighbourhood(place.index);
+            let mut known = self.peer_addresses.neighbourhood(place.index);
             if there && !peer.is_empty() {
                 warnings.extend(others.iter().map(|mac| second_holder(place, *mac)));
                 known.peer = peer;
@@ -290,18 +290,18 @@ impl<T: Fn(GuardFinding)> Prober<T> {
             known.peer.retain(|mac| !proxies.contains(mac));
             known.proxies = proxies;
             found.extend(references_of(&place.claims, &known));
-            self.whereabouts.note_neighbourhood(known);
+            self.peer_addresses.note_neighbourhood(known);
         }
         if there {
             found.sort();
             found.dedup();
-            self.whereabouts.note_found(found);
+            self.peer_addresses.note_found(found);
             // Wake the pinger: what the survey just found needs no separate probes.
             self.shared.pinger.set();
         }
         warnings.sort_by(|one, other| one.as_str().cmp(other));
         warnings.dedup();
-        for warning in self.whereabouts.warn(warnings) {
+        for warning in self.peer_addresses.warn(warnings) {
             warn!(target: "reference", "{warning}");
         }
     }
@@ -316,7 +316,7 @@ impl<T: Fn(GuardFinding)> Prober<T> {
     }
 
     fn plan(&mut self) {
-        self.version = self.whereabouts.version();
+        self.version = self.peer_addresses.version();
         self.places.clear();
         self.places = self.planner.places();
         debug!(target: "reference", "addresses are probed on {} interfaces", self.places.len());

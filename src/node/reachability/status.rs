@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 pub struct ReferenceStatus {
     seen: Arc<Mutex<Vec<ReferenceState>>>,
     /// The peer's known addresses.
-    pub(super) whereabouts: PeerAddresses,
+    pub(super) peer_addresses: PeerAddresses,
     pub(super) rivals: Rivals,
 }
 
@@ -40,10 +40,10 @@ impl ReferenceStatus {
     /// Whether to yield a duplicate address to `holder`. That must be the peer, and the lower MAC
     /// address wins, so exactly one node yields.
     pub fn gives_way(&self, interface: u32, ours: [u8; 6], holder: &AddressHolder) -> bool {
-        holder.mac < ours && self.whereabouts.speaks_for_the_peer(interface, holder)
+        holder.mac < ours && self.peer_addresses.is_from_peer(interface, holder)
     }
 
-    pub(super) fn of(references: &References, whereabouts: PeerAddresses) -> ReferenceStatus {
+    pub(super) fn of(references: &References, peer_addresses: PeerAddresses) -> ReferenceStatus {
         let seen = |index: usize| ReferenceState {
             name: references.name(index),
             addresses: references.hosts[index]
@@ -53,7 +53,7 @@ impl ReferenceStatus {
             ..ReferenceState::default()
         };
         let seen = Arc::new(Mutex::new((0..references.hosts.len()).map(seen).collect()));
-        ReferenceStatus { seen, whereabouts, rivals: Rivals::default() }
+        ReferenceStatus { seen, peer_addresses, rivals: Rivals::default() }
     }
 
     /// Records another machine's claim to an address that is in service here.
@@ -63,7 +63,7 @@ impl ReferenceStatus {
 
     /// The machines that claim an address repeatedly.
     pub fn rivals(&self, now: Instant) -> Vec<Rival> {
-        self.rivals.at(now, |one| self.whereabouts.speaks_for_the_peer(one.interface, &one.holder))
+        self.rivals.at(now, |one| self.peer_addresses.is_from_peer(one.interface, &one.holder))
     }
 
     /// All references, in the order of the configuration.
@@ -78,7 +78,7 @@ impl ReferenceStatus {
 
     /// The same as messages.
     pub fn problems(&self) -> Vec<Message> {
-        self.whereabouts.warnings()
+        self.peer_addresses.warnings()
     }
 
     /// The addresses of each resolved reference that is not a node.
