@@ -1,7 +1,7 @@
 //! The check at the end of a scene, tried on planted overlaps.
 use crate::world::safety::{Overlap, TWO_OWNERS};
-use crate::world::{NODES, PORT, PROGRAM, SOON, Scene, VIRTUAL, announce, ms};
-use latido_lab::{Exit, wait};
+use crate::world::{NODES, PORT, PROGRAM, Scene, VIRTUAL, announce, ms};
+use latido_lab::wait;
 use latido_testing::repository;
 use std::process::Command;
 
@@ -29,8 +29,7 @@ fn outcome_of(scene: impl FnOnce(Scene)) -> Option<String> {
 }
 
 fn add_address(scene: &Scene, node: &str) {
-    let command = ["ip", "address", "add", &format!("{VIRTUAL}/24"), "dev", "eth0"];
-    assert_eq!(scene.lab.node(node).run(command, SOON).expect("ip").0, Exit::Code(0));
+    scene.ip(node, &format!("address add {VIRTUAL}/24 dev eth0"));
     scene.wait("the address", || scene.holders(VIRTUAL).contains(&node.into()).then_some(()));
 }
 
@@ -49,7 +48,7 @@ fn answer_in_turn(scene: &Scene, nodes: &[&str]) {
     for (turn, node) in nodes.iter().enumerate() {
         if turn < NODES.len() {
             let command = [PROGRAM, "lab-serve", node, &PORT.to_string(), &VIRTUAL.to_string()];
-            scene.lab.node(node).spawn("service", command).expect("a service");
+            scene.node(node).spawn("service", command).expect("a service");
             add_address(scene, node);
         }
         announce(&scene.lab, node);
@@ -70,7 +69,7 @@ fn a_timeout_may_be_repeated() {
 fn a_timeout_does_not_hide_an_overlap_that_has_ended() {
     let outcome = outcome_of(|scene| {
         overlap(&scene);
-        scene.lab.node("pi").power_cut().expect("it is on");
+        scene.cut_power("pi");
         time_out();
     });
     assert_eq!(outcome.as_deref(), Some("two owners"));

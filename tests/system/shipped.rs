@@ -1,18 +1,20 @@
 //! The shipped program's locked memory: a takeover needs nothing else.
-use crate::world::{NODES, Scene, cluster};
+use crate::world::{Config, Link, NODES, Scene};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// A group with each kind of resource that needs no disk, over each kind of link.
-const CONFIG: &str = concat!(
-    cluster!("home", "interval = \"50ms\"\nwarn = \"300ms\"\ndead = \"1s\"\n"),
-    r#"[[link]]
-serial = "{serial}"
-baud = 115200
-[[link]]
-ethernet = "eth1"
-[[group]]
+const CONFIG: Config = Config {
+    name: "home",
+    timing: "interval=50ms warn=300ms dead=1s",
+    links: &[
+        Link::Udp("eth0"),
+        Link::Udp("eth1"),
+        Link::Serial(115_200),
+        Link::Other("ethernet = \"eth1\""),
+    ],
+    tables: r#"[[group]]
 name = "web"
 prefer = ["pi", "laptop"]
 failback = "manual"
@@ -22,14 +24,15 @@ resources = [
   { service = "httpd", script_dirs = ["{dir}/init.d"] },
   { run = ["/bin/sleep", "1000"] },
 ]
-"#
-);
+"#,
+    ..Config::PAIR
+};
 
 /// A copy of the program for one node: nodes that shared a file would each count half of it.
 pub(crate) fn program(scene: &Scene, node: &str) -> PathBuf {
     let target = format!("{}-unknown-linux-musl", std::env::consts::ARCH);
     let shipped = latido_testing::repository(&format!("target/{target}/release/latido"));
-    let copy = scene.lab.node(node).dir().join("latido");
+    let copy = scene.node(node).dir().join("latido");
     // By another process: a child of this one might still hold the copy open when it is started.
     let copied = Command::new("cp").arg(shipped).arg(&copy).status().expect("cp");
     assert!(copied.success(), "no shipped program: packaging/build-all {target}");
@@ -70,7 +73,7 @@ fn pss(pid: i32) -> u64 {
 }
 
 fn daemons(scene: &Scene, node: &str) -> [i32; 2] {
-    let node = scene.lab.node(node);
+    let node = scene.node(node);
     [node.daemon().expect("a supervisor").pid, node.engine().expect("an engine").pid]
 }
 
@@ -91,7 +94,7 @@ fn start(scene: &Scene) -> [PathBuf; 2] {
 #[ignore = "a benchmark: benches/figures memory"]
 fn figures_of_memory() {
     let scene = Scene::pair();
-    scene.toml(crate::world::PAIR);
+    scene.toml(&crate::world::PAIR);
     start(&scene);
     for (node, role) in NODES.into_iter().zip(["owner", "standby"]) {
         let [supervisor, engine] = daemons(&scene, node).map(|pid| pss(pid) as f64 / 1024.0);
@@ -102,7 +105,7 @@ fn figures_of_memory() {
 #[test]
 fn takeovers_touch_no_code_that_is_not_locked() {
     let scene = Scene::pair();
-    scene.toml(CONFIG);
+    scene.toml(&CONFIG);
     scene.recorder("init.d", "httpd");
     let programs = start(&scene);
     let engines = NODES.map(|node| daemons(&scene, node)[1]);
@@ -119,11 +122,10 @@ fn takeovers_touch_no_code_that_is_not_locked() {
     }
     let before = major_faults(engines[1]);
     for node in ["laptop", "pi"] {
-        let (code, said) = scene.latido(node, &["takeover"]);
-        assert_eq!(code, 0, "{said}");
+        scene.latido_ok(node, &["takeover"]);
         scene.settled("web", node);
     }
-    scene.lab.node("pi").power_cut().expect("a power cut");
+    scene.cut_power("pi");
     scene.settled("web", "laptop");
     assert_eq!(major_faults(engines[1]), before, "the engine has waited for the disk");
 }

@@ -8,15 +8,9 @@ pub(crate) fn released_program() -> String {
     std::env::var("LATIDO_PREVIOUS").expect("LATIDO_PREVIOUS names the program")
 }
 
-fn done(scene: &Scene, node: &str, args: &[&str]) -> String {
-    let (code, text) = scene.latido(node, args);
-    assert_eq!(code, 0, "{args:?} on {node}: {text}");
-    text
-}
-
 /// The origin, number and kind of each event in a node's history.
 fn history(scene: &Scene, node: &str) -> Vec<[Value; 3]> {
-    let text = done(scene, node, &["events", "--json"]);
+    let text = scene.latido_ok(node, &["events", "--json"]);
     let events = text.lines().map(|line| serde_json::from_str::<Value>(line).expect(line));
     events.map(|event| ["node", "number", "event"].map(|key| event[key].clone())).collect()
 }
@@ -26,7 +20,7 @@ fn history(scene: &Scene, node: &str) -> Vec<[Value; 3]> {
 fn a_mixed_pair_fails_over_both_ways_and_keeps_its_history() {
     let released = released_program();
     let scene = Scene::pair();
-    scene.toml(PAIR);
+    scene.toml(&PAIR);
     scene.serve(VIRTUAL);
     NODES.iter().for_each(|node| scene.start_program(node, &released));
     scene.met();
@@ -40,7 +34,7 @@ fn a_mixed_pair_fails_over_both_ways_and_keeps_its_history() {
     let upgrade = |node| {
         let before = history(&scene, node);
         assert!(!before.is_empty() && !before.concat().contains(&Value::Null), "{before:?}");
-        done(&scene, node, &["stop"]);
+        scene.latido_ok(node, &["stop"]);
         scene.wait_for_end(node);
         scene.start(node);
         scene.met();
@@ -62,7 +56,7 @@ fn a_mixed_pair_fails_over_both_ways_and_keeps_its_history() {
 
     upgrade("pi");
     is_served_by("laptop");
-    done(&scene, "pi", &["takeover"]);
+    scene.latido_ok("pi", &["takeover"]);
     is_served_by("pi");
     let held = scene.lab.ownership().held(VIRTUAL, scene.begun, std::time::Instant::now());
     assert_eq!(held.arrivals, 5, "the address has moved without need: {held:?}");
@@ -93,7 +87,7 @@ fn a_mixed_pair_obeys_each_order_once_and_does_not_flap() {
         ("laptop", "standby --group web", "pi"),
     ];
     for (node, command, owner) in steps {
-        done(&scene, node, &Vec::from_iter(command.split(' ')));
+        scene.latido_ok(node, &Vec::from_iter(command.split(' ')));
         scene.taken_by(owner);
         scene.settled(GROUP, owner);
         scene.stays(Some(owner), crate::world::ms(1_000));

@@ -1,16 +1,16 @@
 //! `latido check` on a machine whose network does not match the configuration.
-use crate::world::{SOON, Scene};
+use crate::world::{Config, SOON, Scene};
 use latido_lab::Exit;
 
 fn run(scene: &Scene, command: &str) -> (Exit, String) {
-    let node = scene.lab.node("pi");
+    let node = scene.node("pi");
     node.run(command.split(' '), SOON).unwrap_or_else(|why| panic!("{command}: {why}"))
 }
 
 /// The output of `check` on `pi`, as one line. Expects warnings but no errors.
 fn check(scene: &Scene, of: &str) -> String {
     let program = crate::world::PROGRAM;
-    let dir = scene.lab.node("pi").dir().display().to_string();
+    let dir = scene.node("pi").dir().display().to_string();
     let (exit, said) = run(scene, &format!("{program} check {}", of.replace("{dir}", &dir)));
     assert_eq!(exit, Exit::Code(0), "{said}");
     said.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -23,8 +23,7 @@ fn says(said: &str, parts: &[&str]) {
     }
 }
 
-const HEAD: &str = "[cluster]\nname = \"web\"\nnodes = [\"pi\", \"laptop\"]\n[quorum]\n\
-                    rule = \"assume-dead\"\n[keys]\nfile = \"{dir}/keys\"\n";
+const HEAD: Config = Config { name: "web", links: &[], ..Config::PAIR };
 
 fn toml(scene: &Scene, links: &[&str], resource: &str) -> String {
     let links: String = links.iter().map(|link| format!("[[link]]\n{link}\n")).collect();
@@ -118,7 +117,7 @@ fn the_doctor_names_the_line_that_the_firewall_lacks() {
     scene.toml(&format!(
         "{HEAD}[[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n[[link]]\nethernet = \"eth1\"\n"
     ));
-    let dir = scene.lab.node("pi").dir().display().to_string();
+    let dir = scene.node("pi").dir().display().to_string();
     let firewall = || {
         let command = format!("{} doctor --config {dir}/latido.toml", crate::world::PROGRAM);
         // Ignore the exit code: the test machine may have unrelated problems.
@@ -128,10 +127,7 @@ fn the_doctor_names_the_line_that_the_firewall_lacks() {
     };
     let rules = "table inet filter { chain input { type filter hook input priority 0; policy drop; \
                  ct state established,related accept; iifname lo accept; tcp dport 22 accept; }; }";
-    let nft = |rules: &str| {
-        let (exit, said) = scene.lab.node("pi").run(["nft", rules], SOON).expect("nft");
-        assert_eq!(exit, Exit::Code(0), "{rules}: {said}");
-    };
+    let nft = |rules: &str| scene.nft("pi", rules);
     nft(rules);
     let said = firewall();
     says(&said, &["incoming heartbeats on eth0 broadcast may be dropped", "UDP port 694"]);

@@ -34,7 +34,7 @@ fn an_address_that_is_deleted_while_it_moves_does_not_come_back_behind_it() {
     for (from, to) in [("pi", "laptop"), ("laptop", "pi"), ("pi", "laptop")] {
         let vandal = pair.vandal(from, Duration::from_millis(1));
         std::thread::sleep(Duration::from_millis(50));
-        assert_eq!(pair.latido(to, &["takeover", "--group", "web"]).0, 0);
+        pair.latido_ok(to, &["takeover", "--group", "web"]);
         pair.settled("web", to);
         pair.answered_by(to);
         wait::never(Duration::from_millis(700), "the address on both", || {
@@ -51,7 +51,7 @@ fn an_interface_that_is_exchanged_gets_its_address_back_behind_the_gate() {
     let pair = Pair::running(Setup::default());
     let before = pair.places("pi")[0].index;
     let from = pair.end_of_log("pi");
-    pair.lab.node("pi").exchange_interface(LAN).unwrap();
+    pair.node("pi").exchange_interface(LAN).unwrap();
     pair.wait("the address on the new interface, or on the other node", || {
         let here = pair.places("pi").first().is_some_and(|place| place.index != before);
         (here || pair.holders(pair.address) == ["laptop"]).then_some(())
@@ -62,7 +62,7 @@ fn an_interface_that_is_exchanged_gets_its_address_back_behind_the_gate() {
         pair.wait_status("pi", "it is able again", |status| {
             (status["groups"][0]["able"] != false).then_some(())
         });
-        assert_eq!(pair.latido("pi", &["takeover", "--group", "web"]).0, 0);
+        pair.latido_ok("pi", &["takeover", "--group", "web"]);
         pair.settled("web", "pi");
     } else {
         pair.logged("pi", from, &["10.77.0.100: restored: interface eth0"]);
@@ -71,7 +71,7 @@ fn an_interface_that_is_exchanged_gets_its_address_back_behind_the_gate() {
     let index = pair.places("pi")[0].index;
     let gates =
         move || BpfDirection::BOTH.map(|side| attached(index, side).map_or(0, |all| all.len()));
-    assert_eq!(pair.lab.node("pi").inside(gates).unwrap(), [1, 1], "the gate stands there");
+    assert_eq!(pair.node("pi").inside(gates).unwrap(), [1, 1], "the gate stands there");
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn an_ipv6_address_is_back_at_once_and_after_its_interface_was_off() {
         socket.set_up(index, false).expect("off");
         socket.set_up(index, true).expect("on");
     };
-    pair.lab.node("pi").inside(bounce).unwrap();
+    pair.node("pi").inside(bounce).unwrap();
     let owner = pair.wait("the client to be answered again", || {
         let begin = Instant::now();
         std::thread::sleep(Duration::from_millis(20));

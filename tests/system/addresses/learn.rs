@@ -21,7 +21,7 @@ pub(crate) fn outage(keys: &'static str, patience: Duration) -> Option<Duration>
     pair.set_client(&DEAF);
     pair.set_client(&[BELIEF]);
     pair.answered_by("pi");
-    pair.lab.node("pi").power_cut().unwrap();
+    pair.cut_power("pi");
     let taken = pair.wait("the other node to have the address", || {
         let all = pair.lab.ownership().of(pair.address);
         all.iter().find(|one| one.node == "laptop").map(|one| one.from)

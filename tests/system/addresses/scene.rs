@@ -1,12 +1,11 @@
 //! A pair that serves one address, and a client of it.
-use crate::world::{GROUP, PROGRAM, Scene, VIRTUAL};
+use crate::world::{Config, GROUP, Link, Scene, SceneBuilder, VIRTUAL, deref_to_scene};
+use latido_lab::CLIENT;
 use latido_lab::client::{LabClient, Probe};
-use latido_lab::{CLIENT, LabPlan};
 use latido_platform::neighbour::{AddressHolder, ETHERTYPE_ARP, ETHERTYPE_IPV6, holder};
 use latido_platform::netlink::{IfAddress, Interface, NetlinkSocket};
 use latido_platform::packet;
 use std::net::{IpAddr, Ipv6Addr};
-use std::ops::Deref;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
@@ -31,31 +30,27 @@ pub(crate) struct Pair {
     pub(crate) address: IpAddr,
 }
 
-impl Deref for Pair {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.scene
-    }
-}
+deref_to_scene!(Pair);
 
 impl Pair {
     pub(crate) fn running(setup: Setup) -> Pair {
-        let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]);
-        let machines = plan.nodes.iter_mut().chain(&mut plan.clients);
+        let mut builder = SceneBuilder::pair();
+        let machines = builder.plan.nodes.iter_mut().chain(&mut builder.plan.clients);
         for (number, machine) in (1..).zip(machines) {
             let own = Ipv6Addr::new(0xfd00, 0x77, 0, 0, 0, 0, 0, number);
             machine.ports[0].addresses.push((own.into(), 64));
         }
-        let scene = Scene::new(&plan);
+        let scene = builder.build();
         let (address, bits) = if setup.v6 { (VIRTUAL_V6, 64) } else { (VIRTUAL, 24) };
         scene.serve(address);
+        let head = Config {
+            timing: "interval=50ms dead=600ms initial_dead=10s",
+            key_file: "keys",
+            links: &[Link::Udp("eth1"), Link::Serial(115_200)],
+            ..Config::PAIR
+        };
         scene.toml(&format!(
-            "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n\
-             interval = \"50ms\"\ndead = \"600ms\"\ninitial_dead = \"10s\"\n\n[quorum]\n\
-             rule = \"assume-dead\"\n\n[keys]\nfile = \"keys\"\n\n[[link]]\nudp = \"broadcast\"\n\
-             interface = \"eth1\"\n\n[[link]]\nserial = \"{{serial}}\"\nbaud = 115200\n\n\
-             [[group]]\nname = \"{GROUP}\"\nfailback = \"manual\"\nresources = \
+            "{head}[[group]]\nname = \"{GROUP}\"\nfailback = \"manual\"\nresources = \
              [{{ address = \"{address}/{bits}\", interface = \"eth0\"{} }}]\n",
             setup.keys
         ));
@@ -78,7 +73,7 @@ impl Pair {
     /// The interfaces of a node now.
     pub(crate) fn links(&self, node: &str) -> Vec<Interface> {
         let list = || NetlinkSocket::open().expect("netlink").links().expect("a list");
-        self.lab.node(node).inside(list).expect("it is on")
+        self.node(node).inside(list).expect("it is on")
     }
 
     /// Begins to take the address away from a node as often as said, until told to stop.
@@ -87,7 +82,7 @@ impl Pair {
         let address = self.address;
         // A socket stays where it was opened.
         let open = || NetlinkSocket::open().expect("netlink");
-        let mut socket = self.lab.node(node).inside(open).expect("it is on");
+        let mut socket = self.node(node).inside(open).expect("it is on");
         let thread = std::thread::spawn(move || {
             let mut times = 0;
             while stopped.recv_timeout(every) == Err(RecvTimeoutError::Timeout) {
@@ -148,7 +143,7 @@ fn places(pair: &Pair, node: &str, wanted: IpAddr) -> Vec<IfAddress> {
         all.retain(|address| address.address == wanted);
         all
     };
-    pair.lab.node(node).inside(list).expect("it is on")
+    pair.node(node).inside(list).expect("it is on")
 }
 
 /// Somebody who takes an address away again and again.

@@ -15,7 +15,7 @@ fn made(pair: &Pair, node: &str) -> Vec<Interface> {
 
 fn setting(pair: &Pair, node: &str, name: &'static str) -> String {
     let read = move || std::fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}"));
-    pair.lab.node(node).inside(read).unwrap().unwrap().trim().to_owned()
+    pair.node(node).inside(read).unwrap().unwrap().trim().to_owned()
 }
 
 #[test]
@@ -28,7 +28,7 @@ fn it_answers_alone_moves_with_the_address_and_leaves_nothing_behind() {
     let index = link.index;
     let gates =
         move || BpfDirection::BOTH.map(|side| attached(index, side).map_or(0, |all| all.len()));
-    assert_eq!(pair.lab.node("pi").inside(gates).unwrap(), [1, 1], "the gate stands there");
+    assert_eq!(pair.node("pi").inside(gates).unwrap(), [1, 1], "the gate stands there");
     assert_eq!(setting(&pair, "pi", "eth0/arp_ignore"), "1");
     // Force the client to resolve the address repeatedly: no other host ever answers.
     let listener = pair.listen();
@@ -49,7 +49,7 @@ fn it_answers_alone_moves_with_the_address_and_leaves_nothing_behind() {
     assert!(!heard.is_empty(), "the client asked and was answered");
     assert!(heard.iter().all(|one| one.mac == mac), "{heard:?}");
 
-    assert_eq!(pair.latido("laptop", &["takeover", "--group", "web"]).0, 0);
+    pair.latido_ok("laptop", &["takeover", "--group", "web"]);
     pair.settled("web", "laptop");
     pair.answered_by("laptop");
     assert_eq!(made(&pair, "laptop")[0].mac, Some(mac), "the same on both nodes");
@@ -57,8 +57,8 @@ fn it_answers_alone_moves_with_the_address_and_leaves_nothing_behind() {
     assert_eq!(setting(&pair, "pi", "eth0/arp_ignore"), "0", "as it was before");
     assert_eq!(setting(&pair, "pi", "eth0/arp_announce"), "0");
 
-    let daemon = pair.lab.node("laptop").daemon().unwrap();
-    pair.lab.node("laptop").signal(daemon.pid, rustix::process::Signal::TERM).unwrap();
+    let daemon = pair.node("laptop").daemon().unwrap();
+    pair.node("laptop").signal(daemon.pid, rustix::process::Signal::TERM).unwrap();
     pair.wait_for_end("laptop");
     assert!(made(&pair, "laptop").is_empty(), "nothing is left after a stop");
     assert_eq!(setting(&pair, "laptop", "eth0/arp_ignore"), "0");
@@ -75,7 +75,7 @@ fn it_is_made_anew_when_somebody_deletes_it() {
         let mut socket = latido_platform::netlink::NetlinkSocket::open().expect("netlink");
         socket.delete_link(index).expect("deleted");
     };
-    pair.lab.node("pi").inside(delete).unwrap();
+    pair.node("pi").inside(delete).unwrap();
     pair.logged("pi", from, &["restored", "virtual MAC", "has reappeared"]);
     pair.answered_by("pi");
     let after = made(&pair, "pi").remove(0);
@@ -87,8 +87,8 @@ fn it_is_made_anew_when_somebody_deletes_it() {
 fn a_killed_daemon_leaves_no_virtual_mac_once_another_has_looked() {
     let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
     pair.safety.set(Overlap::Silent);
-    let daemon = pair.lab.node("pi").daemon().unwrap();
-    pair.lab.node("pi").signal_family(daemon.pid, rustix::process::Signal::KILL);
+    let daemon = pair.node("pi").daemon().unwrap();
+    pair.node("pi").signal_family(daemon.pid, rustix::process::Signal::KILL);
     pair.wait_for_end("pi");
     pair.answered_by("laptop");
     assert_eq!(made(&pair, "pi").len(), 1, "nobody was there to remove it");
@@ -102,7 +102,7 @@ fn a_killed_daemon_leaves_no_virtual_mac_once_another_has_looked() {
 fn an_ipv6_address_has_one_as_well() {
     let pair = Pair::running(Setup { keys: KEYS, v6: true });
     let mac = made(&pair, "pi")[0].mac;
-    assert_eq!(pair.latido("laptop", &["takeover", "--group", "web"]).0, 0);
+    pair.latido_ok("laptop", &["takeover", "--group", "web"]);
     pair.answered_by("laptop");
     let link = made(&pair, "laptop").remove(0);
     assert_eq!(link.mac, mac);
@@ -111,6 +111,6 @@ fn an_ipv6_address_has_one_as_well() {
         let all = latido_platform::netlink::NetlinkSocket::open().unwrap().addresses().unwrap();
         all.iter().filter(|one| one.index == index).map(|one| one.address).collect::<Vec<_>>()
     };
-    let there = pair.lab.node("laptop").inside(list).unwrap();
+    let there = pair.node("laptop").inside(list).unwrap();
     assert_eq!(there, [pair.address], "and no other address");
 }

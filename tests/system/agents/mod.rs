@@ -4,7 +4,7 @@ mod drbd;
 
 use crate::world;
 use latido_lab::Exit;
-use world::{SOON, Scene, group_of};
+use world::{Config, SOON, Scene, group_of};
 
 /// Groups with one resource each, named after its agent, and what makes it fail.
 const FAULTS: [(&str, &str); 6] = [
@@ -16,27 +16,10 @@ const FAULTS: [(&str, &str); 6] = [
     ("redis", "kill -9 $(cat /mnt/redis/redis-server.pid)"),
 ];
 
-const CONFIG: &str = r#"
-[cluster]
-name = "test"
-nodes = ["pi", "laptop"]
-[timing]
-interval = "50ms"
-warn = "1s"
-dead = "10s"
-initial_dead = "30s"
-[quorum]
-rule = "assume-dead"
-[keys]
-file = "{dir}/keys"
-[resources]
+const CONFIG: Config = Config {
+    timing: "interval=50ms warn=1s dead=10s initial_dead=30s",
+    tables: r#"[resources]
 monitor = "1s"
-[[link]]
-udp = "broadcast"
-interface = "eth0"
-[[link]]
-udp = "broadcast"
-interface = "eth1"
 [[group]]
 name = "IPaddr2"
 resources = [{ ocf = "heartbeat:IPaddr2", ip = "10.77.0.100", cidr_netmask = 24, nic = "eth0" }]
@@ -58,7 +41,9 @@ resources = [
   { address = "10.77.0.101/24" },
   { ocf = "redis", config = "/mnt/redis.conf", rundir = "/mnt/redis", user = "root", promotable = true },
 ]
-"#;
+"#,
+    ..Config::PAIR
+};
 
 /// What differs between machines, in each node's own mounts: the agents' state, names, servers.
 const MACHINE: &str = r#"
@@ -111,7 +96,7 @@ END
 
 /// Runs a shell line on a node: what it printed; `None`: it failed.
 fn shell(scene: &Scene, node: &str, line: &str) -> Option<String> {
-    let ran = scene.lab.node(node).run(["/bin/sh", "-c", line], SOON);
+    let ran = scene.node(node).run(["/bin/sh", "-c", line], SOON);
     match ran.unwrap_or_else(|why| panic!("{line} on {node}: {why}")) {
         (Exit::Code(0), output) => Some(output),
         _ => None,
@@ -158,7 +143,7 @@ fn runs(scene: &Scene, node: &str, other: &str, restarts: u64) {
 #[test]
 fn agents_start_fail_start_again_and_move() {
     let scene = Scene::pair();
-    scene.toml(CONFIG);
+    scene.toml(&CONFIG);
     for node in ["pi", "laptop"] {
         shell(&scene, node, MACHINE).unwrap_or_else(|| panic!("{node} cannot be prepared"));
     }
@@ -170,8 +155,7 @@ fn agents_start_fail_start_again_and_move() {
     runs(&scene, "pi", "laptop", 1);
 
     // The groups leave. What can be promoted goes on, and follows the other one.
-    let (code, text) = scene.latido("pi", &["standby"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["standby"]);
     runs(&scene, "laptop", "pi", 0);
     for (name, fault) in FAULTS.iter().filter(|(name, _)| *name != "redis") {
         assert_eq!(shell(&scene, "pi", fault), None, "{name} still runs: {fault}");
@@ -180,8 +164,7 @@ fn agents_start_fail_start_again_and_move() {
     shell(&scene, "pi", FAULTS[5].1).expect("a replica");
     says(&scene, "pi", "redis-cli get key", &["laptop-0"]);
 
-    let (code, text) = scene.latido("pi", &["stop"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["stop"]);
     scene.wait_for_end("pi");
     says(&scene, "laptop", "redis-cli get key", &["laptop-0"]);
 }
@@ -190,7 +173,8 @@ fn agents_start_fail_start_again_and_move() {
 #[test]
 fn a_replica_that_dies_while_it_connects_to_the_new_master_is_restarted() {
     let scene = Scene::pair();
-    let (cluster, groups) = CONFIG.split_at(CONFIG.find("[[group]]").expect("groups"));
+    let config = CONFIG.to_string();
+    let (cluster, groups) = config.split_at(config.find("[[group]]").expect("groups"));
     let (_, redis) = groups.rsplit_once("[[group]]").expect("the last group");
     scene.toml(&format!("{cluster}[[group]]{redis}"));
     for node in ["pi", "laptop"] {
@@ -201,8 +185,7 @@ fn a_replica_that_dies_while_it_connects_to_the_new_master_is_restarted() {
     shell(&scene, "laptop", block).expect("a firewall");
     scene.start_all();
     says(&scene, "laptop", "redis-cli info replication", &["master_link_status:up"]);
-    let (code, text) = scene.latido("pi", &["standby"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["standby"]);
     says(&scene, "pi", "redis-cli info replication", &["master_host:laptop"]);
 
     shell(&scene, "pi", FAULTS[5].1).expect("a replica");
@@ -215,7 +198,8 @@ fn a_replica_that_dies_while_it_connects_to_the_new_master_is_restarted() {
 #[test]
 fn an_agent_that_cannot_tell_keeps_its_group_from_the_other_node() {
     let scene = Scene::pair();
-    let (config, _) = CONFIG.split_once("[[group]]\nname = \"Filesystem").expect("the first group");
+    let config = CONFIG.to_string();
+    let (config, _) = config.split_once("[[group]]\nname = \"Filesystem").expect("the first group");
     let config = config.replace("nic = \"eth0\"", "nic = \"eth0\", stop_timeout = \"20s\"");
     scene.toml(&config.replace("[quorum]", "[quorum]\nstop_failure = \"block\""));
     let address = "10.77.0.100".parse().expect("an address");
@@ -223,7 +207,7 @@ fn an_agent_that_cannot_tell_keeps_its_group_from_the_other_node() {
     scene.settled("IPaddr2", "pi");
     let ip = "$(readlink -f /bin/ip)";
     shell(&scene, "pi", &format!("mount --bind /etc/passwd {ip}")).expect("`ip` is unusable");
-    scene.lab.node("pi").ask(&serde_json::json!({"command": "standby"})).expect("an answer");
+    scene.node("pi").ask(&serde_json::json!({"command": "standby"})).expect("an answer");
     let is_blocked =
         |status: &_| (group_of(status, "IPaddr2")?["state"] == "blocked").then_some(());
     scene.wait_status("laptop", "the group is blocked", is_blocked);

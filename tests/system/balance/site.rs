@@ -1,10 +1,11 @@
 //! Two directors, real servers and a client, with the addresses of docs/balance-recipes.md.
 use crate::storage::recipe::Page;
 use crate::world::{
-    GROUP, NODES, PROGRAM, Scene, cluster, group_of, key_file, machine, ms, node_of, port,
+    Config, GROUP, NODES, PROGRAM, Scene, SceneBuilder, deref_to_scene, group_of, key_file,
+    machine, ms, node_of, port,
 };
-use latido_lab::plan::{Machine, MachinePort, Network, Switch};
-use latido_lab::{CLIENT, Exit, LabPlan};
+use latido_lab::plan::{Machine, MachinePort};
+use latido_lab::{CLIENT, Exit};
 use rustix::process::{Resource, Rlimit, Signal, setrlimit};
 use serde_json::{Value, json};
 use std::fmt::Debug;
@@ -28,15 +29,11 @@ resources = [{ address = "192.168.0.20/24", interface = "eth0" }]
 "#;
 /// As in [`CLUSTER`].
 pub(super) const DEAD: Duration = Duration::from_secs(5);
-const CLUSTER: &str = cluster!(
-    "balance",
-    r#"interval = "500ms"
-warn = "3s"
-dead = "5s"
-initial_dead = "60s"
-failback_delay = "500ms"
-"#
-);
+const CLUSTER: Config = Config {
+    name: "balance",
+    timing: "interval=500ms warn=3s dead=5s initial_dead=60s failback_delay=500ms",
+    ..Config::PAIR
+};
 
 pub(super) fn recipes() -> Page {
     Page::read("docs/balance-recipes.md")
@@ -107,13 +104,7 @@ pub(super) struct Site {
     cluster: String,
 }
 
-impl std::ops::Deref for Site {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.scene
-    }
-}
+deref_to_scene!(Site);
 
 impl Site {
     /// The directors, the client and these machines. Nothing runs on them yet.
@@ -127,16 +118,11 @@ impl Site {
         };
         let mut client = lan_port(100);
         client.addresses.extend([101, 102, 200, 201].map(|host| lan_port(host).addresses[0]));
-        let network = |name: &str| Network { name: name.into(), switch: Switch::Bridge };
-        let scene = Scene::new(&LabPlan {
-            program: PROGRAM.into(),
-            networks: ["lan", "private", "remote"].map(network).to_vec(),
-            trunks: Vec::new(),
-            nodes: NODES.into_iter().zip(11..).map(director).chain(others).collect(),
-            clients: vec![machine(CLIENT, vec![client])],
-            cables: Vec::new(),
-        });
-        Site { scene, cluster: CLUSTER.to_owned() }
+        let scene = SceneBuilder::networks(&["lan", "private", "remote"])
+            .nodes(NODES.into_iter().zip(11..).map(director).chain(others))
+            .client(machine(CLIENT, vec![client]))
+            .build();
+        Site { scene, cluster: CLUSTER.to_string() }
     }
 
     /// Raises `dead`, so that a slow restart of the engine does not move the group.
@@ -171,9 +157,7 @@ impl Site {
     /// Runs a `latido` command for a node's daemon, which must succeed.
     #[track_caller]
     pub(super) fn command(&self, node: &str, line: &str) -> String {
-        let (code, text) = self.latido(node, &Vec::from_iter(line.split(' ')));
-        assert_eq!(code, 0, "{node}: latido {line}: {text}");
-        text
+        self.latido_ok(node, &Vec::from_iter(line.split(' ')))
     }
 
     /// The output of a `latido` command that reads a node's configuration.

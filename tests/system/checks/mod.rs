@@ -10,23 +10,17 @@ use latido_lab::process::NodeProcess;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
-use world::{PROGRAM, SOON, Scene, cluster, group_of};
+use world::{Config, PROGRAM, SOON, Scene, group_of};
 
 /// The common start of every configuration file in these tests.
-const PAIR: &str = concat!(
-    cluster!(
-        "test",
-        r#"interval = "50ms"
-warn = "500ms"
-dead = "10s"
-initial_dead = "30s"
-"#
-    ),
-    r#"[[group]]
+const PAIR: Config = Config {
+    timing: "interval=50ms warn=500ms dead=10s initial_dead=30s",
+    tables: r#"[[group]]
 name = "web"
 prefer = ["pi", "laptop"]
-"#
-);
+"#,
+    ..Config::PAIR
+};
 
 /// Responds with the contents of an adjacent file that is named after the node.
 const SERVER: &str = r#"
@@ -43,7 +37,7 @@ while (1) {
 
 /// A node's check companions.
 fn companions(scene: &Scene, node: &str) -> Vec<NodeProcess> {
-    let all = scene.lab.node(node).processes();
+    let all = scene.node(node).processes();
     let asks =
         |one: &NodeProcess| one.state != 'Z' && one.command.iter().any(|word| word == "watch");
     all.into_iter().filter(asks).collect()
@@ -88,14 +82,14 @@ fn a_server_that_hangs_is_started_again_and_one_that_fails_again_is_moved() {
     works(&scene, "pi", 0);
 
     let server = |node: &str| {
-        let all = scene.lab.node(node).processes();
+        let all = scene.node(node).processes();
         let mut servers = all.into_iter().filter(|one| {
             one.state != 'Z' && one.command.iter().any(|word| word.ends_with("server.pl"))
         });
         servers.next().expect("a server runs")
     };
     let hangs = server("pi");
-    scene.lab.node("pi").signal(hangs.pid, Signal::STOP).expect("stopped");
+    scene.node("pi").signal(hangs.pid, Signal::STOP).expect("stopped");
     works(&scene, "pi", 1);
     assert_ne!(server("pi").pid, hangs.pid);
     scene.settled("web", "pi");
@@ -112,12 +106,12 @@ fn a_server_that_hangs_is_started_again_and_one_that_fails_again_is_moved() {
 /// When companions die, the pair keeps running, the status reports it, and they are restarted.
 fn companions_may_die(scene: &Scene) {
     let term = |status: &Value| group_of(status, "web").map(|group| group["term"].clone());
-    let engine = || scene.lab.node("laptop").engine().map(|engine| engine.pid);
+    let engine = || scene.node("laptop").engine().map(|engine| engine.pid);
     let before = (term(&scene.status("laptop")), engine());
     for (signal, word) in [(Signal::KILL, "was killed by signal 9"), (Signal::STOP, "not respond")]
     {
         let [asks] = &companions(scene, "laptop")[..] else { panic!("one companion for a page") };
-        scene.lab.node("laptop").signal(asks.pid, signal).expect("it lives");
+        scene.node("laptop").signal(asks.pid, signal).expect("it lives");
         let problem = |status: &Value, word: &str| {
             let mut problems = status["problems"].as_array()?.iter().filter_map(Value::as_str);
             Some(problems.any(|text| text.contains(word)))
@@ -155,7 +149,7 @@ fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
     scene.toml(&format!("{PAIR}{resources}"));
     let expected = ["responding", "nobody CapEff: 0000000000000000", "daemon CapEff: 0000"];
     // Run manually, without a daemon.
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     let [option, path] = scene.config_args("pi");
     let by_hand = || pi.run([PROGRAM, "check", "--now", &option, &path], SOON).expect("it ends");
     let (exit, text) = by_hand();
@@ -174,7 +168,7 @@ fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
     });
     assert_eq!(companions(&scene, "pi").len(), 2, "one for the programs of `daemon`");
 
-    scene.lab.node("laptop").power_cut().expect("it is off");
+    scene.cut_power("laptop");
     let (exit, text) = by_hand();
     assert_eq!(exit, Exit::Code(1), "{text}");
     assert!(text.contains("BAD") && text.contains("no response within 1s"), "{text}");
@@ -194,7 +188,7 @@ system(@ARGV);
 "#;
     scene.toml(&format!("{PAIR}{resources}"));
     scene.write("pi", "resolv", "nameserver 127.0.0.1\n");
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     let resolv = pi.dir().join("resolv").display().to_string();
     let [option, path] = scene.config_args("pi");
     let silently = ["unshare", "--mount", "perl", "-e", SILENT, &resolv];

@@ -1,7 +1,6 @@
 //! A new owner whose firewall drops the service's port.
 use super::{PAIR, SERVER};
-use crate::world::{NODES, SOON, Scene, group_of};
-use latido_lab::Exit;
+use crate::world::{NODES, Scene, group_of};
 use serde_json::Value;
 use std::fs;
 
@@ -39,16 +38,11 @@ fn until_confirmed_by(scene: &Scene, standby: &str) {
     }
 }
 
-fn nft(scene: &Scene, node: &str, rules: &str) {
-    let ran = scene.node(node).run(["nft", rules], SOON);
-    assert!(matches!(ran, Ok((Exit::Code(0), _))), "{ran:?}");
-}
-
 /// Drops the packets to port 80 that match `condition`.
 fn close_port(scene: &Scene, node: &str, condition: &str) {
     let hook = "type filter hook input priority 0";
     let rule = format!("iif != lo {condition} tcp dport 80 drop");
-    nft(scene, node, &format!("table inet filter {{ chain input {{ {hook}; {rule}; }}; }}"));
+    scene.nft(node, &format!("table inet filter {{ chain input {{ {hook}; {rule}; }}; }}"));
 }
 
 fn until_problem(scene: &Scene, node: &str, words: &str) {
@@ -76,8 +70,7 @@ fn a_group_leaves_a_new_owner_with_a_closed_port_before_its_check_fails() {
 #[test]
 fn both_nodes_report_a_new_owner_that_does_not_answer_before_its_check_fails() {
     let scene = confirmed_site();
-    let (code, text) = scene.latido("pi", &["switchover"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["switchover"]);
     until_confirmed_by(&scene, "pi");
     close_port(&scene, "pi", "ip saddr 10.77.0.0/24");
     order_standby(&scene, "laptop");
@@ -95,6 +88,6 @@ fn a_closed_port_is_reported_when_no_standby_is_left_to_check_it() {
         scene.wait_status("laptop", state, |it| (health(it)?["state"] == state).then_some(()));
     };
     is("failing");
-    nft(&scene, "laptop", "delete table inet filter");
+    scene.nft("laptop", "delete table inet filter");
     is("serving");
 }

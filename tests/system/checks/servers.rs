@@ -8,10 +8,9 @@ fn scene(checks: &str, line: &str) -> Scene {
     let scene = Scene::pair();
     let resources = format!("resources = [{{ run = [\"/bin/true\"], check = [{checks}] }}]\n");
     scene.toml(&format!("{PAIR}{resources}"));
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     let line = format!("cd {}; {line}", pi.dir().display());
-    let (exit, text) = pi.run(["sh", "-ec", &line], SOON).expect("it ends");
-    assert_eq!(exit, Exit::Code(0), "{text}");
+    scene.run_ok("pi", &["sh", "-ec", &line]);
     scene
 }
 
@@ -20,7 +19,7 @@ fn until_answered(scene: &Scene, expected: &[[&str; 3]]) {
     let [option, path] = scene.config_args("pi");
     scene.wait(format!("{expected:?}"), || {
         let check = [PROGRAM, "check", "--now", &option, &path];
-        let (_, text) = scene.lab.node("pi").run(check, SOON).expect("it ends");
+        let (_, text) = scene.node("pi").run(check, SOON).expect("it ends");
         println!("{text}");
         let has = |words: &[&str; 3]| text.lines().any(|it| words.iter().all(|w| it.contains(w)));
         expected.iter().all(has).then_some(())
@@ -126,7 +125,7 @@ servers = [{servers}
 "
     ));
     let [option, path] = scene.config_args("pi");
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     let (exit, text) = pi.run([PROGRAM, "check", "--now", &option, &path], SOON).expect("it ends");
     assert_eq!((exit, text.lines().count()), (Exit::Code(1), 2000), "{text}");
     assert!(text.starts_with("BAD       web/balance 10.77.0.1:2000  tcp 10.77.0.1:2000"), "{text}");

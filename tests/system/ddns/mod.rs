@@ -6,9 +6,8 @@ mod requests;
 mod stale;
 
 use crate::world;
-use latido_lab::Exit;
 use serde_json::Value;
-use world::{PAIR, SOON, Scene};
+use world::{PAIR, Scene};
 
 /// Where the providers are: the machine of the clients.
 const OUTSIDE: &str = "10.77.0.3";
@@ -16,7 +15,7 @@ const OUTSIDE: &str = "10.77.0.3";
 /// The pair with these tables, `{outside}` being where the providers are; its packets leave by the
 /// machine of the clients. No daemon runs yet.
 fn pair(tables: &str) -> Scene {
-    pair_of(PAIR, tables)
+    pair_of(&PAIR.to_string(), tables)
 }
 
 /// The same, where a node that starts alone soon owns the group.
@@ -43,14 +42,13 @@ fn connect(scene: &Scene, node: &str) {
 
 /// Runs a script on a node: `$0` is its directory, `$1` where the providers are.
 fn shell(scene: &Scene, node: &str, script: &str) {
-    let (node, dir) = (scene.lab.node(node), scene.lab.node(node).dir().display().to_string());
-    let (exit, text) = node.run(["sh", "-ec", script, &dir, OUTSIDE], SOON).expect("it ends");
-    assert_eq!(exit, Exit::Code(0), "{text}");
+    let dir = scene.node(node).dir().display().to_string();
+    scene.run_ok(node, &["sh", "-ec", script, &dir, OUTSIDE]);
 }
 
 /// Switches a node on again, and starts its daemon.
 fn boot(scene: &Scene, node: &str) {
-    scene.lab.node(node).power_on().expect("it starts");
+    scene.node(node).power_on().expect("it starts");
     connect(scene, node);
     scene.start(node);
 }
@@ -61,12 +59,4 @@ fn events(scene: &Scene, node: &str) -> Vec<String> {
     let events = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     let names = events.filter(|event| event["event"] == "name" && event["node"] == node);
     names.map(|event| event["text"].as_str().expect("a text").to_owned()).collect()
-}
-
-/// Waits for a problem with this word in it.
-fn problem(scene: &Scene, node: &str, word: &str) -> String {
-    scene.wait_status(node, format!("a problem with `{word}`"), |status| {
-        let mut all = status["problems"].as_array()?.iter().filter_map(Value::as_str);
-        all.find(|one| one.contains(word)).map(str::to_owned)
-    })
 }

@@ -1,5 +1,5 @@
 //! A real name server (BIND), whose zone accepts updates signed with a key.
-use super::{OUTSIDE, events, pair, problem};
+use super::{OUTSIDE, events, pair};
 use crate::world::web::Web;
 use crate::world::{PAIR, Scene};
 use latido_lab::CLIENT;
@@ -82,7 +82,7 @@ fn a_name_server_takes_what_the_right_key_has_sealed() {
     Web::start(&scene, 8001, |_| (200, "203.0.113.1".to_owned()));
     scene.write("pi", "key", "b3RoZXI=\n");
     scene.start("pi");
-    let text = problem(&scene, "pi", "BADSIG");
+    let text = scene.wait_problem("pi", &["BADSIG"]);
     assert!(text.contains("its key `pair` does not match; correct /"), "{text}");
     scene.write("pi", "key", &key);
     scene.wait("the new address", || (ask(&scene, "A") == "203.0.113.1").then_some(()));
@@ -96,11 +96,10 @@ fn a_name_server_takes_what_the_right_key_has_sealed() {
     let refused = |from: &str, to: &str, word: &str| {
         let tables = TABLE.replace("{outside}", OUTSIDE).replace(from, to);
         scene.toml(&format!("{PAIR}{tables}"));
-        let kept = scene.lab.node("pi").dir().join("state/desk-home-pi/names.json");
+        let kept = scene.node("pi").dir().join("state/desk-home-pi/names.json");
         std::fs::remove_file(kept).expect("it was there");
-        let (code, text) = scene.latido("pi", &["reload"]);
-        assert_eq!(code, 0, "{text}");
-        problem(&scene, "pi", word)
+        scene.latido_ok("pi", &["reload"]);
+        scene.wait_problem("pi", &[word])
     };
     refused("user = \"pair\"", "user = \"nobody\"", "BADKEY");
     scene.write("pi", "key", "b3RoZXI=\n");

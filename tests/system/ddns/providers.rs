@@ -1,7 +1,7 @@
 //! Dynamic DNS providers that are updated over HTTP.
-use super::{events, pair, problem};
+use super::{events, pair};
 use crate::world::web::{Got, Web};
-use latido_lab::{Exit, wait};
+use latido_lab::wait;
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 
@@ -57,7 +57,7 @@ fn the_owner_tells_its_address_once_and_after_a_takeover_the_next_one_does() {
     let second = scene.wait("the provider to be told the new address", || told(2));
     assert!(second.line.ends_with("&myip=203.0.113.9"), "{}", second.line);
 
-    scene.lab.node("pi").power_cut().expect("it is off");
+    scene.cut_power("pi");
     scene.settled("web", "laptop");
     let third = scene.wait("the provider to be told by the other node", || told(3));
     assert!(third.line.ends_with("&myip=203.0.113.2"), "{}", third.line);
@@ -74,12 +74,12 @@ fn behind_the_same_router_a_takeover_changes_nothing() {
     scene.start_and_settle();
     scene.wait("the provider to be told", || provider.got().first().cloned());
     let heard = || {
-        let kept = scene.lab.node("laptop").dir().join("state/desk-home-laptop/names.json");
+        let kept = scene.node("laptop").dir().join("state/desk-home-laptop/names.json");
         let text = std::fs::read_to_string(kept).ok()?;
         text.contains("203.0.113.1").then_some(())
     };
     scene.wait("the other desk to hear of it", heard);
-    scene.lab.node("pi").power_cut().expect("it is off");
+    scene.cut_power("pi");
     let looks = || page.got().iter().filter(|got| got.from == "10.77.0.2").count();
     scene.wait("the other node to look twice", || (looks() >= 2).then_some(()));
     assert_eq!(provider.got().len(), 1, "{:?}", provider.got());
@@ -95,19 +95,18 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
     });
     let page = Web::start(&scene, 8001, line_of(&lines));
     scene.start("pi");
-    let text = problem(&scene, "pi", "office.example.org");
+    let text = scene.wait_problem("pi", &["office.example.org"]);
     assert!(text.contains("wrong user name or password; correct `user` or"), "{text}");
     // No update after a power cycle either.
-    scene.lab.node("pi").power_cut().expect("it is off");
+    scene.cut_power("pi");
     super::boot(&scene, "pi");
     scene.settled("web", "pi");
     let looked = page.got().len();
     scene.wait("it to look twice", || (page.got().len() >= looked + 2).then_some(()));
     assert_eq!(provider.got().len(), 1, "{:?}", provider.got());
-    problem(&scene, "pi", "office.example.org");
+    scene.wait_problem("pi", &["office.example.org"]);
 
-    let (code, text) = scene.latido("pi", &["ddns", "again"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["ddns", "again"]);
     scene.wait("it to be asked again", || (provider.got().len() == 2).then_some(()));
     let text = scene.wait("the refusal to be noted", || {
         let (code, text) = scene.latido("pi", &["ddns", "list"]);
@@ -137,8 +136,8 @@ fn each_answer_of_a_provider_is_told_in_words_and_none_is_insisted_on() {
     });
     let page = Web::start(&scene, 8001, |_| (200, "203.0.113.1\n".to_owned()));
     scene.start_all();
-    problem(&scene, "pi", "the host name is blocked for too many updates");
-    problem(&scene, "pi", "has an internal error (`911`)");
+    scene.wait_problem("pi", &["the host name is blocked for too many updates"]);
+    scene.wait_problem("pi", &["has an internal error (`911`)"]);
     let looked = page.got().len() + answers.len();
     scene.wait("each to look again", || (page.got().len() >= looked).then_some(()));
     let (_, text) = scene.latido("pi", &["ddns", "list"]);
@@ -150,9 +149,7 @@ fn each_answer_of_a_provider_is_told_in_words_and_none_is_insisted_on() {
 #[test]
 fn one_family_that_is_missing_for_a_moment_is_not_given_up() {
     let scene = pair(&DYNDNS.replace("ask =", "family = \"both\"\nask ="));
-    let address = ["ip", "address", "add", "2001:db8::7/64", "dev", "lo", "nodad"];
-    let (exit, text) = scene.lab.node("pi").run(address, super::SOON).expect("it ends");
-    assert_eq!(exit, Exit::Code(0), "{text}");
+    scene.ip("pi", "address add 2001:db8::7/64 dev lo nodad");
     let provider = Web::start(&scene, 8000, |_| (200, "good".to_owned()));
     let answers = Arc::new(Mutex::new((200, "203.0.113.1")));
     let said = answers.clone();
@@ -168,7 +165,8 @@ fn one_family_that_is_missing_for_a_moment_is_not_given_up() {
     let looked = page.got().len();
     // The second poll comes half a minute after the first.
     let twice = || (page.got().len() >= looked + 2).then_some(());
-    wait::until(super::SOON * 2, "it to look twice", twice).unwrap_or_else(|why| panic!("{why}"));
+    wait::until(crate::world::SOON * 2, "it to look twice", twice)
+        .unwrap_or_else(|why| panic!("{why}"));
     assert_eq!(provider.got().len(), 1, "{:?}", provider.got());
 }
 
@@ -224,7 +222,7 @@ ask = ["http://{outside}:8001/broken", "http://{outside}:8001/ip"]
     Web::start(&scene, 8001, page);
     scene.write("pi", "password", "wrong\n");
     scene.start("pi");
-    let text = problem(&scene, "pi", "Authentication error (10000)");
+    let text = scene.wait_problem("pi", &["Authentication error (10000)"]);
     assert!(text.contains("Zone:Read and DNS:Edit"), "{text}");
     scene.write("pi", "password", "open sesame\n");
     let expected = [
@@ -242,6 +240,6 @@ ask = ["http://{outside}:8001/broken", "http://{outside}:8001/ip"]
         "proxied": false,
     });
     assert_eq!(record, wanted);
-    let text = problem(&scene, "pi", "(81054)");
+    let text = scene.wait_problem("pi", &["(81054)"]);
     assert!(text.contains("it is an alias (CNAME)") && !text.contains("token"), "{text}");
 }

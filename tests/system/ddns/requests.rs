@@ -1,7 +1,7 @@
 //! The contents of updates: provider-specific parameters, names that share a request, and the
 //! choice among a node's IPv6 addresses.
 use super::providers::DYNDNS;
-use super::{PAIR, impatient_pair, pair_of, problem, shell};
+use super::{PAIR, impatient_pair, pair_of, shell};
 use crate::world::web::{Got, Web};
 
 /// OVH requires `system=dyndns`. deSEC rejects the whole request if it has names from two domains,
@@ -32,8 +32,8 @@ fn each_provider_gets_the_requests_that_it_takes() {
     let server = Web::start(&scene, 8000, provider);
     Web::start(&scene, 8001, |_| (200, "203.0.113.1".to_owned()));
     scene.start("pi");
-    problem(&scene, "pi", "append `?system=dyndns` to `server`");
-    problem(&scene, "pi", "typo.two.dedyn.io: ");
+    scene.wait_problem("pi", &["append `?system=dyndns` to `server`"]);
+    scene.wait_problem("pi", &["typo.two.dedyn.io: "]);
     let taken = || {
         let taken = server.got().into_iter().filter(|got| got.status == 200);
         Some(Vec::from_iter(taken.map(|got| got.line))).filter(|lines| lines.len() == 3)
@@ -57,14 +57,14 @@ fn the_groups_ipv6_address_is_published_or_a_stable_one_and_never_a_temporary_on
         let keys = format!("family = \"ipv6\"\ngroup = \"{group}\"\nask =");
         DYNDNS.replace("office", group).replace("ask =", &keys)
     };
-    let scene = pair_of(PAIR, &[group, &table("web"), &table("six")].concat());
+    let scene = pair_of(&PAIR.to_string(), &[group, &table("web"), &table("six")].concat());
     let script = "cd /proc/sys/net/ipv6/conf/eth0; echo 0 >accept_dad; echo 2 >use_tempaddr
         ip address add 2001:db8:5::11/64 dev eth0 mngtmpaddr valid_lft 86400 preferred_lft 14400
         ip -6 route add default via 2001:db8:5::1";
     shell(&scene, "pi", script);
     scene.wait("the kernel to prefer a temporary address", || {
         let (_, route) =
-            scene.node("pi").run(["ip", "route", "get", "2001:db8::1"], super::SOON).ok()?;
+            scene.node("pi").run(["ip", "route", "get", "2001:db8::1"], crate::world::SOON).ok()?;
         (route.contains("src 2001:db8:5:") && !route.contains("::11 ")).then_some(())
     });
     let server = Web::start(&scene, 8000, provider);

@@ -64,7 +64,7 @@ fn the_owners_lan_cable_pulled_moves_the_group_at_once() {
     pair.clear_record();
     let pulled = Instant::now();
     pair.node("pi").set_cable(LAN, false).unwrap();
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");
     let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from - pulled;
     assert!(taken < pair.setup.dead / 6, "{taken:?}");
@@ -88,7 +88,7 @@ fn the_other_nodes_lan_cable_pulled_moves_nothing() {
     pair.wait_status("laptop", "not able", |status| {
         (status["groups"][0]["able"] == false).then_some(())
     });
-    pair.node("pi").power_cut().unwrap();
+    pair.cut_power("pi");
     let theirs = pair.mark("laptop");
     theirs.wait("node pi is dead");
     wait::never(pair.setup.dead * 2, "a takeover without a LAN", || {
@@ -96,7 +96,7 @@ fn the_other_nodes_lan_cable_pulled_moves_nothing() {
     })
     .unwrap();
     pair.node("laptop").set_cable(LAN, true).unwrap();
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Changes that must not disturb a running pair: a new engine, a second one started by mistake, and
 //! leftover state.
 use crate::world::safety::Overlap;
-use crate::world::{PROGRAM, SOON, Scene, VIRTUAL};
+use crate::world::{Config, Link, PROGRAM, SOON, Scene, VIRTUAL};
 use latido_lab::client::Probe;
 use latido_lab::{CLIENT, wait};
 use rustix::process::Signal;
@@ -23,30 +23,30 @@ esac
 
 /// The configuration of a pair with this timing and these resources in its group.
 fn toml(times: &str, resources: &str) -> String {
-    format!(
-        "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n{times}\n\
-         initial_dead = \"10s\"\n\n[quorum]\nrule = \"assume-dead\"\n\n[keys]\nfile = \"keys\"\n\n\
-         [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n[[link]]\nethernet = \"eth1\"\n\n\
-         [[group]]\nname = \"web\"\nfailback = \"manual\"\nresources = [{resources}]\n"
-    )
+    let head = Config {
+        timing: &format!("{times} initial_dead=10s"),
+        key_file: "keys",
+        links: &[Link::Udp("eth0"), Link::Other("ethernet = \"eth1\"")],
+        ..Config::PAIR
+    };
+    format!("{head}[[group]]\nname = \"web\"\nfailback = \"manual\"\nresources = [{resources}]\n")
 }
 
-const SLOW: &str = "interval = \"100ms\"\ndead = \"1s\"";
+const SLOW: &str = "interval=100ms dead=1s";
 
 fn address() -> String {
     format!("{{ address = \"{VIRTUAL}/24\", interface = \"eth0\" }}")
 }
 
 fn engine(scene: &Scene, node: &str) -> i32 {
-    scene.wait("an engine", || scene.lab.node(node).engine()).pid
+    scene.wait("an engine", || scene.node(node).engine()).pid
 }
 
 /// Changes a harmless value on a node, reloads there, and waits for the new engine.
 fn reload(scene: &Scene, node: &str, text: &str) {
     let before = engine(scene, node);
     scene.write(node, "latido.toml", text);
-    let (code, said) = scene.latido(node, &["reload"]);
-    assert_eq!(code, 0, "{said}");
+    scene.latido_ok(node, &["reload"]);
     scene.wait("a new engine", || (engine(scene, node) != before).then_some(()));
     scene.wait_status(node, "it runs what it ran", |status| {
         (status["groups"][0]["local"] == "running").then_some(())
@@ -58,12 +58,12 @@ fn a_service_that_prints_outlives_reload_crash_and_stop() {
     let scene = Scene::pair();
     // The same path on both nodes: it is part of the configuration.
     scene.write("pi", "init.d/chatty", CHATTY);
-    let script = scene.lab.node("pi").dir().join("init.d/chatty").display().to_string();
+    let script = scene.path("pi", "init.d/chatty");
     let text = toml(SLOW, &format!("{}, {{ script = \"{script}\" }}", address()));
     scene.toml(&text);
     scene.start_all();
     scene.settled("web", "pi");
-    let dir = scene.lab.node("pi").dir().to_owned();
+    let dir = scene.node("pi").dir().to_owned();
     let words = || std::fs::metadata(dir.join("words")).map_or(0, |words| words.len());
     // The pipe buffers thousands of unread words, so free space in it is not enough.
     let talks = |when: &str| {
@@ -76,16 +76,15 @@ fn a_service_that_prints_outlives_reload_crash_and_stop() {
     reload(&scene, "pi", &text.replace("dead = \"1s\"", "dead = \"1100ms\""));
     talks("after a reload");
     let first = engine(&scene, "pi");
-    scene.lab.node("pi").signal(first, Signal::KILL).unwrap();
+    scene.node("pi").signal(first, Signal::KILL).unwrap();
     scene.wait("another engine", || (engine(&scene, "pi") != first).then_some(()));
     talks("after a crash");
-    let kept = scene.lab.node("pi").runtime_dir().join("output/web.chatty");
+    let kept = scene.node("pi").runtime_dir().join("output/web.chatty");
     let kept = std::fs::read_to_string(kept).expect("the end of its output is kept");
     assert!(kept.contains("a word\na word\n"), "{kept}");
     // Like many scripts, this one leaves its background process running.
     scene.write("pi", "leave", "");
-    let (code, said) = scene.latido("pi", &["stop"]);
-    assert_eq!(code, 0, "{said}");
+    scene.latido_ok("pi", &["stop"]);
     talks("after `latido stop`");
     let log = scene.log("pi");
     assert_eq!(log.matches("chatty: started").count(), 1, "{log}");
@@ -97,7 +96,7 @@ fn a_second_daemon_changes_nothing_and_says_who_runs() {
     scene.toml(&toml(SLOW, &address()));
     scene.start_all();
     scene.settled("web", "pi");
-    let node = scene.lab.node("pi");
+    let node = scene.node("pi");
     let config = node.dir().join("latido.toml").display().to_string();
     let from = scene.log("pi").len();
     let begin = Instant::now();
@@ -139,7 +138,7 @@ fn a_gate_whose_daemon_has_gone_silences_nobody() {
     let scene = Scene::pair();
     scene.toml(&toml(SLOW, &address()));
     scene.serve(VIRTUAL);
-    let node = scene.lab.node("pi");
+    let node = scene.node("pi");
     let path = |name: &str| node.dir().join(name).display().to_string();
     let (config, trial) = (path("latido.toml"), path("trial"));
     let command =
@@ -167,7 +166,7 @@ fn a_real_server_behind_a_balancer_is_not_silenced() {
     };
     for node in ["pi", "laptop"] {
         let add = move || ip("address add 10.77.0.100/32 dev lo");
-        scene.lab.node(node).inside(add).unwrap();
+        scene.node(node).inside(add).unwrap();
     }
     scene.start_all();
     scene.settled("web", "pi");
@@ -175,8 +174,7 @@ fn a_real_server_behind_a_balancer_is_not_silenced() {
     scene.lab.client(CLIENT).run(move || ip("route add 10.77.0.100/32 via 10.77.0.2"));
     let client = scene.client(Probe::Udp, VIRTUAL);
     scene.answered_by(&client, "laptop");
-    let (code, said) = scene.latido("laptop", &["stop"]);
-    assert_eq!(code, 0, "{said}");
+    scene.latido_ok("laptop", &["stop"]);
     scene.answered_by(&client, "laptop");
     assert!(!scene.log("laptop").contains("still on this machine"), "{}", scene.log("laptop"));
 }
@@ -193,7 +191,7 @@ fn many_addresses_make_no_failover_of_a_reload() {
         write!(resources, "{{ address = \"10.{high}.0.{low}/24\", interface = \"eth0\" }},")
             .unwrap();
     }
-    let text = toml("interval = \"20ms\"\ndead = \"300ms\"", &resources);
+    let text = toml("interval=20ms dead=300ms", &resources);
     scene.toml(&text);
     scene.start_all();
     scene.settled("web", "pi");
@@ -203,7 +201,7 @@ fn many_addresses_make_no_failover_of_a_reload() {
     reload(&scene, "pi", &text.replace("dead = \"300ms\"", "dead = \"310ms\""));
     for _ in 0..2 {
         let first = engine(&scene, "pi");
-        scene.lab.node("pi").signal(first, Signal::KILL).unwrap();
+        scene.node("pi").signal(first, Signal::KILL).unwrap();
         scene.wait("another engine", || (engine(&scene, "pi") != first).then_some(()));
         scene.wait_status("pi", "it runs what it ran", |status| {
             (status["groups"][0]["local"] == "running").then_some(())
@@ -213,8 +211,7 @@ fn many_addresses_make_no_failover_of_a_reload() {
     assert!(!since.contains("is dead"), "{since}");
     scene.safety.set(Overlap::Forbidden);
     let begin = Instant::now();
-    let (code, said) = scene.latido("pi", &["stop"]);
-    assert_eq!(code, 0, "{said}");
+    scene.latido_ok("pi", &["stop"]);
     assert!(begin.elapsed() < Duration::from_secs(5), "{:?}", begin.elapsed());
     wait::until(SOON, "the other node to serve", || {
         (scene.holders(IpAddr::from([10, 81, 0, 56])) == ["laptop"]).then_some(())

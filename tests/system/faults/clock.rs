@@ -7,16 +7,9 @@ use crate::world::{PROGRAM, ms};
 fn nodes_that_were_switched_on_days_apart_work_together() {
     let mut pair = Pair::powered(Setup::default());
     // A time namespace (time_namespaces(7)) moves the clock that counts from the machine's start.
-    let run = pair.node("laptop").runtime_dir().display().to_string();
-    let mut command: Vec<String> =
-        ["unshare", "--time", "--fork", "--kill-child", "--boottime", "864000"]
-            .map(str::to_owned)
-            .to_vec();
-    command.extend([PROGRAM, "run"].map(str::to_owned));
-    command.extend(pair.config_args("laptop"));
-    command.extend(["--runtime-dir".to_owned(), run]);
-    command.extend(pair.state_args("laptop"));
-    pair.node("laptop").spawn("daemon", command).unwrap();
+    let command =
+        ["unshare", "--time", "--fork", "--kill-child", "--boottime", "864000", PROGRAM, "run"];
+    pair.spawn_daemon("laptop", &command);
     pair.start("pi");
     pair.settled("pi");
     let uptime = |node: &str| {
@@ -29,14 +22,13 @@ fn nodes_that_were_switched_on_days_apart_work_together() {
     pair.serve_on("laptop");
     pair.ask();
     pair.still().for_as_long_as(ms(2000));
-    pair.node("pi").power_cut().unwrap();
-    pair.owned("laptop");
+    pair.cut_power("pi");
+    pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");
     // And back, by hand.
     pair.boot("pi");
     pair.settled("laptop");
-    let (code, said) = pair.latido("pi", &["takeover"]);
-    assert_eq!(code, 0, "{said}");
+    pair.latido_ok("pi", &["takeover"]);
     pair.settled("pi");
     pair.answered_by("pi");
 }

@@ -65,7 +65,7 @@ fn without_a_successor_it_is_silent_just_as_soon() {
     // Nobody draws the client away, so only the gate can end the answers before the lifetime does.
     for signal in [Signal::STOP, Signal::KILL] {
         let pair = Pair::running(FAST);
-        pair.node("laptop").power_cut().unwrap();
+        pair.cut_power("laptop");
         pair.wait("pi to know that it is alone", || {
             (pair.peer_state("pi") == "dead").then_some(())
         });
@@ -109,8 +109,7 @@ fn an_orderly_stop_leaves_nothing_and_a_standby_reaches_the_owner() {
     });
     asked.unwrap().expect("the other node is a client like any other");
     for node in ["pi", "laptop"] {
-        let (code, said) = pair.latido(node, &["stop"]);
-        assert_eq!(code, 0, "{said}");
+        pair.latido_ok(node, &["stop"]);
         pair.wait_for_end(node);
         assert_eq!(programs(&pair, node), 0, "{node}");
     }

@@ -2,17 +2,13 @@
 use super::scene::{Pair, Setup};
 use crate::world::safety::Overlap;
 use crate::world::{VIRTUAL, announce, ms};
-use latido_lab::cable::CableEnd;
 use latido_lab::{CROSSOVER, LAN, wait};
 use std::time::Instant;
 
 /// Every path between the nodes, the client's ways left alone.
 fn split(pair: &Pair, split: bool) {
     pair.safety.set(Overlap::Allowed);
-    let cable = pair.lab.cable(0).unwrap();
-    for end in [CableEnd::First, CableEnd::Second] {
-        cable.set(end, !split);
-    }
+    pair.cut_serial(split);
     for network in [CROSSOVER, LAN] {
         pair.lab.split(network, split).unwrap();
     }
@@ -120,7 +116,7 @@ fn a_node_alone_waits_for_the_initial_dead_time_and_then_takes_over() {
     let mut pair = Pair::powered(Setup { initial_dead: ms(2000), ..Setup::default() });
     let begin = Instant::now();
     pair.start("laptop");
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
     let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from - begin;
     assert!(taken >= pair.setup.initial_dead, "{taken:?}");
     pair.ask();

@@ -11,8 +11,8 @@ fn a_power_cut_moves_the_group_to_the_other_node() {
     let pair = Pair::running(Setup::default());
     let mark = pair.mark("laptop");
     pair.clear_record();
-    let cut = pair.node("pi").power_cut().unwrap();
-    pair.owned("laptop");
+    let cut = pair.cut_power("pi");
+    pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");
     assert_eq!(pair.record(), ["laptop start"]);
     mark.wait("node pi is dead");
@@ -102,9 +102,8 @@ fn the_engine_goes_on_without_its_supervisor_and_says_so() {
     still.for_as_long_as(ms(3000));
     assert!(pair.node("pi").processes().iter().any(|one| one.pid == engine), "the engine ended");
     // It still shuts down cleanly.
-    let (code, said) = pair.latido("pi", &["stop"]);
-    assert_eq!(code, 0, "{said}");
-    pair.owned("laptop");
+    pair.latido_ok("pi", &["stop"]);
+    pair.wait_sole_owner("laptop");
 }
 
 #[test]
@@ -117,7 +116,7 @@ fn a_node_without_daemons_loses_its_address_by_itself() {
     pair.node("pi").signal(supervisor, Signal::KILL).unwrap();
     pair.node("pi").signal(engine, Signal::KILL).unwrap();
     let killed = Instant::now();
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");
     theirs.wait("node pi is dead");
     let all = pair.lab.ownership().of(VIRTUAL);

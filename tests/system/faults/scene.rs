@@ -1,14 +1,13 @@
 //! A running pair: two nodes with the real daemon, a client that asks, scripts that record.
 use crate::world::safety::Overlap;
-use crate::world::{GROUP, PROGRAM, Scene, VIRTUAL, ms};
+use crate::world::{
+    Config, GROUP, Link, PROGRAM, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine, ms,
+};
 use latido_lab::client::{LabClient, Probe};
-use latido_lab::{LabPlan, Switch, plan, wait};
+use latido_lab::{Switch, wait};
 use latido_testing::write_script;
 use serde_json::Value;
-use std::fmt::Write as _;
 use std::fs;
-use std::net::IpAddr;
-use std::ops::Deref;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -64,13 +63,7 @@ pub(crate) struct Pair {
     pub(crate) setup: Setup,
 }
 
-impl Deref for Pair {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.scene
-    }
-}
+deref_to_scene!(Pair);
 
 /// The recorder: `start`, `stop`, `status` as an init script, each start and stop noted with the
 /// node's name. Files beside its state make it fail or hang.
@@ -95,15 +88,10 @@ exit 0
 impl Pair {
     /// Both nodes powered and configured; no daemon runs yet.
     pub(crate) fn powered(setup: Setup) -> Pair {
-        let mut scene = LabPlan::pair(PROGRAM, ["pi", "laptop"]).with_switch(setup.switch);
-        let port = plan::MachinePort {
-            network: latido_lab::LAN.into(),
-            interface: "eth0".into(),
-            addresses: vec![(IpAddr::from([10, 77, 0, 4]), 24)],
-        };
-        scene.cables[0].baud = Some(setup.baud);
-        scene.clients.push(plan::Machine { name: STRANGER.into(), ports: vec![port] });
-        let pair = Pair { client: None, scene: Scene::new(&scene), setup };
+        let mut builder =
+            SceneBuilder::pair().switch(setup.switch).client(lan_machine(STRANGER, 4));
+        builder.plan.cables[0].baud = Some(setup.baud);
+        let pair = Pair { client: None, scene: builder.build(), setup };
         write_script(&pair.recorder(), RECORDER);
         pair.serve(VIRTUAL);
         pair.toml(&pair.text());
@@ -122,7 +110,7 @@ impl Pair {
     /// Waits until both nodes say that `owner` runs the group and that every path works, and only
     /// it has the address.
     pub(crate) fn settled(&self, owner: &str) {
-        self.owned(owner);
+        self.wait_sole_owner(owner);
         self.met();
         self.scene.settled(GROUP, owner);
         for node in ["pi", "laptop"] {
@@ -154,36 +142,32 @@ impl Pair {
     pub(crate) fn text(&self) -> String {
         let setup = &self.setup;
         let stop_failure = if setup.block_on_stop_failure { "block" } else { "release" };
-        let mut text = format!(
-            "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n\
-             [timing]\ninterval = \"{}ms\"\nwarn = \"{}ms\"\ndead = \"{}ms\"\n\
-             initial_dead = \"{}ms\"\n\n\
-             [quorum]\nrule = \"assume-dead\"\nstop_failure = \"{stop_failure}\"\n\n\
-             [keys]\nfile = \"keys\"\n\n",
-            setup.interval.as_millis(),
-            setup.dead.as_millis() / 2,
-            setup.dead.as_millis(),
-            setup.initial_dead.as_millis(),
-        );
-        for path in setup.paths {
-            let link = match path {
-                Lan => "udp = \"broadcast\"\ninterface = \"eth0\"".to_owned(),
-                Crossover => "udp = \"broadcast\"\ninterface = \"eth1\"".to_owned(),
-                Serial => format!("serial = \"{{serial}}\"\nbaud = {}", setup.baud),
-            };
-            write!(text, "[[link]]\n{link}\n\n").unwrap();
-        }
-        write!(
-            text,
-            "[[group]]\nname = \"{GROUP}\"\nprefer = [\"pi\", \"laptop\"]\nfailback = \"manual\"\n\
+        let [interval, dead, initial] =
+            [setup.interval, setup.dead, setup.initial_dead].map(|time| time.as_millis());
+        let warn = dead / 2;
+        let link = |path: &Path| match path {
+            Lan => Link::Udp("eth0"),
+            Crossover => Link::Udp("eth1"),
+            Serial => Link::Serial(setup.baud),
+        };
+        let head = Config {
+            timing: &format!(
+                "interval={interval}ms warn={warn}ms dead={dead}ms initial_dead={initial}ms"
+            ),
+            quorum: &format!("rule = \"assume-dead\"\nstop_failure = \"{stop_failure}\""),
+            key_file: "keys",
+            links: &Vec::from_iter(setup.paths.iter().map(link)),
+            ..Config::PAIR
+        };
+        format!(
+            "{head}\
+             [[group]]\nname = \"{GROUP}\"\nprefer = [\"pi\", \"laptop\"]\nfailback = \"manual\"\n\
              resources = [\n  {{ address = \"{VIRTUAL}/24\", interface = \"eth0\" }},\n  \
              {{ script = \"{}\", start_timeout = \"{}ms\", stop_timeout = \"{}ms\" }},\n]\n",
             self.recorder().display(),
             setup.start_timeout.as_millis(),
             setup.stop_timeout.as_millis(),
         )
-        .unwrap();
-        text
     }
 
     /// Starts the service on a node whose daemon was not started by [`Scene::start`].
@@ -213,16 +197,6 @@ impl Pair {
 
     pub(crate) fn holders(&self) -> Vec<String> {
         self.scene.holders(VIRTUAL)
-    }
-
-    /// Waits until `owner` alone has the address and its own daemon says that it runs the group.
-    pub(crate) fn owned(&self, owner: &str) {
-        self.wait(format!("{owner} alone to own the group"), || {
-            let status = self.status(owner);
-            let group = &status["groups"][0];
-            let owned = group["owner"] == owner && group["local"] == "running";
-            (owned && self.holders() == [owner]).then_some(())
-        });
     }
 
     /// Waits until the client is answered by `node`.
@@ -280,7 +254,7 @@ pub(crate) struct Mark<'a> {
 impl Mark<'_> {
     /// What was written since.
     pub(crate) fn since(&self) -> String {
-        self.pair.log(&self.node).get(self.from..).unwrap_or_default().to_owned()
+        self.pair.log_since(&self.node, self.from)
     }
 
     /// Waits until something was written.

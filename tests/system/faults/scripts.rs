@@ -53,8 +53,7 @@ fn a_group_whose_start_fails_goes_to_the_other_node() {
     assert!(log.contains("recorder: start failed: exited with code 1: made to fail"), "{log}");
     // After the fix, fail back manually.
     pair.trouble("pi", "fail-start", false);
-    let (code, said) = pair.latido("pi", &["failback", "--group", "web"]);
-    assert_eq!(code, 0, "{said}");
+    pair.latido_ok("pi", &["failback", "--group", "web"]);
     pair.settled("pi");
 }
 
@@ -66,8 +65,8 @@ fn a_group_whose_start_hangs_is_released_when_its_time_is_over() {
     assert_no_sleeper(&pair, "pi");
     // The script is fixed without the daemon's knowledge. It is retried when the other node dies.
     pair.trouble("pi", "hang-start", false);
-    pair.node("laptop").power_cut().unwrap();
-    pair.owned("pi");
+    pair.cut_power("laptop");
+    pair.wait_sole_owner("pi");
     assert_eq!(pair.status("pi")["groups"][0]["failed_here"], false);
 }
 
@@ -136,8 +135,7 @@ fn a_group_that_cannot_be_stopped_stays_blocked_if_so_wanted() {
     theirs.never("claimed by this node");
     // The group moves once the administrator has stopped it manually and confirmed that.
     pair.trouble("pi", "fail-stop", false);
-    let (code, said) = pair.latido("pi", &["failback", "--group", "web"]);
-    assert_eq!(code, 0, "{said}");
+    pair.latido_ok("pi", &["failback", "--group", "web"]);
     pair.wait("the group to run somewhere", || (pair.holders().len() == 1).then_some(()));
 }
 

@@ -1,6 +1,6 @@
 //! Serial lines that are full, slow, absent, or unplugged.
 use super::scene::{Pair, Path, Setup};
-use crate::world::{SOON, ms};
+use crate::world::ms;
 use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
@@ -27,16 +27,13 @@ fn an_unplugged_adapter_is_told_and_comes_back() {
 fn a_line_discipline_is_removed_and_another_program_on_a_silent_port_is_named() {
     let pair = Pair::running(Setup::default());
     let ours = pair.mark("pi");
-    let sh = |line: &str| {
-        let (exit, output) = pair.node("pi").run(["sh", "-c", line], SOON).expect("a shell");
-        assert_eq!(exit, latido_lab::Exit::Code(0), "{output}");
-    };
+    let sh = |line: &str| pair.sh("pi", line);
     // 27 is N_NULL, which every kernel has. ldattach stays, and keeps the port open.
     sh(&format!("ldattach 27 {}", pair.lab.cable(0).unwrap().path(CableEnd::First).display()));
     ours.wait("another program has changed the settings");
     pair.serial_is("pi", "up");
     pair.serial_is("laptop", "up");
-    pair.node("laptop").power_cut().unwrap();
+    pair.cut_power("laptop");
     pair.wait_status("pi", "it names the program", |status| {
         status["links"].to_string().contains("ldattach (process").then_some(())
     });
@@ -50,7 +47,7 @@ fn a_device_missing_at_the_start_may_come_later() {
     let ours = pair.mark("pi");
     pair.start_all();
     // The pair does its work without it, and the owner says what is missing.
-    pair.owned("pi");
+    pair.wait_sole_owner("pi");
     ours.wait("ttyUSB0");
     pair.serial_is("pi", "down");
     drop(ours);
@@ -106,7 +103,7 @@ fn a_serial_line_alone_keeps_a_pair_together() {
     let still = pair.still();
     still.for_as_long_as(ms(1000));
     let theirs = pair.mark("laptop");
-    pair.node("pi").power_cut().unwrap();
+    pair.cut_power("pi");
     theirs.wait("node pi is dead");
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
 }

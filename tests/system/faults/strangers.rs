@@ -205,9 +205,9 @@ fn a_flood_does_not_keep_a_dead_node_alive() {
     let forger = Forger::new(capture(&socket, ms(1000)));
     let theirs = pair.mark("laptop");
     let flood = Flood::begin(socket, forger);
-    pair.node("pi").power_cut().unwrap();
+    pair.cut_power("pi");
     theirs.wait("node pi is dead");
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");
     flood.end();
 }
@@ -272,8 +272,8 @@ fn a_capture_of_the_dead_peer_does_not_convince_a_fresh_node() {
     std::thread::sleep(ms(2000));
     let captured = networks.map(|network| heartbeats(pair.lab.relay(network).unwrap().recorded()));
     assert!(captured.iter().all(|frames| frames.len() > 40), "too little was captured");
-    pair.node("pi").power_cut().unwrap();
-    pair.node("laptop").power_cut().unwrap();
+    pair.cut_power("pi");
+    pair.cut_power("laptop");
     pair.clear_record();
     let theirs = pair.mark("laptop");
     let booted = Instant::now();
@@ -305,7 +305,7 @@ fn a_capture_of_the_dead_peer_does_not_convince_a_fresh_node() {
     // With the initial dead time: not before it, and not prolonged by what was replayed.
     assert!(taken >= pair.setup.initial_dead, "{taken:?}");
     assert!(taken < pair.setup.initial_dead * 3, "{taken:?}");
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
     let still = pair.still();
     let begin = Instant::now();
     while begin.elapsed() < pair.setup.dead * 2 {

@@ -14,7 +14,7 @@ fn a_device_that_fails_its_self_test_shows_before_it_is_needed() {
     };
     safe(true);
     pair.break_strip(true);
-    let text = pair.problem("laptop", &["would be unable to fence pi"]);
+    let text = pair.wait_problem("laptop", &["would be unable to fence pi"]);
     assert!(text.contains("the strip does not answer"), "{text}");
     assert!(text.contains("no node would take over from it"), "{text}");
     let why = safe(false).to_string();
@@ -34,8 +34,8 @@ fn a_device_that_fails_its_self_test_shows_before_it_is_needed() {
 fn nobody_takes_over_while_the_device_fails_until_somebody_vouches() {
     let pair = Pair::running();
     pair.break_strip(true);
-    pair.lab.node("pi").power_cut().unwrap();
-    let text = pair.problem("laptop", &["pi is unreachable and could not be fenced"]);
+    pair.cut_power("pi");
+    let text = pair.wait_problem("laptop", &["pi is unreachable and could not be fenced"]);
     assert!(text.contains("takeover is blocked"), "{text}");
     assert!(text.contains("the strip does not answer"), "{text}");
     assert!(text.contains("latido confirm-dead pi"), "{text}");
@@ -45,8 +45,7 @@ fn nobody_takes_over_while_the_device_fails_until_somebody_vouches() {
     assert_eq!(code, 1, "{said}");
     assert!(said.contains("you are confirming that pi is off"), "{said}");
     assert!(pair.holders(VIRTUAL).is_empty(), "it only told what that means");
-    let (code, said) = pair.latido("laptop", &["confirm-dead", "pi", "--yes-really"]);
-    assert_eq!(code, 0, "{said}");
+    pair.latido_ok("laptop", &["confirm-dead", "pi", "--yes-really"]);
     pair.owned("laptop");
     assert_eq!(pair.fence_of("laptop", "pi")["proof"], "word");
     // The confirmation expires as soon as the node is heard again; the group does not move.
@@ -62,8 +61,8 @@ fn nobody_takes_over_while_the_device_fails_until_somebody_vouches() {
 fn a_device_that_works_again_is_used_without_being_asked() {
     let pair = Pair::running();
     pair.break_strip(true);
-    pair.lab.node("pi").power_cut().unwrap();
-    pair.problem("laptop", &["pi is unreachable and could not be fenced"]);
+    pair.cut_power("pi");
+    pair.wait_problem("laptop", &["pi is unreachable and could not be fenced"]);
     pair.break_strip(false);
     pair.owned("laptop");
     assert_eq!(pair.orders()[0], "off pi");

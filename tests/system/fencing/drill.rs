@@ -6,8 +6,7 @@ use crate::world::GROUP;
 fn the_drill_cuts_the_other_nodes_power_and_waits_for_its_return() {
     let pair = Pair::running();
     let args = ["drill", "--json", "--yes-really", "power"];
-    let (code, text) = pair.latido("laptop", &args);
-    assert_eq!(code, 0, "{text}");
+    let text = pair.latido_ok("laptop", &args);
     // What the node owned was moved first: nobody was shot with it, and it has it again.
     assert_eq!(pair.orders(), ["off pi", "on pi"], "{text}");
     assert!(text.contains("pi was switched off"), "{text}");

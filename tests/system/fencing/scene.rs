@@ -1,6 +1,5 @@
 //! A pair powered through a strip of outlets that both nodes can ask.
-use crate::world::{PROGRAM, Scene, VIRTUAL, node_of};
-use latido_lab::cable::CableEnd;
+use crate::world::{Config, Link, PROGRAM, Scene, VIRTUAL, node_of};
 use latido_lab::client::LabClient;
 use latido_lab::outlet::{OutletAnswer, Outlets};
 use latido_lab::{CROSSOVER, LAN};
@@ -12,29 +11,10 @@ use std::time::{Duration, Instant};
 
 /// Two nodes, three paths, one group that prefers `pi`. A fence takes two seconds at most, so that
 /// the node that shoots second waits for 3.1 s.
-const CONFIG: &str = r#"
-[cluster]
-name = "test"
-nodes = ["pi", "laptop"]
-[timing]
-interval = "50ms"
-warn = "500ms"
-dead = "1s"
-initial_dead = "3s"
-[quorum]
-RULE
-[keys]
-file = "{dir}/keys"
-[[link]]
-udp = "broadcast"
-interface = "eth0"
-[[link]]
-udp = "broadcast"
-interface = "eth1"
-[[link]]
-serial = "{serial}"
-baud = 115200
-[[fence]]
+const CONFIG: Config = Config {
+    timing: "interval=50ms warn=500ms dead=1s initial_dead=3s",
+    links: &[Link::Udp("eth0"), Link::Udp("eth1"), Link::Serial(115_200)],
+    tables: r#"[[fence]]
 nodes = ["pi", "laptop"]
 command = ["PROGRAM", "lab-outlet", "SOCKET"]
 timeout = "2s"
@@ -49,7 +29,9 @@ resources = [
   { address = "10.77.0.100/24", interface = "eth0" },
   { service = "stubborn", script_dirs = ["{dir}/init.d"], stop_timeout = "500ms" },
 ]
-"#;
+"#,
+    ..Config::PAIR
+};
 
 /// A service that cannot be stopped while the node's file `stubborn` is there.
 const STUBBORN: &str = r#"#!/bin/sh
@@ -98,7 +80,7 @@ impl Stage {
             let order = format!("{action} {name}");
             self.orders.lock().unwrap().push((Instant::now(), order));
         }
-        let node = self.scene.lab.node(name);
+        let node = self.scene.node(name);
         let text = |why: latido_lab::LabError| why.to_string();
         match action {
             "off" | "reset" if node.is_on() => {
@@ -121,9 +103,7 @@ impl Stage {
         for network in [LAN, CROSSOVER] {
             self.scene.lab.split(network, cut).unwrap();
         }
-        for end in [CableEnd::First, CableEnd::Second] {
-            self.scene.lab.cable(0).unwrap().set(end, !cut);
-        }
+        self.scene.cut_serial(cut);
     }
 }
 
@@ -138,8 +118,7 @@ impl Pair {
     pub(crate) fn with(quorum: &str) -> Pair {
         let scene = Scene::pair();
         let socket = scene.lab.dir().join("outlets");
-        let text = CONFIG
-            .replace("RULE", quorum)
+        let text = Config { quorum, ..CONFIG }
             .replace("PROGRAM", PROGRAM)
             .replace("SOCKET", &socket.display().to_string());
         scene.serve(VIRTUAL);
@@ -177,9 +156,7 @@ impl Pair {
     /// Waits until `owner` alone has the address and says that it runs the group.
     pub(crate) fn owned(&self, owner: &str) {
         self.wait_status(owner, format!("{owner} alone runs the group"), |status| {
-            let group = &status["groups"][0];
-            let owned = group["owner"] == owner && group["local"] == "running";
-            (owned && self.holders(VIRTUAL) == [owner]).then_some(())
+            self.is_sole_owner(owner, status).then_some(())
         });
         self.served_by(owner);
     }
@@ -212,15 +189,6 @@ impl Pair {
         node_of(&self.status(node), other).map_or(Value::Null, |node| node["fence"].clone())
     }
 
-    /// Waits for a sentence among the problems of a node's status.
-    pub(crate) fn problem(&self, node: &str, words: &[&str]) -> String {
-        self.wait_status(node, format!("a problem with {words:?}"), |status| {
-            let problems = status["problems"].as_array()?;
-            let mut texts = problems.iter().filter_map(Value::as_str);
-            texts.find(|text| words.iter().all(|word| text.contains(word))).map(str::to_owned)
-        })
-    }
-
     /// Never, not for a moment, did both nodes have the address since the beginning.
     pub(crate) fn never_both(&self) {
         let held = self.lab.ownership().held(VIRTUAL, self.begun, Instant::now());
@@ -229,6 +197,6 @@ impl Pair {
 
     /// A node's service cannot be stopped from now on, until its power goes.
     pub(crate) fn make_stubborn(&self, node: &str) {
-        std::fs::write(self.lab.node(node).runtime_dir().join("stubborn"), "").unwrap();
+        std::fs::write(self.node(node).runtime_dir().join("stubborn"), "").unwrap();
     }
 }

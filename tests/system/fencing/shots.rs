@@ -16,7 +16,7 @@ fn taken_after_off(pair: &Pair, owner: &str, off: &str) {
 #[test]
 fn a_power_cut_is_confirmed_before_the_group_is_taken() {
     let pair = Pair::running();
-    pair.lab.node("pi").power_cut().unwrap();
+    pair.cut_power("pi");
     pair.owned("laptop");
     taken_after_off(&pair, "laptop", "off pi");
     // It is switched on again, hears that its peer owns the group, and leaves it there.
@@ -33,7 +33,7 @@ fn a_power_cut_is_confirmed_before_the_group_is_taken() {
 #[test]
 fn a_frozen_owner_is_shot_and_comes_back_in_peace() {
     let pair = Pair::running();
-    pair.lab.node("pi").freeze();
+    pair.node("pi").freeze();
     pair.owned("laptop");
     taken_after_off(&pair, "laptop", "off pi");
     pair.met();
@@ -50,7 +50,7 @@ fn with_every_path_cut_the_owner_shoots_and_the_other_node_waits_for_it() {
         (pair.orders() == ["off laptop", "on laptop"]).then_some(())
     });
     // It has not seen pi since it started, so it neither fences nor takes over, and reports that.
-    let text = pair.problem("laptop", &["pi has not been seen since this node started"]);
+    let text = pair.wait_problem("laptop", &["pi has not been seen since this node started"]);
     assert!(text.contains("latido confirm-dead pi"), "{text}");
     let moved = || (pair.holders(VIRTUAL) != ["pi"]).then(|| pair.holders(VIRTUAL));
     wait::never(Duration::from_secs(4), "another owner", moved).unwrap();
@@ -81,7 +81,7 @@ fn a_node_that_cannot_stop_its_service_resets_itself_where_that_is_wanted() {
     let pair = Pair::with("rule = \"assume-dead\"\nstop_failure = \"reset\"");
     pair.make_stubborn("pi");
     // A command-line client would be killed along with the node that it waits on.
-    let reply = pair.lab.node("pi").ask(&serde_json::json!({ "command": "standby" })).unwrap();
+    let reply = pair.node("pi").ask(&serde_json::json!({ "command": "standby" })).unwrap();
     assert_eq!(reply["ok"], true, "{reply}");
     pair.owned("laptop");
     taken_after_off(&pair, "laptop", "reset pi");
@@ -99,8 +99,7 @@ fn the_operator_can_shoot_and_is_asked_first() {
     assert!(said.contains("would power-cycle laptop"), "{said}");
     assert!(said.contains("latido fence laptop --yes-really"), "{said}");
     assert!(pair.orders().is_empty(), "it only told what would happen");
-    let (code, said) = pair.latido("pi", &["fence", "laptop", "--yes-really"]);
-    assert_eq!(code, 0, "{said}");
+    let said = pair.latido_ok("pi", &["fence", "laptop", "--yes-really"]);
     assert!(said.contains("laptop was switched off"), "{said}");
     pair.met();
     assert_eq!(pair.orders(), ["off laptop", "on laptop"]);

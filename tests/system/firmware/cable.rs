@@ -1,6 +1,6 @@
 //! The provisioning protocol on the cable before a board is a witness.
 use super::scene::{Board, Site};
-use super::trio::WITNESS;
+use crate::witness::scene::WITNESS;
 
 #[test]
 fn a_board_takes_its_keys_once() {

@@ -25,7 +25,7 @@ fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
     assert_eq!(site.relays(), AT_REST);
 
     let from = site.calls().len();
-    let hangs = site.lab.node("pi").freeze();
+    let hangs = site.node("pi").freeze();
     let cut = site.wait("the relay of pi", || (site.relays() == [false, true]).then(Instant::now));
     assert_eq!(site.acted("laptop", "start", from), [""; 0], "its service may still run on pi");
     // Simulate the relay's effect.
@@ -40,7 +40,7 @@ fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
     site.never_two();
 
     // `laptop` hangs right afterwards: its service waits until the node may be fenced.
-    site.lab.node("laptop").freeze();
+    site.node("laptop").freeze();
     let again = site
         .wait_long("the relay of laptop", || (site.relays() == [true, false]).then(Instant::now));
     assert!(again - cut >= HOLD, "never both within the hold: {:?}", again - cut);
@@ -57,8 +57,7 @@ fn the_board_obeys_the_owner_and_gives_the_power_back_when_it_is_reset() {
     let (code, said) = site.latido("laptop", &["fence", "pi", "--yes-really"]);
     assert!(code == 1 && said.contains("from a node whose lease it voted for"), "{said}");
     assert_eq!((site.relays(), site.holders(VIRTUAL)), (AT_REST, vec!["pi".to_owned()]));
-    let (code, said) = site.latido("pi", &["fence", "laptop", "--yes-really"]);
-    assert_eq!(code, 0, "{said}");
+    site.latido_ok("pi", &["fence", "laptop", "--yes-really"]);
     site.wait("the relay of laptop", || (site.relays() == [true, false]).then_some(()));
     site.order("system_reset");
     assert_eq!(site.relays(), AT_REST);

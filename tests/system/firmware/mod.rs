@@ -5,6 +5,3 @@ mod fence;
 pub(crate) mod qemu;
 mod scene;
 mod votes;
-
-use crate::majority::stalls;
-use crate::witness::scene as trio;

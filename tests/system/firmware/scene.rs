@@ -6,17 +6,18 @@
 //!                     └─UART1 board UART2─┘     the board: QEMU's mps2-an385
 //! ```
 use super::qemu::{self, QEMU};
-use super::stalls::Stalls;
-use super::trio::{self, Caller, WITNESS, network, udp};
-use crate::world::{GROUP, NODES, PROGRAM, Scene, VIRTUAL, machine, port};
+use crate::witness::scene::{self as trio, Caller, WITNESS};
+use crate::world::stalls::Stalls;
+use crate::world::{
+    GROUP, Link, NODES, PROGRAM, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine,
+    machine, port,
+};
 use latido_lab::cable::CableEnd;
-use latido_lab::plan::{Cable, LabPlan};
-use latido_lab::{Exit, wait};
+use latido_lab::{CLIENT, wait};
 use rustix::process::Signal;
 use serde_json::Value;
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
-use std::ops::Deref;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -48,13 +49,7 @@ pub(crate) struct Site {
     pub(crate) bound: Duration,
 }
 
-impl Deref for Site {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.scene
-    }
-}
+deref_to_scene!(Site);
 
 /// The firmware, as `boards/build` leaves it beside the program under test.
 fn firmware(name: &str) -> PathBuf {
@@ -64,7 +59,7 @@ fn firmware(name: &str) -> PathBuf {
     path
 }
 
-fn plan() -> LabPlan {
+fn machines() -> Scene {
     let node = |number: u8, name: &str| {
         let ports = vec![
             port("lan", "eth0", [10, 77, 0, number]),
@@ -72,21 +67,18 @@ fn plan() -> LabPlan {
         ];
         machine(name, ports)
     };
-    let cable = |name: &str| Cable { between: [name.into(), WITNESS.into()], baud: Some(115_200) };
-    LabPlan {
-        program: PROGRAM.into(),
-        networks: vec![network("lan"), network("pair")],
-        trunks: Vec::new(),
-        nodes: vec![
+    SceneBuilder::networks(&["lan", "pair"])
+        .nodes([
             node(1, "pi"),
             node(2, "laptop"),
             machine(WITNESS, Vec::new()),
             // For a second witness.
             node(3, "twin"),
-        ],
-        clients: vec![trio::client()],
-        cables: NODES.map(cable).into(),
-    }
+        ])
+        .client(lan_machine(CLIENT, 10))
+        .serial_cable("pi", WITNESS)
+        .serial_cable("laptop", WITNESS)
+        .build()
 }
 
 impl Site {
@@ -97,10 +89,10 @@ impl Site {
 
     /// The same with another configuration.
     fn with(board: Board, change: impl Fn(String) -> String) -> Site {
-        let scene = Scene::new(&plan());
+        let scene = machines();
         scene.serve(VIRTUAL);
-        let serial = "[[link]]\nserial = \"{serial}\"\nbaud = 115200\n";
-        let text = trio::text("test", NODES, GROUP, VIRTUAL, &(udp("eth1") + serial));
+        let links = [Link::Udp("eth1"), Link::Serial(115_200)];
+        let text = trio::text("test", NODES, GROUP, VIRTUAL, &links);
         // Each byte costs QEMU several wake-ups. With more frames, a busy machine falls behind.
         let text = text.replace("interval = \"50ms\"", "interval = \"100ms\"");
         scene.recorder("init.d", "db");
@@ -142,17 +134,17 @@ impl Site {
             site.start(node);
         }
         site.settled(GROUP, "pi");
-        site.witness_is("alive");
+        site.wait_witness(WITNESS, "alive");
         site.votes();
         site
     }
 
     fn flash(&self) -> PathBuf {
-        self.lab.node(WITNESS).dir().join("flash")
+        self.node(WITNESS).dir().join("flash")
     }
 
     fn control(&self) -> PathBuf {
-        self.lab.node(WITNESS).dir().join("qmp")
+        self.node(WITNESS).dir().join("qmp")
     }
 
     /// Puts the board under power.
@@ -163,7 +155,7 @@ impl Site {
         };
         // A real board does not wait for this machine's other work: real-time, as the daemons.
         let real_time = ["chrt", "--rr", "1"].map(str::to_owned).into_iter();
-        let node = self.lab.node(WITNESS);
+        let node = self.node(WITNESS);
         node.spawn("board", real_time.chain(command)).unwrap_or_else(|why| panic!("{why}"));
         self.wait(format!("the emulator of {:?} to run (is it installed?)", self.board), || {
             match self.board {
@@ -191,20 +183,20 @@ impl Site {
     fn qemu(&self) -> Vec<String> {
         let _ = fs::remove_file(self.control());
         let lines = [0, 1].map(|number| self.lab.serial_device(number));
-        let dir = self.lab.node(WITNESS).dir();
+        let dir = self.node(WITNESS).dir();
         qemu::command(&firmware("witness-qemu"), [&lines[0], &lines[1]], dir)
     }
 
     /// Takes the board's power away.
     pub(crate) fn cut_board(&self) {
         let board = self.board().expect("a board");
-        self.lab.node(WITNESS).signal(board, Signal::KILL).unwrap();
+        self.node(WITNESS).signal(board, Signal::KILL).unwrap();
         self.wait("the end of the board", || self.board().is_none().then_some(()));
     }
 
     /// The emulator's process.
     pub(crate) fn board(&self) -> Option<i32> {
-        let all = self.lab.node(WITNESS).processes();
+        let all = self.node(WITNESS).processes();
         let ours =
             |command: &[String]| command.first().is_some_and(|word| word == QEMU || word == NODE);
         all.into_iter().find(|one| ours(&one.command) && one.state != 'Z').map(|one| one.pid)
@@ -262,28 +254,16 @@ impl Site {
         let device = self.lab.serial_device(number).display().to_string();
         let mut command = vec![PROGRAM, "witness", action, &device];
         command.extend(more);
-        match self.lab.node(node).run(command, Duration::from_secs(40)) {
-            Ok((Exit::Code(code), said)) => (code, said),
-            other => panic!("{other:?}"),
-        }
+        self.run_within(node, &command, Duration::from_secs(40))
     }
 
     /// Gives the board the cluster's keys, from a node.
     pub(crate) fn provision(&self, node: &str, more: &[&str]) -> (i32, String) {
-        let keys = self.lab.node(node).dir().join("keys").display().to_string();
+        let keys = self.path(node, "keys");
         let cluster = format!("test={keys}");
         let mut args = vec!["--name", WITNESS, "--cluster", &cluster];
         args.extend(more);
         self.board_tool(node, "provision", &args)
-    }
-
-    /// Waits until the nodes that are on say this of the witness.
-    pub(crate) fn witness_is(&self, state: &str) {
-        for node in NODES.into_iter().filter(|node| self.lab.node(node).is_on()) {
-            self.wait_status(node, format!("the witness is {state}"), |status| {
-                (status["witnesses"][0]["state"] == state).then_some(())
-            });
-        }
     }
 
     /// Waits until the board has read all that has arrived. The emulator can be slower than its
@@ -301,7 +281,7 @@ impl Site {
 
     /// Waits until the board gives its vote to the owner: another failure would stop nothing.
     pub(crate) fn votes(&self) {
-        for node in NODES.into_iter().filter(|node| self.lab.node(node).is_on()) {
+        for node in NODES.into_iter().filter(|node| self.node(node).is_on()) {
             self.wait_status(node, "all three vote", |status| {
                 let seconds = self.health(status)?["uptime_s"].as_u64()?;
                 (seconds > 10).then_some(())
@@ -317,12 +297,10 @@ impl Site {
 
     /// Makes sure that what began at `since` took no longer than the computed bound. What this
     /// machine stood still meanwhile is added, once for each side.
-    pub(crate) fn within_bound(&self, what: &str, since: Instant, took: Instant) {
-        let stalled = self.stalls.worst(since, took);
-        let (took, bound) = (took - since, self.bound);
-        let allowed = bound + stalled * 2 + ALLOWANCE;
-        println!("{what} after {took:?}; bound {bound:?}, stalled {stalled:?}");
-        assert!(took <= allowed, "{what} after {took:?}; bound {bound:?}, stalled {stalled:?}");
+    pub(crate) fn within_bound(&self, what: &str, since: Instant, until: Instant) {
+        let (bound, stalled) = (self.bound, self.stalls.worst(since, until));
+        println!("{what} after {:?}; bound {bound:?}, stalled {stalled:?}", until - since);
+        self.stalls.assert_within(what, since, until, bound + ALLOWANCE);
     }
 
     /// Makes sure that the address is gone, and stays so until the board may vote again.

@@ -1,6 +1,6 @@
 //! The benefit of the board's vote, and the cost of its failures: time, never a second owner.
 use super::scene::{Board, LONG, Site};
-use super::trio::WITNESS;
+use crate::witness::scene::WITNESS;
 use crate::world::{GROUP, NODES, PROGRAM, key_file};
 use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
@@ -34,7 +34,7 @@ fn the_memory_is_enough() {
     let from = site.cut_power("pi");
     site.within_bound("taken over", from, site.taken_by("laptop"));
     // No daemon is running on `pi` now, so its serial line is free for the query.
-    site.lab.node("pi").power_on().unwrap();
+    site.node("pi").power_on().unwrap();
     let (code, said) = site.board_tool("pi", "identify", &[]);
     assert_eq!(code, 0, "{said}");
     let line = said.lines().find(|line| line.starts_with("memory")).expect("its memory");
@@ -48,7 +48,7 @@ fn the_memory_is_enough() {
 fn whichever_cable_is_cut_there_is_one_owner() {
     let site = Site::running();
     // Cut the link between the nodes: each sees only the board.
-    site.lab.node("laptop").set_cable("pair", false).unwrap();
+    site.node("laptop").set_cable("pair", false).unwrap();
     for (node, peer) in [(NODES[0], NODES[1]), (NODES[1], NODES[0])] {
         site.wait_status(node, "the peer is dead", |status| {
             let nodes = status["nodes"].as_array()?;
@@ -65,7 +65,7 @@ fn whichever_cable_is_cut_there_is_one_owner() {
     site.stays(Some("laptop"), site.bound);
     line.set(CableEnd::First, true);
     line.set(CableEnd::Second, true);
-    site.lab.node("laptop").set_cable("pair", true).unwrap();
+    site.node("laptop").set_cable("pair", true).unwrap();
     site.settled(GROUP, "laptop");
     // Cut the standby's line: when the owner dies, the standby has no majority.
     let line = site.lab.cable(0).unwrap();
@@ -99,7 +99,7 @@ fn a_board_that_is_reset_or_loses_power_moves_nothing() {
     starts("its watchdog", 3);
     site.stays(Some("pi"), site.bound);
     site.cut_board();
-    site.witness_is("dead");
+    site.wait_witness(WITNESS, "dead");
     site.stays(Some("pi"), site.bound);
     site.power_board();
     starts("power came on", 4);
@@ -114,17 +114,17 @@ fn a_board_that_is_reset_or_loses_power_moves_nothing() {
 fn a_frozen_board_moves_nothing() {
     let site = Site::running();
     let board = site.board().expect("a board");
-    let node = site.lab.node(WITNESS);
+    let node = site.node(WITNESS);
     // First its clock and watchdog keep running during the freeze.
     node.signal(board, Signal::STOP).unwrap();
-    site.witness_is("dead");
+    site.wait_witness(WITNESS, "dead");
     site.stays(Some("pi"), site.bound);
     node.signal(board, Signal::CONT).unwrap();
-    site.witness_is("alive");
+    site.wait_witness(WITNESS, "alive");
     site.votes();
     // Then they stop too: the board resumes unaware that time has passed.
     site.order("stop");
-    site.witness_is("dead");
+    site.wait_witness(WITNESS, "dead");
     let cut = site.cut_power("pi");
     site.stays_gone();
     site.order("cont");
@@ -147,7 +147,7 @@ fn garbage_on_its_lines_costs_nothing() {
         site.stays(Some("pi"), site.bound / 2);
     }
     site.has_read_its_lines();
-    site.witness_is("alive");
+    site.wait_witness(WITNESS, "alive");
     let cut = site.cut_power("pi");
     site.lab.cable(0).unwrap().inject(CableEnd::Second, &runs[0]);
     site.within_bound("taken over", cut, site.taken_by("laptop"));
@@ -157,7 +157,7 @@ fn garbage_on_its_lines_costs_nothing() {
 #[test]
 fn a_second_witness_by_mistake_makes_no_second_owner() {
     let site = Site::running();
-    let node = site.lab.node("twin");
+    let node = site.node("twin");
     site.write("twin", "keys", &key_file());
     let cluster = format!("test={}", node.dir().join("keys").display());
     let command =
@@ -165,13 +165,13 @@ fn a_second_witness_by_mistake_makes_no_second_owner() {
     node.spawn("daemon", command).unwrap();
     site.stays(Some("pi"), LONG);
     // Cables cut while both of them vote.
-    site.lab.node("laptop").set_cable("pair", false).unwrap();
+    site.node("laptop").set_cable("pair", false).unwrap();
     site.stays_with_one(LONG);
-    site.lab.node("laptop").set_cable("pair", true).unwrap();
-    site.lab.node("twin").power_cut().unwrap();
+    site.node("laptop").set_cable("pair", true).unwrap();
+    site.cut_power("twin");
     // Recovery from the mistake: the board is heard again after a reset.
     site.order("system_reset");
-    site.witness_is("alive");
+    site.wait_witness(WITNESS, "alive");
     site.never_two();
 }
 
@@ -186,7 +186,7 @@ fn the_pico_votes_too() {
     // A power cut clears the board's memory, but not its key.
     site.cut_board();
     site.power_board();
-    site.lab.node("pi").power_on().unwrap();
+    site.node("pi").power_on().unwrap();
     let (code, said) = site.board_tool("pi", "identify", &[]);
     assert!(code == 0 && said.contains("start 3") && said.contains("keys 1"), "{said}");
 }

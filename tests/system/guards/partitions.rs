@@ -89,7 +89,7 @@ fn both_sides_tell_who_held_what_for_how_long() {
     pair.wait("two owners", || (pair.holders().len() == 2).then_some(()));
     wait::pass(ms(1_000)).unwrap();
     pair.cut_nodes(false);
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
     pair.met();
     let both = pair.both_since(begin);
     for (node, from, peer) in [("pi", from[0], "laptop"), ("laptop", from[1], "pi")] {

@@ -42,8 +42,8 @@ fn an_owner_that_goes_down_while_its_heartbeats_are_lost_is_taken_over() {
     let from = pair.end_of_log("laptop");
     pair.cut_crossover_and_serial(true);
     pair.logged("laptop", from, &["heartbeats lost, but the peer still answers"]);
-    pair.lab.node("pi").power_cut().unwrap();
-    pair.owned("laptop");
+    pair.cut_power("pi");
+    pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");
 }
 
@@ -53,13 +53,13 @@ fn a_frozen_owner_is_taken_over_once_its_kernel_is_silent() {
     pair.safety.set(Overlap::Silent);
     // Not the time that `freeze` returns: on a busy machine the heartbeats end long before that.
     let frozen = Instant::now();
-    pair.lab.node("pi").freeze();
+    pair.node("pi").freeze();
     pair.answered_by("laptop");
     // Any reply to the client from the frozen node's kernel came before the takeover.
     let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from;
     assert!(taken - frozen >= pair.setup.dead - pair.setup.interval, "{:?}", taken - frozen);
-    pair.lab.node("pi").thaw();
-    pair.owned("laptop");
+    pair.node("pi").thaw();
+    pair.wait_sole_owner("laptop");
     pair.met();
 }
 
@@ -74,8 +74,8 @@ fn a_power_cut_is_taken_over_with_and_without_the_probe() {
             let setup =
                 Setup { interval: ms(10), dead: ms(60), probe, settle: None, ..Setup::default() };
             let pair = Pair::running(setup);
-            let cut = pair.lab.node("pi").power_cut().unwrap();
-            pair.owned("laptop");
+            let cut = pair.cut_power("pi");
+            pair.wait_sole_owner("laptop");
             pair.answered_by("laptop");
             let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from;
             outages.push(taken - cut);

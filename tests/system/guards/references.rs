@@ -12,15 +12,12 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
     for other in [CLIENT, GATEWAY] {
         pair.cut("pi", other, true);
     }
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");
     let moved = pair.lab.ownership().of(crate::world::VIRTUAL).last().unwrap().from - begin;
     assert!(moved >= ms(1_500), "{moved:?}: not before it has settled");
     pair.logged("pi", from, &["web", "moving to a better connected node"]);
-    pair.wait_status("pi", "that the fault is its own", |status| {
-        let mut problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
-        problems.find(|one| one.contains("this node reaches 0 of 1 reference hosts")).map(drop)
-    });
+    pair.wait_problem("pi", &["this node reaches 0 of 1 reference hosts"]);
     // Its connectivity equals its peer's again, which causes no failback.
     for other in [CLIENT, GATEWAY] {
         pair.cut("pi", other, false);
@@ -96,28 +93,27 @@ fn an_isolated_node_takes_nothing_over() {
 fn a_node_that_boots_alone_needs_the_router_but_not_the_internet() {
     for hosts in ["\"192.0.2.53\"", "\"provider.invalid\""] {
         let pair = Pair::off(Setup { hosts, initial_dead: ms(1_000), ..Setup::default() });
-        pair.lab.node("pi").power_cut().unwrap();
+        pair.cut_power("pi");
         pair.isolate("laptop", true);
         pair.start("laptop");
-        pair.complains("laptop", &["web is not taken over", "none of its reference hosts"]);
+        pair.wait_problem("laptop", &["web is not taken over", "none of its reference hosts"]);
         let route = ["ip", "route", "add", "default", "via", "10.77.0.254"];
-        let (exit, output) = pair.lab.node("laptop").run(route, ms(5_000)).unwrap();
-        assert_eq!(exit, latido_lab::Exit::Code(0), "{output}");
+        pair.run_ok_within("laptop", &route, ms(5_000));
         wait::never(pair.setup.dead * 3, "an owner", || pair.holders().pop()).unwrap();
 
         pair.isolate("laptop", false);
-        pair.owned("laptop");
+        pair.wait_sole_owner("laptop");
         pair.answered_by("laptop");
         pair.reaches("laptop", 0);
         pair.wait_status("laptop", "it serves", |status| {
             (status["groups"][0]["health"]["state"] == "serving").then_some(())
         });
 
-        pair.lab.node("pi").power_on().unwrap();
+        pair.node("pi").power_on().unwrap();
         pair.start("pi");
         pair.met();
-        pair.lab.node("pi").power_cut().unwrap();
-        pair.complains("laptop", &["pi is dead"]);
+        pair.cut_power("pi");
+        pair.wait_problem("laptop", &["pi is dead"]);
         pair.wait_status("laptop", "not isolated", |it| (it["cut_off"] != true).then_some(()));
     }
 }
@@ -125,7 +121,7 @@ fn a_node_that_boots_alone_needs_the_router_but_not_the_internet() {
 #[test]
 fn a_takeover_after_a_power_cut_is_not_held_back_by_references() {
     let pair = Pair::running(Setup::default());
-    pair.lab.node("pi").power_cut().unwrap();
-    pair.owned("laptop");
+    pair.cut_power("pi");
+    pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");
 }

@@ -1,14 +1,13 @@
 //! A pair whose LAN has a client and a gateway; the gateway is the reference.
-use crate::world::{GROUP, PROGRAM, Scene, VIRTUAL, ms};
-use latido_lab::cable::CableEnd;
+use crate::world::{
+    Config, GROUP, Link, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine, ms,
+};
 use latido_lab::client::LabClient;
 use latido_lab::impostor::Impostor;
 use latido_lab::relay::{Impairment, RelaySwitch};
-use latido_lab::{CLIENT, CROSSOVER, LAN, LabPlan, Switch, plan};
+use latido_lab::{CLIENT, CROSSOVER, LAN, Switch};
 use serde_json::Value;
 use std::collections::BTreeSet;
-use std::net::IpAddr;
-use std::ops::Deref;
 use std::time::{Duration, Instant};
 
 pub(crate) const GATEWAY: &str = "gateway";
@@ -57,13 +56,7 @@ pub(crate) struct Pair {
     pub(crate) setup: Setup,
 }
 
-impl Deref for Pair {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.scene
-    }
-}
+deref_to_scene!(Pair);
 
 impl Pair {
     pub(crate) fn running(setup: Setup) -> Pair {
@@ -78,14 +71,8 @@ impl Pair {
 
     /// No daemon runs yet.
     pub(crate) fn off(setup: Setup) -> Pair {
-        let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]).with_switch(Switch::Relay);
-        let port = plan::MachinePort {
-            network: LAN.into(),
-            interface: "eth0".into(),
-            addresses: vec![(IpAddr::from([10, 77, 0, 254]), 24)],
-        };
-        plan.clients.push(plan::Machine { name: GATEWAY.into(), ports: vec![port] });
-        let scene = Scene::new(&plan);
+        let scene =
+            SceneBuilder::pair().switch(Switch::Relay).client(lan_machine(GATEWAY, 254)).build();
         scene.serve(VIRTUAL);
         scene.toml(&text(&setup));
         let client = scene.slow_client();
@@ -97,19 +84,10 @@ impl Pair {
         Impostor::start(self.lab.client(GATEWAY), "eth0").unwrap_or_else(|why| panic!("{why}"))
     }
 
-    /// Waits until a node has a problem with all these words.
-    pub(crate) fn complains(&self, node: &str, words: &[&str]) {
-        self.wait_status(node, format!("{words:?}"), |status| {
-            let mut problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
-            problems.find(|one| words.iter().all(|word| one.contains(word))).map(drop)
-        });
-    }
-
     /// Vouches on `laptop` that `pi` is off, as its problem says.
     pub(crate) fn overrule(&self) {
-        self.complains("laptop", &["web is not taken over", "latido confirm-dead pi"]);
-        let (code, said) = self.latido("laptop", &["confirm-dead", "pi", "--yes-really"]);
-        assert_eq!(code, 0, "{said}");
+        self.wait_problem("laptop", &["web is not taken over", "latido confirm-dead pi"]);
+        self.latido_ok("laptop", &["confirm-dead", "pi", "--yes-really"]);
         self.wait("laptop to take the group", || {
             self.holders().contains(&"laptop".to_owned()).then_some(())
         });
@@ -129,10 +107,7 @@ impl Pair {
     /// Cuts the crossover and the null-modem cable; no carrier is lost.
     pub(crate) fn cut_crossover_and_serial(&self, cut: bool) {
         self.lab.split(CROSSOVER, cut).expect("a network");
-        let cable = self.lab.cable(0).expect("a cable");
-        for end in [CableEnd::First, CableEnd::Second] {
-            cable.set(end, !cut);
-        }
+        self.cut_serial(cut);
     }
 
     /// Cuts every path between the nodes.
@@ -166,15 +141,6 @@ impl Pair {
         self.scene.holders(VIRTUAL)
     }
 
-    /// Waits until this node alone has the address and says that it runs the group.
-    pub(crate) fn owned(&self, owner: &str) {
-        self.wait(format!("{owner} alone to own the group"), || {
-            let group = &self.status(owner)["groups"][0];
-            let owned = group["owner"] == owner && group["local"] == "running";
-            (owned && self.holders() == [owner]).then_some(())
-        });
-    }
-
     /// Who served the client of those asked since, whatever became of the others.
     pub(crate) fn servers_since(&self, since: Instant) -> BTreeSet<String> {
         let answers = self.client.answers(since, Instant::now());
@@ -190,15 +156,9 @@ impl Pair {
     pub(crate) fn arrivals_since(&self, since: Instant) -> usize {
         self.lab.ownership().held(VIRTUAL, since, Instant::now()).arrivals
     }
-
-    pub(crate) fn log_since(&self, node: &str, from: usize) -> String {
-        self.log(node).get(from..).unwrap_or_default().to_owned()
-    }
 }
 
 fn text(setup: &Setup) -> String {
-    let udp =
-        |interface: &str| format!("[[link]]\nudp = \"broadcast\"\ninterface = \"{interface}\"\n\n");
     let references = setup.settle.map_or(String::new(), |settle| {
         format!(
             "[references]\nhosts = [{}]\ninterval = \"100ms\"\ndead = \"500ms\"\n\
@@ -207,21 +167,18 @@ fn text(setup: &Setup) -> String {
             settle.as_millis()
         )
     });
-    let timing = format!(
-        "[timing]\ninterval = \"{}ms\"\ndead = \"{}ms\"\ninitial_dead = \"{}ms\"\n\n",
-        setup.interval.as_millis(),
-        setup.dead.as_millis(),
-        // Whoever waits for it need not wait long.
-        setup.initial_dead.as_millis()
-    );
-    let lan = if setup.lan { udp("eth0") } else { String::new() };
-    let crossover = udp("eth1");
-    let probe = setup.probe;
+    let [interval, dead, initial] =
+        [setup.interval, setup.dead, setup.initial_dead].map(|time| time.as_millis());
+    let links = [Link::Udp("eth0"), Link::Udp("eth1"), Link::Serial(115_200)];
+    let head = Config {
+        timing: &format!("interval={interval}ms dead={dead}ms initial_dead={initial}ms"),
+        quorum: &format!("rule = \"assume-dead\"\nprobe = {}", setup.probe),
+        key_file: "keys",
+        links: if setup.lan { &links } else { &links[1..] },
+        ..Config::PAIR
+    };
     format!(
-        "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n{timing}[quorum]\n\
-         rule = \"assume-dead\"\nprobe = {probe}\n\n{references}[keys]\nfile = \"keys\"\n\n\
-         {lan}{crossover}[[link]]\nserial = \"{{serial}}\"\nbaud = 115200\n\n[[group]]\n\
-         name = \"{GROUP}\"\nfailback = \"manual\"\nresources = \
+        "{head}{references}[[group]]\nname = \"{GROUP}\"\nfailback = \"manual\"\nresources = \
          [{{ address = \"{VIRTUAL}/24\", interface = \"eth0\" }}]\n"
     )
 }

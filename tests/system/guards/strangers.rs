@@ -24,7 +24,7 @@ fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
         let router = pair.proxy();
         pair.start_and_settle();
         let words = ["on eth0", "answers ARP for addresses that are not its own", "proxy ARP"];
-        pair.complains("laptop", &words);
+        pair.wait_problem("laptop", &words);
         // The owner's kernel is still distinguished from the router: if only heartbeats are lost,
         // nothing moves.
         if !lan {
@@ -38,8 +38,8 @@ fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
             .unwrap();
         }
         let from = pair.end_of_log("laptop");
-        pair.lab.node("pi").power_cut().unwrap();
-        pair.owned("laptop");
+        pair.cut_power("pi");
+        pair.wait_sole_owner("laptop");
         if lan {
             pair.logged(
                 "laptop",
@@ -55,9 +55,9 @@ fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
 fn a_node_that_boots_alone_takes_over_beside_such_a_router() {
     let pair = Pair::off(APART);
     let _router = pair.proxy();
-    pair.lab.node("pi").power_cut().unwrap();
+    pair.cut_power("pi");
     pair.start("laptop");
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
 }
 
 #[test]
@@ -74,12 +74,15 @@ fn a_reference_that_is_the_silent_node_does_not_count() {
         if hosts.contains("254") {
             // The router still lets a node detect that it is isolated.
             pair.isolate("laptop", true);
-            pair.complains("laptop", &["web is not taken over", "0 reference hosts, pi reached 1"]);
+            pair.wait_problem(
+                "laptop",
+                &["web is not taken over", "0 reference hosts, pi reached 1"],
+            );
             pair.isolate("laptop", false);
             pair.met();
         }
-        pair.lab.node("pi").power_cut().unwrap();
-        pair.owned("laptop");
+        pair.cut_power("pi");
+        pair.wait_sole_owner("laptop");
     }
 }
 
@@ -91,15 +94,14 @@ fn a_reference_that_is_reached_through_the_silent_node_does_not_count() {
         ("pi", "ip address add 10.88.0.1/32 dev lo"),
         ("laptop", "ip route add 10.88.0.1/32 via 10.77.0.1"),
     ] {
-        let ran = pair.lab.node(node).run(["sh", "-c", command], ms(5_000)).unwrap();
-        assert_eq!(ran.0, latido_lab::Exit::Code(0), "{}", ran.1);
+        pair.run_ok_within(node, &["sh", "-c", command], ms(5_000));
     }
     pair.start_all();
     pair.met();
-    pair.owned("pi");
+    pair.wait_sole_owner("pi");
     pair.logged("laptop", 0, &["10.88.0.1", "is routed through 10.77.0.1"]);
-    pair.lab.node("pi").power_cut().unwrap();
-    pair.owned("laptop");
+    pair.cut_power("pi");
+    pair.wait_sole_owner("laptop");
 }
 
 #[test]
@@ -107,7 +109,7 @@ fn whatever_holds_a_takeover_back_can_be_overruled() {
     // The owner's address still responds.
     let pair = Pair::running(APART);
     pair.cut_crossover_and_serial(true);
-    pair.complains("laptop", &["pi still responds on its addresses"]);
+    pair.wait_problem("laptop", &["pi still responds on its addresses"]);
     // The owner is declared dead although it lives.
     pair.safety.set(Overlap::Allowed);
     pair.overrule();
@@ -118,13 +120,13 @@ fn whatever_holds_a_takeover_back_can_be_overruled() {
         for other in [super::scene::GATEWAY, CLIENT] {
             pair.cut("laptop", other, true);
         }
-        pair.lab.node("pi").power_cut().unwrap();
+        pair.cut_power("pi");
         if !heard {
             pair.start("laptop");
         }
         let told =
             if heard { "0 reference hosts, pi reached 1" } else { "none of its reference hosts" };
-        pair.complains("laptop", &["this node reaches", told]);
+        pair.wait_problem("laptop", &["this node reaches", told]);
         pair.overrule();
     }
 }
@@ -136,8 +138,8 @@ fn two_nodes_that_boot_together_with_different_keys_have_one_owner() {
     // Nodes are numbered in name order, so `laptop` is first, unless it boots much later.
     pair.start("laptop");
     pair.start("pi");
-    pair.owned("laptop");
-    pair.complains("pi", &["web is not taken over", "laptop still responds"]);
-    pair.complains("pi", &["its frames fail authentication"]);
+    pair.wait_sole_owner("laptop");
+    pair.wait_problem("pi", &["web is not taken over", "laptop still responds"]);
+    pair.wait_problem("pi", &["its frames fail authentication"]);
     assert_eq!(pair.both_since(pair.begun), std::time::Duration::ZERO);
 }

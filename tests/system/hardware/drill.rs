@@ -65,7 +65,7 @@ fn a_sound_pair_passes_and_is_left_as_it_was() {
 #[test]
 fn a_pair_that_is_not_in_order_is_told_and_not_touched() {
     let scene = pair("");
-    scene.lab.node("laptop").set_cable(CROSSOVER, false).expect("pulled");
+    scene.node("laptop").set_cable(CROSSOVER, false).expect("pulled");
     scene.wait_status("pi", "the crossover is down", |status| {
         let link = status["nodes"].as_array()?.iter().find(|node| node["me"] == false)?;
         (link["links"][1]["state"] == "down").then_some(())
@@ -76,7 +76,7 @@ fn a_pair_that_is_not_in_order_is_told_and_not_touched() {
     assert_eq!(code, 1, "{report:#}");
     let (outcome, text) = step(&report, "links");
     assert!(outcome == "failed" && text.contains("eth1"), "{report:#}");
-    scene.lab.node("laptop").power_cut().expect("cut");
+    scene.cut_power("laptop");
     scene.wait_status("pi", "laptop is dead", |status| {
         status["nodes"].as_array()?.iter().any(|node| node["state"] == "dead").then_some(())
     });
@@ -94,7 +94,7 @@ fn whoever_stands_there_is_told_what_to_pull_and_to_push() {
     let scene = pair("");
     // Only the drill reads this: the pin does not exist, and the test simulates the button.
     scene.toml(&format!("{PAIR}[panel]\nbutton = \"gpiochip9:1\"\n"));
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     let runtime = pi.runtime_dir().display().to_string();
     let command = [PROGRAM, "drill", "--hands", "--runtime-dir", &runtime];
     pi.spawn("drill", command).unwrap_or_else(|why| panic!("{why}"));
@@ -124,8 +124,5 @@ fn whoever_stands_there_is_told_what_to_pull_and_to_push() {
 #[test]
 fn a_pin_that_cannot_be_used_is_a_problem_and_keeps_nothing_from_running() {
     let scene = pair("[panel]\nalarm = \"gpiochip9:1\"\n");
-    scene.wait_status("pi", "the pin is named", |status| {
-        let problems = status["problems"].as_array()?.iter().filter_map(Value::as_str);
-        problems.into_iter().any(|one| one.contains("gpiochip9")).then_some(())
-    });
+    scene.wait_problem("pi", &["gpiochip9"]);
 }

@@ -1,7 +1,6 @@
 //! Tests that an unhealthy node releases its groups while it still can.
 use super::PAIR;
 use crate::world::{Scene, node_of};
-use latido_lab::Exit;
 use serde_json::Value;
 use std::time::Duration;
 
@@ -16,12 +15,7 @@ recovers = "2s"
 "#;
 
 fn on_pi(scene: &Scene, command: &[&str]) {
-    let (exit, output) = scene
-        .lab
-        .node("pi")
-        .run(command.iter().copied(), Duration::from_secs(10))
-        .unwrap_or_else(|why| panic!("{why}"));
-    assert_eq!(exit, Exit::Code(0), "{command:?}: {output}");
+    scene.run_ok_within("pi", command, Duration::from_secs(10));
 }
 
 fn standby(status: &Value) -> bool {
@@ -32,7 +26,7 @@ fn standby(status: &Value) -> bool {
 fn a_disk_that_turns_read_only_costs_the_groups_until_it_is_mended() {
     let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{HEALTH}"));
-    let card = scene.lab.node("pi").dir().join("card").display().to_string();
+    let card = scene.path("pi", "card");
     on_pi(&scene, &["mkdir", "-p", &card]);
     on_pi(&scene, &["mount", "-t", "tmpfs", "card", &card]);
     scene.start_and_settle();
@@ -55,7 +49,7 @@ fn a_disk_that_turns_read_only_costs_the_groups_until_it_is_mended() {
 fn alone(options: &str) -> (Scene, String) {
     let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{HEALTH}").replace("\"30s\"", "\"2s\""));
-    let card = scene.lab.node("pi").dir().join("card").display().to_string();
+    let card = scene.path("pi", "card");
     on_pi(&scene, &["mkdir", "-p", &card]);
     on_pi(&scene, &["mount", "-t", "tmpfs", "-o", options, "card", &card]);
     scene.start("pi");

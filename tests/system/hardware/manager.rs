@@ -33,22 +33,12 @@ fn a_slow_heartbeat_is_no_reason_to_be_killed_and_a_stopped_engine_is() {
         .replace("dead = \"2s\"", "dead = \"60s\"")
         .replace("initial_dead = \"30s\"", "initial_dead = \"60s\"");
     scene.toml(&slow);
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     let socket = scene.lab.dir().join("manager");
     let manager = UnixDatagram::bind(&socket).expect("a socket");
-    let limit = LIMIT.as_micros().to_string();
-    let mut command = vec![
-        "env".to_owned(),
-        format!("NOTIFY_SOCKET={}", socket.display()),
-        format!("WATCHDOG_USEC={limit}"),
-        PROGRAM.to_owned(),
-        "run".to_owned(),
-        "--runtime-dir".to_owned(),
-        pi.runtime_dir().display().to_string(),
-    ];
-    command.extend(scene.state_args("pi"));
-    command.extend(scene.config_args("pi"));
-    pi.spawn("daemon", command).unwrap_or_else(|why| panic!("{why}"));
+    let notify = format!("NOTIFY_SOCKET={}", socket.display());
+    let watchdog = format!("WATCHDOG_USEC={}", LIMIT.as_micros());
+    scene.spawn_daemon("pi", &["env", &notify, &watchdog, PROGRAM, "run"]);
     manager.set_read_timeout(Some(SOON)).expect("a timeout");
     let mut buffer = [0; 1000];
     loop {

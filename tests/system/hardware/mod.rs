@@ -5,23 +5,16 @@ mod manager;
 mod quiet;
 
 use crate::world;
-use world::cluster;
+use world::Config;
 
 /// Two nodes, one path; `{extra}` is a table more.
-const PAIR: &str = concat!(
-    cluster!(
-        "test",
-        r#"interval = "50ms"
-warn = "500ms"
-dead = "2s"
-initial_dead = "30s"
-failback_delay = "1s"
-"#
-    ),
-    r#"[[group]]
+const PAIR: Config = Config {
+    timing: "interval=50ms warn=500ms dead=2s initial_dead=30s failback_delay=1s",
+    tables: r#"[[group]]
 name = "web"
 prefer = ["pi", "laptop"]
 failback = "auto"
 resources = [{ address = "10.77.0.100/24", interface = "eth0" }]
-"#
-);
+"#,
+    ..Config::PAIR
+};

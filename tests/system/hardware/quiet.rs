@@ -24,11 +24,11 @@ impl Quiet {
     /// A pair whose runtime directories are on a tmpfs, as `/run` is.
     fn start() -> Quiet {
         let scene = Scene::pair();
-        scene.toml(PAIR);
+        scene.toml(&PAIR);
         let runtime = Path::new("/dev/shm").join(format!("latido-quiet-{}", std::process::id()));
         let quiet = Quiet { scene, runtime };
         for node in ["pi", "laptop"] {
-            let machine = quiet.scene.lab.node(node);
+            let machine = quiet.scene.node(node);
             let mut command = vec![PROGRAM.to_owned(), "run".to_owned()];
             command.extend(quiet.scene.config_args(node));
             command.extend(["--runtime-dir".to_owned(), quiet.runtime_of(node)]);
@@ -54,7 +54,7 @@ impl Quiet {
 
     /// Bytes that a node's processes have had written to disks, each with its name.
     fn written(&self, node: &str) -> Vec<(i32, u64)> {
-        let machine = self.scene.lab.node(node);
+        let machine = self.scene.node(node);
         let processes = [machine.daemon(), machine.engine()].into_iter().flatten();
         let bytes = |pid: i32| {
             let text = fs::read_to_string(format!("/proc/{pid}/io")).expect("its account");
@@ -95,7 +95,7 @@ fn a_quiet_pair_writes_nothing() {
         | WatchFlags::MOVE
         | WatchFlags::ATTRIB;
     for node in ["pi", "laptop"] {
-        let machine = quiet.scene.lab.node(node);
+        let machine = quiet.scene.node(node);
         let state = machine.dir().join("state");
         fs::create_dir_all(&state).expect("a state directory");
         for dir in [PathBuf::from(quiet.runtime_of(node)), state, machine.log("daemon")] {

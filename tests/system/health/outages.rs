@@ -7,7 +7,7 @@ use latido_lab::{CROSSOVER, LAN};
 use rustix::process::Signal;
 
 fn stop(scene: &Scene, node: &str) {
-    assert_eq!(scene.latido(node, &["stop"]).0, 0);
+    scene.latido_ok(node, &["stop"]);
     scene.wait("the daemon to end", || scene.node(node).daemon().is_none().then_some(()));
 }
 

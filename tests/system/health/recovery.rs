@@ -30,7 +30,7 @@ fn with_default_settings_a_healthy_peer_serves_within_a_minute() {
 
     // One command on the other node makes pi a candidate again.
     assert_eq!(web(&scene, "laptop")["candidates"], serde_json::json!(["laptop"]));
-    assert_eq!(scene.latido("laptop", &["resource", "clear", "web"]).0, 0);
+    scene.latido_ok("laptop", &["resource", "clear", "web"]);
     scene.wait("pi to forget", || {
         let group = web(&scene, "pi");
         (group["failed_here"] == false && group["resources"][1]["restarts"].is_null()).then_some(())
@@ -75,7 +75,7 @@ fn a_restart_by_hand_is_no_failure_and_a_crash_after_it_is_noticed_at_once() {
 fn a_maintenance_can_cover_all_nodes_and_one_that_boots_meanwhile() {
     let (scene, _site) = Site::pair("", "");
     let is_on = |node: &str| !scene.status(node)["maintenance"].is_null();
-    assert_eq!(scene.latido("pi", &["maintenance", "on", "--all"]).0, 0);
+    scene.latido_ok("pi", &["maintenance", "on", "--all"]);
     assert!(is_on("pi") && is_on("laptop"));
     scene.cut_power("laptop");
     scene.wait_status("pi", "laptop is dead", |status| {
@@ -83,7 +83,7 @@ fn a_maintenance_can_cover_all_nodes_and_one_that_boots_meanwhile() {
     });
     scene.boot("laptop");
     scene.wait("laptop to be in maintenance again", || is_on("laptop").then_some(()));
-    assert_eq!(scene.latido("laptop", &["maintenance", "off", "--all"]).0, 0);
+    scene.latido_ok("laptop", &["maintenance", "off", "--all"]);
     assert!(!is_on("pi") && !is_on("laptop"));
 }
 

@@ -68,7 +68,7 @@ impl Site {
         let (lab, mut text) = (scene.lab.dir(), SCRIPT.to_owned());
         for node in NODES {
             fs::create_dir(lab.join(format!("www-{node}"))).expect("made");
-            let runtime = scene.node(node).runtime_dir().display().to_string();
+            let runtime = scene.runtime_dir(node);
             text = text.replace(&format!("{{{node}}}"), &runtime);
         }
         let script = lab.join("nginx");

@@ -3,8 +3,8 @@
 //! Only the programs are replaced, by stubs. A change of owner is awaited; a step that changes
 //! nothing is watched for its whole time.
 use crate::world::safety::TWO_OWNERS;
-use crate::world::{PROGRAM, SOON, Scene, fixture, port, run};
-use latido_lab::{CLIENT, LAN, LabPlan};
+use crate::world::{SOON, Scene, SceneBuilder, fixture, port, run};
+use latido_lab::{CLIENT, LAN};
 use rustix::process::Signal;
 use std::fs;
 use std::net::{IpAddr, UdpSocket};
@@ -23,11 +23,12 @@ struct ConvertedPair {
 impl ConvertedPair {
     /// `programs`: each program in the files, with the name and text of its stub.
     fn new(name: &str, programs: &[(&str, &str, &str)]) -> Self {
-        let mut plan = LabPlan::pair(PROGRAM, ["a", "b"]);
+        let mut builder = SceneBuilder::pair_named(["a", "b"]);
+        let plan = &mut builder.plan;
         for (machine, last) in plan.nodes.iter_mut().chain(&mut plan.clients).zip([11, 12, 1]) {
             machine.ports = vec![port(LAN, "eth0", [192, 168, 50, last])];
         }
-        let scene = Scene::new(&plan);
+        let scene = builder.build();
         let read = |file: &str| fs::read_to_string(fixture("keepalived").join(name).join(file));
         let dir = scene.node("a").dir().display().to_string();
         let stubs = format!("{dir}/resource.d");

@@ -32,9 +32,9 @@ fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
     scene.write("pi", "keys", &added);
     // A different key with the same number does not count.
     scene.write("laptop", "keys", &added.replace(&line[2..], &"77".repeat(32)));
-    assert_eq!(scene.latido("laptop", &["reload"]).0, 0);
+    scene.latido_ok("laptop", &["reload"]);
     said(&refused(&scene, "pi", &["use", "2"]), &["laptop did not accept"]);
-    let copy = scene.lab.node("pi").dir().join("keys").display().to_string();
+    let copy = scene.path("pi", "keys");
     said(
         &refused(&scene, "laptop", &["add", "--from", &copy]),
         &["key 2 is different", "key retire 2"],
@@ -43,8 +43,7 @@ fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
     // The correct order: laptop gets the key, then pi activates it. The old key cannot be retired
     // while laptop uses it.
     scene.write("laptop", "keys", &added);
-    let (code, text) = scene.latido("laptop", &["reload"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("laptop", &["reload"]);
     key(&scene, "pi", &["use", "2"]);
     let text = refused(&scene, "pi", &["retire", "1"]);
     said(&text, &["laptop still uses key 1", "latido key use 2"]);
@@ -55,8 +54,7 @@ fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
     scene.write("pi", "keys", &added.replace("use 1", "use 2"));
     // A silent node's keys are unknown, unless the administrator confirms them.
     key(&scene, "laptop", &["use", "2"]);
-    let (code, text) = scene.latido("laptop", &["stop"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("laptop", &["stop"]);
     said(&refused(&scene, "pi", &["retire", "1"]), &["laptop is unreachable", "--without laptop"]);
     key(&scene, "pi", &["retire", "1", "--without", "laptop"]);
     let list = key(&scene, "pi", &["list", "--json"]);
@@ -93,8 +91,8 @@ fn heartbeats_authkeys_are_rotated_in_place_and_a_checksum_is_no_key() {
     scene.met();
     scene.settled("10.77.0.100", "pi");
     let pid = scene.status("pi")["pid"].clone();
-    let file = |node: &str| scene.lab.node(node).dir().join("ha.d/authkeys");
-    let out = scene.lab.node("pi").dir().join("new-key");
+    let file = |node: &str| scene.node(node).dir().join("ha.d/authkeys");
+    let out = scene.node("pi").dir().join("new-key");
     key(&scene, "pi", &["add", "--out", &out.display().to_string()]);
     key(&scene, "laptop", &["add", "--from", &out.display().to_string()]);
     for step in [["use", "2"], ["retire", "1"]] {

@@ -103,7 +103,7 @@ fn a_running_pair_gets_another_key_without_a_lost_heartbeat_or_a_takeover() {
     let pids = ["pi", "laptop"].map(|node| scene.status(node)["pid"].clone());
     let (since, ear) = (Instant::now(), Ear::open(&scene));
 
-    let file = scene.lab.node("pi").dir().join("keys");
+    let file = scene.node("pi").dir().join("keys");
     let text = key(&scene, "pi", &["add"]);
     let line = keys_of(&scene, "pi");
     let new = line.lines().find(|line| line.starts_with("2 ")).expect("key 2").to_owned();
@@ -112,7 +112,7 @@ fn a_running_pair_gets_another_key_without_a_lost_heartbeat_or_a_takeover() {
     let mode = std::fs::metadata(&file).expect("there").permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
     // Copy the file as scp would.
-    let copy = scene.lab.node("laptop").dir().join("copy");
+    let copy = scene.node("laptop").dir().join("copy");
     std::fs::copy(&file, &copy).expect("copied");
     let text = key(&scene, "laptop", &["add", "--from", &copy.display().to_string()]);
     assert!(text.contains("key 2 added"), "{text}");
@@ -154,7 +154,7 @@ fn a_running_pair_gets_another_key_without_a_lost_heartbeat_or_a_takeover() {
     assert_eq!(client.missed(since, Instant::now()).order, ["pi"], "served by pi all the time");
     scene.logged("pi", 0, &["laptop", "now uses key 2 for its frames"]);
     // After a restart only the new keys are used.
-    scene.lab.node("laptop").power_cut().expect("it was on");
+    scene.cut_power("laptop");
     scene.boot("laptop");
     scene.met();
 }

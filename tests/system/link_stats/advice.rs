@@ -27,7 +27,7 @@ fn lan(scene: &Scene, fate: Impairment) {
 
 fn advice(scene: &Scene) -> (i32, Value) {
     // Run from outside, because the node itself is busy with the tap.
-    let place = scene.lab.node("laptop").runtime_dir().display().to_string();
+    let place = scene.runtime_dir("laptop");
     let (code, text, complaint) = run(&["advise", "--json", "--runtime-dir", &place]);
     let answer = serde_json::from_str(&text);
     (code, answer.unwrap_or_else(|why| panic!("{why}: {text}{complaint}")))
@@ -74,7 +74,7 @@ fn what_is_advised_on_a_jittery_link_is_confirmed_by_a_replay_of_its_gaps() {
     lan(&scene, Impairment { delay: Duration::from_millis(5), jitter, ..Impairment::loss(0.02) });
     let end = Arc::new(AtomicBool::new(false));
     let ended = end.clone();
-    let laptop = scene.lab.node("laptop");
+    let laptop = scene.node("laptop");
     let (gaps, answer) = std::thread::scope(|scope| {
         let recorded = scope.spawn(move || laptop.inside(move || tap(&ended)).expect("inside"));
         let ends = Ends(end);
@@ -126,8 +126,8 @@ fn what_was_measured_outlives_the_engine() {
     let scene = running(Switch::Relay, Links::Lan, INTERVAL_MS);
     let count = |answer: &Value| answer["measured"]["peers"][0]["gaps"]["count"].as_u64();
     scene.wait("some data", || (count(&advice(&scene).1)? >= 100).then_some(()));
-    let engine = scene.lab.node("laptop").engine().expect("an engine");
-    scene.lab.node("laptop").signal(engine.pid, Signal::KILL).unwrap();
+    let engine = scene.node("laptop").engine().expect("an engine");
+    scene.node("laptop").signal(engine.pid, Signal::KILL).unwrap();
     scene.wait("the next engine", || {
         let (_, text) = scene.latido("laptop", &["advise", "--json"]);
         let answer: Value = serde_json::from_str(&text).ok()?;

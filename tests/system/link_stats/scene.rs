@@ -1,7 +1,6 @@
 //! Two nodes, and a gateway on their LAN that is their reference.
-use crate::world::{PROGRAM, Scene};
-use latido_lab::{LAN, LabPlan, Switch, plan};
-use std::net::IpAddr;
+use crate::world::{Config, Link, Scene, SceneBuilder, lan_machine};
+use latido_lab::Switch;
 
 /// Which links carry heartbeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,27 +13,17 @@ pub(crate) enum Links {
 
 /// Both daemons run and have met.
 pub(crate) fn running(switch: Switch, links: Links, interval_ms: u64) -> Scene {
-    let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]).with_switch(switch);
-    let port = plan::MachinePort {
-        network: LAN.into(),
-        interface: "eth0".into(),
-        addresses: vec![(IpAddr::from([10, 77, 0, 254]), 24)],
-    };
-    plan.clients.push(plan::Machine { name: "gateway".into(), ports: vec![port] });
-    let scene = Scene::new(&plan);
-    let udp =
-        |interface: &str| format!("[[link]]\nudp = \"broadcast\"\ninterface = \"{interface}\"\n");
-    let more = match links {
-        Links::Lan => String::new(),
-        Links::All => format!("{}[[link]]\nserial = \"{{serial}}\"\nbaud = 115200\n", udp("eth1")),
-    };
-    scene.toml(&format!(
-        "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n\
-         interval = \"{interval_ms}ms\"\ndead = \"1s\"\ninitial_dead = \"10s\"\n\n\
-         [references]\nhosts = [\"10.77.0.254\"]\ninterval = \"200ms\"\ndead = \"1s\"\n\n\
-         [quorum]\nrule = \"assume-dead\"\n\n[keys]\nfile = \"keys\"\n\n{}{more}",
-        udp("eth0")
-    ));
+    let scene = SceneBuilder::pair().switch(switch).client(lan_machine("gateway", 254)).build();
+    scene.toml(&Config {
+        timing: &format!("interval={interval_ms}ms dead=1s initial_dead=10s"),
+        key_file: "keys",
+        links: match links {
+            Links::Lan => &[Link::Udp("eth0")],
+            Links::All => &[Link::Udp("eth0"), Link::Udp("eth1"), Link::Serial(115_200)],
+        },
+        tables: "[references]\nhosts = [\"10.77.0.254\"]\ninterval = \"200ms\"\ndead = \"1s\"\n",
+        ..Config::PAIR
+    });
     scene.start_all();
     scene.met();
     scene

@@ -1,8 +1,8 @@
 //! The diagnosis in the event for a dead peer.
 use super::scene::{Links, running};
-use crate::world::{SOON, Scene, node_of};
+use crate::world::{Scene, node_of};
 use latido_lab::cable::CableEnd;
-use latido_lab::{CROSSOVER, Exit, LAN, Switch};
+use latido_lab::{CROSSOVER, LAN, Switch};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -28,20 +28,13 @@ fn scene() -> (Scene, usize) {
     (scene, from)
 }
 
-fn cut_serial(scene: &Scene) {
-    let cable = scene.lab.cable(0).expect("a cable");
-    for end in [CableEnd::First, CableEnd::Second] {
-        cable.set(end, false);
-    }
-}
-
 #[test]
 fn a_stopped_daemon_on_a_living_machine_hangs() {
     let (scene, from) = scene();
-    scene.lab.node("pi").freeze();
+    scene.node("pi").freeze();
     said(&scene, from, "hung", &["still responds", "10.77."]);
     // The diagnosis is cleared once the peer is back.
-    scene.lab.node("pi").thaw();
+    scene.node("pi").thaw();
     scene.met();
     let status = scene.status("laptop");
     assert!(node_of(&status, "pi").expect("pi")["why"].is_null(), "{status}");
@@ -55,8 +48,7 @@ fn a_firewall_is_named_before_a_hung_daemon() {
     let rules = "table inet filter { chain input { type filter hook input priority 0; policy drop; \
                  iif lo accept; ct state established,related accept; ip protocol icmp accept; }; }";
     for node in ["pi", "laptop"] {
-        let set = scene.lab.node(node).run(["nft", rules], SOON).unwrap();
-        assert!(matches!(set.0, Exit::Code(0)), "{set:?}");
+        scene.nft(node, rules);
     }
     let words = ["still responds", "Usually a firewall", "UDP port 694", "ufw allow 694/udp"];
     said(&scene, from, "hung", &words);
@@ -67,7 +59,7 @@ fn a_firewall_is_named_before_a_hung_daemon() {
 #[test]
 fn a_machine_without_power_is_silent_on_every_path() {
     let (scene, from) = scene();
-    scene.lab.node("pi").power_cut().unwrap();
+    scene.cut_power("pi");
     said(&scene, from, "silent", &["answers neither ICMP nor ARP", "1 of 1 reference hosts"]);
 }
 
@@ -76,7 +68,7 @@ fn a_pulled_cable_is_named() {
     let (scene, from) = scene();
     scene.lab.set_cables(CROSSOVER, false).unwrap();
     scene.logged("laptop", from, &["link eth1 broadcast is lost here"]);
-    cut_serial(&scene);
+    scene.cut_serial(true);
     // No carrier is lost on the LAN, where the gateway answers.
     scene.lab.split(LAN, true).unwrap();
     said(&scene, from, "carrier", &["no carrier on eth1 broadcast"]);
@@ -86,7 +78,7 @@ fn a_pulled_cable_is_named() {
 fn a_console_on_the_line_is_told() {
     let (scene, from) = scene();
     // It reboots, and the kernel writes to its serial port.
-    scene.lab.node("pi").power_cut().unwrap();
+    scene.cut_power("pi");
     let (cable, end) = (scene.lab.cable(0).expect("a cable"), AtomicBool::new(false));
     cable.set(CableEnd::First, true);
     std::thread::scope(|scope| {
@@ -111,10 +103,10 @@ fn a_console_on_the_line_is_told() {
 #[test]
 fn who_is_cut_off_says_that_it_is_us() {
     let (scene, from) = scene();
-    let laptop = scene.lab.node("laptop");
+    let laptop = scene.node("laptop");
     laptop.set_cable(LAN, false).unwrap();
     laptop.set_cable(CROSSOVER, false).unwrap();
-    cut_serial(&scene);
+    scene.cut_serial(true);
     said(
         &scene,
         from,

@@ -1,7 +1,7 @@
 //! A pair with one link only, no IP address between its nodes, and the power of one cut.
-use super::scene::{Bare, DEAD, SERVED, forget_ip, link};
+use super::scene::{Bare, DEAD, forget_ip, link};
 use crate::world::safety::SafetyCheck;
-use crate::world::{GROUP, PROGRAM, SOON};
+use crate::world::{GROUP, PROGRAM, SOON, VIRTUAL};
 use latido_lab::Pair;
 use latido_lab::pair::{Expect, PairLink, PairSettings};
 use std::path::Path;
@@ -16,10 +16,10 @@ fn lives_and_takes_over(links: &str) {
     let client = bare.ask();
     bare.answered_by(&client, "pi");
 
-    bare.node("pi").power_cut().expect("it was on");
+    bare.cut_power("pi");
     bare.answered_by(&client, "laptop");
     bare.settled(GROUP, "laptop");
-    assert_eq!(bare.holders(SERVED), ["laptop"]);
+    assert_eq!(bare.holders(VIRTUAL), ["laptop"]);
 
     bare.node("pi").power_on().expect("it was off");
     forget_ip(bare.node("pi"));
@@ -27,7 +27,7 @@ fn lives_and_takes_over(links: &str) {
     bare.met();
     bare.settled(GROUP, "laptop");
     bare.answered_by(&client, "laptop");
-    assert_eq!(bare.holders(SERVED), ["laptop"], "one owner, and the one that has it keeps it");
+    assert_eq!(bare.holders(VIRTUAL), ["laptop"], "one owner, and the one that has it keeps it");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! `direct = true`: loss of carrier on a direct cable between two machines.
-use super::scene::{Bare, SERVED, link};
+use super::scene::{Bare, link};
 use crate::world::safety::SafetyCheck;
-use crate::world::{GROUP, PROGRAM, SOON};
+use crate::world::{GROUP, PROGRAM, SOON, VIRTUAL};
 use latido_lab::pair::{Expect, PairLink, PairSettings};
 use latido_lab::{CROSSOVER, Pair};
 use std::path::Path;
@@ -83,7 +83,7 @@ fn an_interface_that_is_switched_off_by_hand_is_nobodys_end() {
         bare.wait_link(node, if node == "pi" { "laptop" } else { "pi" }, 1, "up");
     }
     bare.settled(GROUP, "pi");
-    assert_eq!(bare.holders(SERVED), ["pi"]);
+    assert_eq!(bare.holders(VIRTUAL), ["pi"]);
     let log = std::fs::read_to_string(bare.node("pi").log("daemon")).expect("its log");
     assert!(
         !log.contains("is dead") && !log.contains("probing the peer on all other links"),

@@ -1,14 +1,6 @@
 //! The effects of a firewall on a link, and their limits.
 use super::scene::{Bare, link};
-use crate::world::{GROUP, SOON};
-use latido_lab::Exit;
-
-fn nft(bare: &Bare, node: &str, rules: &str) {
-    match bare.node(node).run(["nft", rules], SOON) {
-        Ok((Exit::Code(0), _)) => {}
-        other => panic!("nft {rules} on {node}: {other:?}"),
-    }
-}
+use crate::world::GROUP;
 
 #[test]
 fn rules_for_ip_stop_udp_and_no_raw_ethernet() {
@@ -31,7 +23,7 @@ fn rules_for_ip_stop_udp_and_no_raw_ethernet() {
     for node in ["pi", "laptop"] {
         for hook in ["input", "output", "forward"] {
             let hooked = format!("type filter hook {hook} priority 0; policy drop;");
-            nft(&bare, node, &format!("table inet shut {{ chain {hook} {{ {hooked} }}; }}"));
+            bare.nft(node, &format!("table inet shut {{ chain {hook} {{ {hooked} }}; }}"));
         }
     }
     seen(["down", "up", "up", "up"]);
@@ -39,7 +31,7 @@ fn rules_for_ip_stop_udp_and_no_raw_ethernet() {
     // A filter of the interface itself stands below IP; a tagged link listens before it.
     let hooked = "type filter hook ingress device eth1 priority 0; policy drop;";
     for node in ["pi", "laptop"] {
-        nft(&bare, node, &format!("table netdev shut {{ chain ingress {{ {hooked} }}; }}"));
+        bare.nft(node, &format!("table netdev shut {{ chain ingress {{ {hooked} }}; }}"));
     }
     seen(["down", "down", "up", "up"]);
     bare.settled(GROUP, "pi");

@@ -25,8 +25,7 @@ fn links_listed_in_another_order_are_told_with_the_cure() {
         told.then_some(())
     });
     bare.settled(GROUP, "pi");
-    let files = ["pi", "laptop"]
-        .map(|node| bare.node(node).dir().join("latido.toml").display().to_string());
+    let files = ["pi", "laptop"].map(|node| bare.path(node, "latido.toml"));
     let (code, text) = checked(&files);
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("differ in the order of the links"), "{text}");

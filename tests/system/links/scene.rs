@@ -1,14 +1,11 @@
 //! Two nodes without any IP address between them.
-use crate::world::{GROUP, PROGRAM, SOON, Scene, node_of};
+use crate::world::{Config, GROUP, Link, Scene, SceneBuilder, VIRTUAL, deref_to_scene, node_of};
+use latido_lab::Node;
 use latido_lab::client::{LabClient, Probe};
-use latido_lab::{LabPlan, Node};
 use std::fs;
-use std::net::{IpAddr, Ipv4Addr};
-use std::ops::Deref;
+use std::net::IpAddr;
 use std::time::Duration;
 
-/// What clients ask, and what moves.
-pub(crate) const SERVED: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
 pub(crate) const DEAD: Duration = Duration::from_secs(1);
 
 /// A pair whose nodes have no IP address but the one that moves; `pi` is preferred.
@@ -16,38 +13,30 @@ pub(crate) struct Bare {
     scene: Scene,
 }
 
-impl Deref for Bare {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.scene
-    }
-}
+deref_to_scene!(Bare);
 
 /// The configuration with these links.
 pub(crate) fn toml(links: &str) -> String {
+    let timing = &format!("interval=50ms dead={}ms initial_dead=10s", DEAD.as_millis());
+    let head = Config { name: "bare", timing, links: &[], ..Config::PAIR };
     format!(
-        "[cluster]\nname = \"bare\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n\
-         interval = \"50ms\"\ndead = \"{}ms\"\ninitial_dead = \"10s\"\n\n[quorum]\n\
-         rule = \"assume-dead\"\n\n[keys]\nfile = \"{{dir}}/keys\"\n\n{links}\n\n[[group]]\n\
-         name = \"{GROUP}\"\nfailback = \"manual\"\nresources = [ {{ address = \"{SERVED}/24\", \
-         interface = \"eth0\" }} ]\n",
-        DEAD.as_millis()
+        "{head}{links}\n[[group]]\nname = \"{GROUP}\"\nfailback = \"manual\"\n\
+         resources = [ {{ address = \"{VIRTUAL}/24\", interface = \"eth0\" }} ]\n"
     )
 }
 
 /// `[[link]]` with these lines.
 pub(crate) fn link(lines: &str) -> String {
-    format!("[[link]]\n{lines}\n")
+    Link::Other(lines).to_string()
 }
 
 impl Bare {
     /// Switched on, with these links on both nodes; no daemon runs yet.
     pub(crate) fn new(links: &str) -> Bare {
-        let plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]).without_addresses();
-        let bare = Bare { scene: Scene::new(&plan) };
+        let plan = SceneBuilder::pair().plan.without_addresses();
+        let bare = Bare { scene: SceneBuilder { plan }.build() };
         bare.toml(&toml(links));
-        bare.serve(SERVED);
+        bare.serve(VIRTUAL);
         for node in bare.lab.nodes() {
             forget_ip(node);
         }
@@ -62,16 +51,7 @@ impl Bare {
     }
 
     pub(crate) fn ask(&self) -> LabClient {
-        self.scene.client(Probe::Udp, SERVED)
-    }
-
-    /// Runs `ip` on a node.
-    pub(crate) fn ip(&self, node: &str, words: &str) {
-        let command = ["ip"].into_iter().chain(words.split(' '));
-        match self.node(node).run(command, SOON) {
-            Ok((latido_lab::Exit::Code(0), _)) => {}
-            other => panic!("ip {words} on {node}: {other:?}"),
-        }
+        self.scene.client(Probe::Udp, VIRTUAL)
     }
 
     /// How a node sees the link to a peer in this place: `up`, `one-way`, `down`.

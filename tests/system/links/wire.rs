@@ -86,7 +86,7 @@ fn a_pair_that_names_its_machines_sends_to_nobody_else() {
     }
     let client = bare.ask();
     bare.answered_by(&client, "pi");
-    bare.node("pi").power_cut().expect("it was on");
+    bare.cut_power("pi");
     bare.answered_by(&client, "laptop");
 }
 
@@ -138,7 +138,7 @@ fn an_interface_that_is_deleted_and_made_again_carries_on() {
     bare.wait_link("laptop", "pi", 1, "down");
     std::thread::sleep(DEAD * 2);
     bare.settled(GROUP, "pi");
-    bare.node("pi").power_cut().expect("it was on");
+    bare.cut_power("pi");
     bare.settled(GROUP, "laptop");
 }
 

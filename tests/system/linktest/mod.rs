@@ -4,6 +4,7 @@ mod network;
 mod serial;
 
 use crate::world;
+use crate::world::{Config, Link};
 use latido_testing::TempDir;
 use serde_json::Value;
 use std::path::Path;
@@ -12,26 +13,15 @@ use std::path::Path;
 const CLUSTER: &str = "Home";
 const KEY: u8 = 0x5a;
 
-const CONFIG: &str = r#"
-[cluster]
-name = "Home"
-nodes = ["laptop", "pi"]
-[timing]
-interval = "50ms"
-warn = "500ms"
-dead = "2s"
-[quorum]
-rule = "assume-dead"
-probe = false
-[keys]
-file = "keys"
-[[link]]
-serial = "SERIAL"
-baud = 115200
-[[link]]
-udp = "broadcast"
-interface = "eth0"
-"#;
+const CONFIG: Config = Config {
+    name: "Home",
+    nodes: &["laptop", "pi"],
+    timing: "interval=50ms warn=500ms dead=2s",
+    quorum: "rule = \"assume-dead\"\nprobe = false",
+    key_file: "keys",
+    links: &[Link::Other("serial = \"SERIAL\"\nbaud = 115200"), Link::Udp("eth0")],
+    ..Config::PAIR
+};
 
 /// A directory with a configuration and its key, removed at the end.
 struct Place {

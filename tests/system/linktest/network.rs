@@ -1,7 +1,7 @@
 //! UDP links between lab machines, and links that a daemon is using.
 use super::{CONFIG, said};
 use crate::world::{PROGRAM, SOON, Scene};
-use latido_lab::{Exit, LAN};
+use latido_lab::LAN;
 use serde_json::Value;
 
 fn scene() -> Scene {
@@ -12,7 +12,7 @@ fn scene() -> Scene {
 
 /// The verdict of a test on this node.
 fn test(scene: &Scene, node: &str, args: &[&str]) -> (i32, Value) {
-    let machine = scene.lab.node(node);
+    let machine = scene.node(node);
     let config = machine.dir().join("latido.toml").display().to_string();
     let runtime = machine.runtime_dir().display().to_string();
     let mut all = vec![PROGRAM, "link", "test", "--json", "--config", &config];
@@ -21,8 +21,7 @@ fn test(scene: &Scene, node: &str, args: &[&str]) -> (i32, Value) {
         all.extend(["--seconds", "3"]);
     }
     all.extend(args);
-    let (exit, text) = machine.run(all, SOON).expect("it runs");
-    let Exit::Code(code) = exit else { panic!("{exit:?}: {text}") };
+    let (code, text) = scene.run_within(node, &all, SOON);
     let verdict = serde_json::from_str(text.trim()).unwrap_or_else(|_| panic!("{args:?}: {text}"));
     (code, verdict)
 }
@@ -33,7 +32,7 @@ fn a_daemon_at_the_other_end_answers_and_the_one_here_is_asked() {
     said(&test(&scene, "pi", &["udp", "eth0"]), 1, "silence", &["nothing received", "firewall"]);
     scene.start("laptop");
     scene.wait_status("laptop", "it is ready", |status| status["ok"].as_bool().map(drop));
-    let serial = scene.lab.node("pi").serial_device().expect("a cable").display().to_string();
+    let serial = scene.node("pi").serial_device().expect("a cable").display().to_string();
     for link in [&["udp", "eth0"][..], &["eth0", "broadcast"], &["serial", &serial]] {
         said(&test(&scene, "pi", link), 0, "none", &["works both ways with laptop"]);
     }
@@ -64,8 +63,8 @@ fn a_daemon_at_the_other_end_answers_and_the_one_here_is_asked() {
 #[test]
 fn two_tests_answer_each_other_and_a_missing_carrier_is_named() {
     let scene = scene();
-    let serial = scene.lab.node("pi").serial_device().expect("a cable").display().to_string();
-    let other = scene.lab.node("laptop").serial_device().expect("a cable").display().to_string();
+    let serial = scene.node("pi").serial_device().expect("a cable").display().to_string();
+    let other = scene.node("laptop").serial_device().expect("a cable").display().to_string();
     for (link, far) in [
         (["udp", "eth1"], ["udp", "eth1"]),
         (["ethernet", "eth1"], ["ethernet", "eth1"]),
@@ -79,8 +78,8 @@ fn two_tests_answer_each_other_and_a_missing_carrier_is_named() {
             said(&there.join().expect("it ends"), 0, "none", &["works both ways with pi"]);
         });
     }
-    scene.lab.node("laptop").set_cable(LAN, false).expect("it has a cable");
-    scene.lab.node("pi").set_cable(LAN, false).expect("it has a cable");
+    scene.node("laptop").set_cable(LAN, false).expect("it has a cable");
+    scene.node("pi").set_cable(LAN, false).expect("it has a cable");
     said(&test(&scene, "pi", &["udp", "eth0"]), 1, "no-carrier", &["eth0 has no carrier"]);
     said(
         &test(&scene, "pi", &["udp", "eth9"]),

@@ -276,8 +276,7 @@ fn lead_back(trio: &Trio, cut: impl Fn(&Trio, bool), what: &str) {
     trio.bring_to("pi");
     cut(trio, true);
     if trio.owner() == "pi" {
-        let (code, said) = trio.latido("laptop", &["takeover"]);
-        assert_eq!(code, 0, "{said}");
+        trio.latido_ok("laptop", &["takeover"]);
     }
     trio.answered_by(trio.client("east"), "laptop");
     // The new owner has announced itself for the last time, 5 s after it began.

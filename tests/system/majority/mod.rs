@@ -5,7 +5,6 @@
 mod cuts;
 mod figures;
 mod scene;
-pub(crate) mod stalls;
 mod stream;
 mod strikes;
 

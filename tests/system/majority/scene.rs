@@ -10,21 +10,19 @@
 //!
 //! A cable has the same name at both ends: links are told apart by their place in the
 //! configuration, which is the same on all three.
-use super::stalls::Stalls;
 use crate::world::safety::Overlap;
+use crate::world::stalls::Stalls;
 use crate::world::verdict::one_owner;
 use crate::world::{
-    GROUP, NODES, PORT, PROGRAM, SOON, Scene, VIRTUAL, group_of, ms, takeover_bound,
+    Config, GROUP, Link, NODES, SOON, Scene, SceneBuilder, VIRTUAL, deref_to_scene, group_of,
+    machine, ms, port, takeover_bound,
 };
-use latido_lab::plan::{LabPlan, Machine, MachinePort, Network, Switch, Trunk};
 use latido_lab::trunk::{CableDirection, SwitchCable};
-use latido_lab::{ClientPlan, LabClient, Probe, wait};
+use latido_lab::{LabClient, wait};
 use latido_platform::bpf::{BpfDirection, BpfProgram, attached};
 use latido_platform::netlink::NetlinkSocket;
 use rustix::process::{Pid, Signal};
 use serde_json::Value;
-use std::net::{IpAddr, SocketAddr};
-use std::ops::Deref;
 use std::time::{Duration, Instant};
 
 /// The third vote.
@@ -66,22 +64,10 @@ pub(crate) struct Trio {
     pub(crate) bound: Duration,
 }
 
-impl Deref for Trio {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.scene
-    }
-}
+deref_to_scene!(Trio);
 
 /// The network of the picture above.
-fn plan() -> LabPlan {
-    let port = |network: &str, interface: &str, address: [u8; 4]| MachinePort {
-        network: network.into(),
-        interface: interface.into(),
-        addresses: vec![(IpAddr::from(address), 24)],
-    };
-    let machine = |name: &str, ports: Vec<MachinePort>| Machine { name: name.into(), ports };
+fn machines() -> Scene {
     let voter = |number: u8, name: &str, side: &str, cables: [(&str, u8); 2]| {
         let cable = |(network, index): (&str, u8)| {
             port(network, &format!("eth{index}"), [10, 77 + index, 0, number])
@@ -90,28 +76,17 @@ fn plan() -> LabPlan {
         ports.extend(cables.map(cable));
         machine(name, ports)
     };
-    let trunk = |one: &str, two: &str| Trunk {
-        name: format!("{one}-{two}"),
-        between: [one.into(), two.into()],
-    };
-    let networks = ["west", "middle", "east", "pi-laptop", "pi-witness", "laptop-witness"];
-    LabPlan {
-        program: PROGRAM.into(),
-        networks: networks
-            .map(|name| Network { name: name.into(), switch: Switch::Bridge })
-            .to_vec(),
-        trunks: vec![trunk("west", "middle"), trunk("middle", "east")],
-        nodes: vec![
+    SceneBuilder::networks(&["west", "middle", "east", "pi-laptop", "pi-witness", "laptop-witness"])
+        .trunk("west", "middle")
+        .trunk("middle", "east")
+        .nodes([
             voter(1, "pi", "west", [("pi-laptop", 1), ("pi-witness", 2)]),
             voter(2, "laptop", "east", [("pi-laptop", 1), ("laptop-witness", 3)]),
             voter(3, WITNESS, "middle", [("pi-witness", 2), ("laptop-witness", 3)]),
-        ],
-        clients: vec![
-            machine("west", vec![port("west", "eth0", [10, 77, 0, 11])]),
-            machine("east", vec![port("east", "eth0", [10, 77, 0, 12])]),
-        ],
-        cables: Vec::new(),
-    }
+        ])
+        .client(machine("west", vec![port("west", "eth0", [10, 77, 0, 11])]))
+        .client(machine("east", vec![port("east", "eth0", [10, 77, 0, 12])]))
+        .build()
 }
 
 /// A cable by its two ends: `pi`, `laptop` and `witness` are machines (their first cable leads to
@@ -147,7 +122,7 @@ pub(crate) fn wires() -> Vec<SwitchCable> {
 impl Trio {
     /// All of them on, one of the two owning the group, and both clients asking at this interval.
     pub(crate) fn running(third: Third, timing: Timing, asking: Duration) -> Trio {
-        let scene = Scene::new(&plan());
+        let scene = machines();
         scene.safety.set(Overlap::Silent);
         scene.serve(VIRTUAL);
         scene.toml(&text(third, timing));
@@ -160,11 +135,7 @@ impl Trio {
         NODES.iter().for_each(|node| trio.start(node));
         trio.owner();
         for name in CLIENTS {
-            let question = ClientPlan {
-                interval: asking,
-                ..ClientPlan::every_millisecond(Probe::Udp, SocketAddr::from((VIRTUAL, PORT)))
-            };
-            trio.clients.push(trio.client_on(name, question));
+            trio.clients.push(trio.udp_client(name, asking));
         }
         // Whoever starts has no vote for a while; it takes its own to own anything.
         let first = trio.settle();
@@ -186,12 +157,8 @@ impl Trio {
         if self.third == Third::Node {
             return self.start(WITNESS);
         }
-        let keys = self.node(WITNESS).dir().join("keys");
-        let mut command = vec![PROGRAM.to_owned(), "witness".into(), "--name".into()];
-        command.extend([WITNESS.into(), "--cluster".into(), format!("test={}", keys.display())]);
-        // A link has its place in the list: the same as in the nodes' configuration.
-        command.extend(LINKS.iter().flat_map(|name| ["--udp".to_owned(), (*name).to_owned()]));
-        self.node(WITNESS).spawn("daemon", command).unwrap();
+        // Links are identified by position, so the order must match the nodes' configuration.
+        self.spawn_witness(WITNESS, LINKS.map(|name| ["--udp", name]).as_flattened());
     }
 
     /// Waits until all voters hear each other on every link, agree on an owner, and both clients
@@ -369,10 +336,7 @@ impl Trio {
     /// Makes sure that what began at `since` took no longer than `check` says. What this machine
     /// stood still meanwhile is not the daemons' doing: it is added, once for each side.
     pub(crate) fn within_bound(&self, what: &str, took: Duration, since: Instant) {
-        let stalled = self.stalls.worst(since, since + took);
-        let allowed = self.bound + stalled * 2 + ALLOWANCE;
-        let bound = self.bound;
-        assert!(took <= allowed, "{what} after {took:?}; bound {bound:?}, stalled {stalled:?}");
+        self.stalls.assert_within(what, since, since + took, self.bound + ALLOWANCE);
     }
 }
 
@@ -400,26 +364,21 @@ const LINKS: [&str; 4] = ["eth0", "eth1", "eth2", "eth3"];
 /// The configuration, the same for all.
 fn text(third: Third, timing: Timing) -> String {
     let voters = match third {
-        Third::Node => format!("nodes = [\"pi\", \"laptop\", \"{WITNESS}\"]"),
-        Third::Witness => {
-            format!("nodes = [\"pi\", \"laptop\"]\n\n[[witness]]\nname = \"{WITNESS}\"")
-        }
+        Third::Node => Config { nodes: &["pi", "laptop", WITNESS], ..Config::MAJORITY },
+        Third::Witness => Config { witness: Some(WITNESS), ..Config::MAJORITY },
     };
-    let mut text = format!(
-        "[cluster]\nname = \"test\"\n{voters}\n\n\
-         [timing]\ninterval = \"{}ms\"\ndead = \"{}ms\"\ninitial_dead = \"5s\"\n\n\
-         [quorum]\nrule = \"majority\"\n\n[keys]\nfile = \"keys\"\n\n",
-        timing.interval.as_millis(),
-        timing.dead.as_millis(),
-    );
-    for interface in LINKS {
-        text.push_str(&format!("[[link]]\nudp = \"broadcast\"\ninterface = \"{interface}\"\n\n"));
-    }
-    text.push_str(&format!(
-        "[[group]]\nname = \"{GROUP}\"\nprefer = [\"pi\", \"laptop\"]\nfailback = \"manual\"\n\
+    let (interval, dead) = (timing.interval.as_millis(), timing.dead.as_millis());
+    let head = Config {
+        timing: &format!("interval={interval}ms dead={dead}ms initial_dead=5s"),
+        key_file: "keys",
+        links: &LINKS.map(Link::Udp),
+        ..voters
+    };
+    format!(
+        "{head}\
+         [[group]]\nname = \"{GROUP}\"\nprefer = [\"pi\", \"laptop\"]\nfailback = \"manual\"\n\
          resources = [\n  {{ address = \"{VIRTUAL}/24\", interface = \"eth0\", \
          stop_timeout = \"{}ms\" }},\n]\n",
         timing.stop.as_millis()
-    ));
-    text
+    )
 }

@@ -68,12 +68,12 @@ fn moncmd_lists_and_commands_as_auth_cf_allows() {
     );
     site.shared.remove("http");
     site.alerted("up http www @pi");
-    site.scene.wait("mon's own files", || {
+    site.wait("mon's own files", || {
         let (history, downtimes) = (site.shared.read("history"), site.shared.read("downtime.log"));
         (history.contains("upalert servers http") && downtimes.ends_with(" 1 www\n")).then_some(())
     });
     has(&anybody("list dtlog"), &[" servers http "]);
-    has(&site.done("laptop", &["events"]), &["ana: monitor disable host mail"]);
+    has(&site.latido_ok("laptop", &["events"]), &["ana: monitor disable host mail"]);
 }
 
 #[test]

@@ -91,7 +91,7 @@ fn a_restart_of_a_resource_that_nobody_has_is_said() {
     let alerts = ["10.77.0.100/24", "web/10.77.0.100/24", "htpd"];
     let alerts: String = alerts.map(|name| format!("alert restart.alert {name}\n")).concat();
     site.write_mon_cf(&format!("watch a\nservice b\ntraptimeout 1h\nperiod\n{alerts}"));
-    let file = site.scene.lab.node("pi").dir().join("latido.toml").display().to_string();
+    let file = site.path("pi", "latido.toml");
     let said = site.shell("pi", &format!("{PROGRAM} check --config {file} 2>&1"));
     assert!(said.contains("`restart.alert htpd` matches no resource"), "{said}");
     assert_eq!(said.matches("matches no resource").count(), 1, "{said}");

@@ -114,7 +114,7 @@ fn seen(site: &Site, picture: &str) -> serde_json::Value {
     for name in ["http_proxy", "https_proxy", "all_proxy"] {
         command.env_remove(name).env_remove(name.to_uppercase());
     }
-    let output = site.scene.lab.client(CLIENT).run(move || command.output().expect("node runs"));
+    let output = site.lab.client(CLIENT).run(move || command.output().expect("node runs"));
     let shown: serde_json::Value = serde_json::from_slice(&output.stdout)
         .unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)));
     assert_eq!(shown["obstacles"], serde_json::json!([]));
@@ -132,10 +132,9 @@ fn each_server_that_stops_is_one_mail_and_its_alert_starts_it_again() {
     }
     equip(&site);
     site.start();
-    let test = |name: &str| site.scene.latido("laptop", &["monitor", "test", name]);
-    let well = |name: &str| {
-        site.scene.wait(format!("{name} to be well"), || (test(name).0 == 0).then_some(()))
-    };
+    let test = |name: &str| site.latido("laptop", &["monitor", "test", name]);
+    let well =
+        |name: &str| site.wait(format!("{name} to be well"), || (test(name).0 == 0).then_some(()));
     ["cluster", "nodo1", "nodo2", "workstations"].into_iter().for_each(well);
     let calm = seen(&site, "well.png");
     assert_eq!(
@@ -154,7 +153,7 @@ fn each_server_that_stops_is_one_mail_and_its_alert_starts_it_again() {
         |words: &str| site.shell("pi", &format!("{}/server {words}", site.shared.0.display()));
     for name in ["dns", "http", "imap"] {
         server(&format!("{name} stop"));
-        site.scene.wait(format!("a mail about {name}"), || {
+        site.wait(format!("a mail about {name}"), || {
             (mails(name) > 0 || test(&format!("cluster/{name}")).0 < 0).then_some(())
         });
         if name == "imap" {
@@ -271,7 +270,7 @@ fn the_built_in_monitors_ask_real_servers() {
     equip(&site);
     for (name, line) in MORE_SERVERS {
         let line = format!("cd /usr/srv; {line}");
-        site.scene.lab.node("pi").spawn(name, ["sh", "-ec", &line]).expect("it starts");
+        site.node("pi").spawn(name, ["sh", "-ec", &line]).expect("it starts");
     }
     site.start();
     for (number, (line, well)) in monitors.iter().enumerate() {

@@ -52,12 +52,12 @@ fn monitors_that_hang_fork_or_print_garbage_hold_up_nothing_and_leave_nothing() 
     let said = |status: &serde_json::Value| {
         status["problems"].to_string().contains("program absent.alert does not exist")
     };
-    site.scene.wait_status("pi", "the alert that is missing", |it| said(it).then_some(()));
+    site.wait_status("pi", "the alert that is missing", |it| said(it).then_some(()));
     let listed = site.as_client("moncmd -s 10.77.0.1 list failures");
     assert!(listed.is_ascii() && listed.lines().count() == 7, "{listed}");
-    site.done("pi", &["monitor", "disable", "host"]);
-    site.scene.wait("no process of theirs to be left", || {
-        let all = site.scene.lab.node("pi").processes();
+    site.latido_ok("pi", &["monitor", "disable", "host"]);
+    site.wait("no process of theirs to be left", || {
+        let all = site.node("pi").processes();
         (!all
             .iter()
             .any(|it| it.command.first().is_some_and(|name| name == "sleep" || name == "yes")))
@@ -76,22 +76,21 @@ fn an_alert_has_a_resource_started_anew() {
         OPEN,
         "[[group]]\nname = \"www\"\nprefer = [\"pi\", \"laptop\"]\nresources = [{ script = \"{shared}/httpd\" }]\n",
     );
-    site.scene.recorder("resource.d", "httpd");
-    let recorder = site.scene.lab.node("pi").dir().join("resource.d/httpd");
+    site.recorder("resource.d", "httpd");
+    let recorder = site.node("pi").dir().join("resource.d/httpd");
     let text = std::fs::read_to_string(recorder).expect("it is there");
     site.shared.write("httpd", &text.replace(".mark", ".$(uname -n)"));
     site.start();
-    site.scene.settled("www", "pi");
-    let before = site.scene.calls().len();
-    site.done("pi", &["maintenance", "on"]);
+    site.settled("www", "pi");
+    let before = site.calls().len();
+    site.latido_ok("pi", &["maintenance", "on"]);
     site.shared.write("http", "10.77.0.1 in a maintenance\n");
     site.until("pi", "its alert", |all| all["history"][0]["kind"] == "alert");
     site.asked_again("pi", "http");
-    assert_eq!(site.scene.acted("pi", "stop", before), [""; 0]);
-    site.done("pi", &["maintenance", "off"]);
+    assert_eq!(site.acted("pi", "stop", before), [""; 0]);
+    site.latido_ok("pi", &["maintenance", "off"]);
     site.shared.write("http", "10.77.0.1\n");
-    site.scene
-        .wait("a restart", || (site.scene.acted("pi", "start", before) == ["httpd"]).then_some(()));
+    site.scene.wait("a restart", || (site.acted("pi", "start", before) == ["httpd"]).then_some(()));
 }
 
 /// 1,000 services in 100 watches, each checked once a minute by this monitor.
@@ -112,7 +111,7 @@ fn thousand(monitor: &str) -> String {
 /// service. Then waits until both nodes have recorded an outage for each failure.
 fn traps(site: &Site, each_second: u32) {
     let count = each_second * 10;
-    site.scene.lab.client(CLIENT).run(move || {
+    site.lab.client(CLIENT).run(move || {
         let (socket, began) = (UdpSocket::bind("0.0.0.0:0").expect("a socket"), Instant::now());
         for number in 0..count {
             let (watch, service) = ("default".to_owned(), format!("t{}", number % 100));
@@ -133,7 +132,7 @@ fn traps(site: &Site, each_second: u32) {
         let outages = || {
             site.as_client(&format!("moncmd -s {address} list dtlog")).matches(" default t").count()
         };
-        site.scene.wait(format!("every outage at {address}"), || {
+        site.wait(format!("every outage at {address}"), || {
             (outages() == count as usize / 2).then_some(())
         });
     }
@@ -161,7 +160,7 @@ fn a_thousand_services_are_asked_and_of_a_thousand_traps_a_second_none_is_lost()
     };
     wait::until(Duration::from_secs(90), "all to be asked", all).expect("they are");
     traps(&site, 1000);
-    site.scene.settled("web", "pi");
+    site.settled("web", "pi");
 }
 
 /// Resource use of the matching processes: their own CPU time and that of their reaped children in
@@ -224,9 +223,9 @@ fn figures() {
         if monitor == "file.monitor" {
             measure(&site, "10,000 traps", &both, || traps(&site, 1000));
         }
-        site.done("laptop", &["stop"]);
-        site.done("pi", &["stop"]);
-        site.scene.wait_for_end("pi");
+        site.latido_ok("laptop", &["stop"]);
+        site.latido_ok("pi", &["stop"]);
+        site.wait_for_end("pi");
         let file = site.shared.0.join("mon.cf").display().to_string();
         site.scene
             .lab

@@ -21,7 +21,7 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
     let mon_cf = watch(&["told", "acked", "off", "later"]) + &service("owed", "hang");
     let site = Site::new(&mon_cf, OPEN, "");
     site.start();
-    site.done("laptop", &["monitor", "disable", "host/off", "--why", "for sale"]);
+    site.latido_ok("laptop", &["monitor", "disable", "host/off", "--why", "for sale"]);
     site.until_service("pi", "off", |it| {
         it["disabled"].as_str().is_some_and(|by| by.ends_with("for sale"))
     });
@@ -31,11 +31,11 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
     site.alerted("failure told host @pi");
     site.alerted("failure acked host @pi");
     site.until_service("laptop", "acked", |it| it["state"] == "failing");
-    site.done("laptop", &["monitor", "ack", "host/acked", "on", "my", "way"]);
+    site.latido_ok("laptop", &["monitor", "ack", "host/acked", "on", "my", "way"]);
     // The power fails while this alert is being sent.
-    site.scene.wait("an alert that hangs", || site.shared.0.join("waits").exists().then_some(()));
+    site.wait("an alert that hangs", || site.shared.0.join("waits").exists().then_some(()));
     site.asked_again("pi", "told");
-    site.scene.lab.node("pi").power_cut().expect("it was on");
+    site.cut_power("pi");
     site.shared.remove("hang");
     site.shared.write("later", "host\n");
     site.shared.write("acked", "host and another\n");
@@ -46,24 +46,24 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
     site.alerted("up told host @laptop");
 
     // The node that was off catches up before it resumes monitoring.
-    site.scene.boot("pi");
-    site.scene.met();
-    site.done("pi", &["takeover"]);
+    site.boot("pi");
+    site.met();
+    site.latido_ok("pi", &["takeover"]);
     site.asked_again("pi", "owed");
     let mut alerts = site.alerts();
     alerts.sort();
     let expected = ["acked host @pi", "later host @laptop", "owed host @laptop", "told host @pi"];
     assert_eq!(alerts[..4], expected.map(|line| format!("failure {line}")));
     assert_eq!(alerts[4..], ["up told host @laptop"]);
-    let list = site.scene.latido("pi", &["monitor", "list"]);
+    let list = site.latido("pi", &["monitor", "list"]);
     assert!(
         list.0 == 1 && list.1.contains(": on my way") && list.1.contains(": for sale"),
         "{list:?}"
     );
     assert_eq!(site.list("pi")["history"].as_array().map(Vec::len), Some(5));
-    let (_, status) = site.scene.latido("pi", &["status"]);
+    let (_, status) = site.latido("pi", &["status"]);
     assert!(status.contains("watched services are failing: host/later, host/owed"), "{status}");
-    let report = site.done("pi", &["report", "--json"]);
+    let report = site.latido_ok("pi", &["report", "--json"]);
     let report: serde_json::Value = serde_json::from_str(&report).expect("JSON");
     let told = report["services"]
         .as_array()
@@ -73,7 +73,7 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
         told["down_s"].as_f64() >= Some(3.0) && told["outages"].as_array().map(Vec::len) == Some(1),
         "{told}"
     );
-    assert!(site.done("laptop", &["report"]).contains("host/later"));
+    assert!(site.latido_ok("laptop", &["report"]).contains("host/later"));
 }
 
 #[test]
@@ -81,26 +81,26 @@ fn handovers_reloads_and_a_killed_watcher_repeat_no_alert() {
     let site = Site::new(&(watch(&["down"]) + "startupalert note.alert note\n"), OPEN, "");
     site.shared.write("down", "host\n");
     site.start();
-    site.scene.wait("two alerts", || (site.alerts().len() >= 2).then_some(()));
+    site.wait("two alerts", || (site.alerts().len() >= 2).then_some(()));
     for node in ["laptop", "pi"] {
-        site.done(node, &["takeover"]);
+        site.latido_ok(node, &["takeover"]);
         site.asked_again(node, "down");
     }
-    let pi = site.scene.lab.node("pi");
+    let pi = site.node("pi");
     let watcher = pi.processes().into_iter().find(|it| it.command.ends_with(&["watcher".into()]));
     pi.signal(watcher.expect("it runs").pid, Signal::KILL).expect("it lives");
     site.asked_again("pi", "down");
 
     // An invalid file is reported and changes nothing; the corrected file is applied.
     site.write_mon_cf(&(watch(&["down", "new"]) + "alertevery soon\n"));
-    let (code, text) = site.scene.latido("pi", &["reload"]);
+    let (code, text) = site.latido("pi", &["reload"]);
     assert!(code == 1 && text.contains("`soon`"), "{text}");
-    site.scene.wait_status("pi", "the mistake", |it| {
+    site.wait_status("pi", "the mistake", |it| {
         it["problems"].to_string().contains("`soon`").then_some(())
     });
     assert!(super::scene::service(&site.list("pi"), "new").is_null());
     site.write_mon_cf(&watch(&["down", "new"]));
-    site.done("pi", &["reload"]);
+    site.latido_ok("pi", &["reload"]);
     site.until_service("pi", "new", |it| it["state"] == "well");
     site.asked_again("pi", "down");
     assert_eq!(site.list("pi")["troubles"], serde_json::json!([]));
@@ -127,29 +127,29 @@ check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 
 "#;
     let site = Site::new(&watch(&["plain"]), OPEN, tables);
     for node in ["pi", "laptop"] {
-        let file = site.scene.lab.node(node).dir().join("latido.toml");
+        let file = site.node(node).dir().join("latido.toml");
         let text = std::fs::read_to_string(&file).expect("it is there");
         std::fs::write(file, text.replace("failback =", "needs = [\"disk\"]\nfailback ="))
             .expect("written");
     }
     let web = Web::start(&site.scene, 8000, |_: &_| (200, String::new()));
-    site.scene.start_all();
-    site.scene.settled("web", "pi");
+    site.start_all();
+    site.settled("web", "pi");
     site.until_service("pi", "printer", |it| {
         it["node"] == "laptop" && it["summary"] == "10.77.0.1"
     });
     let told = |text: &str| web.got().iter().filter(|got| got.body.contains(text)).count();
     let fails = "service printer/printer is failing: 10.77.0.1: connection refused";
-    site.scene.wait("a notification", || (told(fails) > 0).then_some(()));
+    site.wait("a notification", || (told(fails) > 0).then_some(()));
 
     site.shared.write("full-pi", "");
-    site.scene.settled("web", "laptop");
+    site.settled("web", "laptop");
     site.until_service("laptop", "disk", |it| {
         it["summary"].as_str().is_some_and(|it| it.ends_with("(on pi)"))
     });
     site.asked_again("pi", "printer");
-    site.done("laptop", &["monitor", "disable", "10.77.0.1"]);
-    site.scene.wait("its end", || (told("printer/printer has recovered") > 0).then_some(()));
+    site.latido_ok("laptop", &["monitor", "disable", "10.77.0.1"]);
+    site.wait("its end", || (told("printer/printer has recovered") > 0).then_some(()));
     assert_eq!(told(fails), 1);
 }
 
@@ -184,10 +184,10 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
             .contains("sent")
     );
     site.alerted("trap disk it's full @pi");
-    site.scene.wait("no trap has come", || {
+    site.wait("no trap has come", || {
         site.alerts().iter().any(|it| it.starts_with("traptimeout backup")).then_some(())
     });
-    site.done("laptop", &["trap", "send", "nas/backup"]);
+    site.latido_ok("laptop", &["trap", "send", "nas/backup"]);
     site.alerted("up backup trap timeout @pi");
     send(&format!("who/what stray --status 2 --to {ADDRESS} {sealed}"));
     site.alerted("trap default stray @pi");
@@ -196,14 +196,14 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
             && !site.shared.read("alerts").contains("clear")
     );
 
-    let file = site.scene.lab.node("pi").dir().join("latido.toml");
+    let file = site.node("pi").dir().join("latido.toml");
     std::fs::write(
         &file,
         std::fs::read_to_string(&file).expect("there") + "clear_passwords = true\n",
     )
     .expect("written");
-    site.done("pi", &["reload"]);
-    site.scene.wait("a trap of mon's client", || {
+    site.latido_ok("pi", &["reload"]);
+    site.wait("a trap of mon's client", || {
         by_mon("allowed now");
         site.shared.read("alerts").contains("trap disk allowed now").then_some(())
     });
@@ -214,7 +214,7 @@ fn an_alert_that_is_under_way_is_finished_at_a_reload_and_at_a_stop() {
     let mon_cf = watch(&["calm"]) + &service("first", "hang") + &service("second", "hang");
     let site = Site::new(&mon_cf, OPEN, "");
     site.start();
-    let pi = site.scene.lab.node("pi");
+    let pi = site.node("pi");
     for (name, command) in [("first", "reload"), ("second", "stop")] {
         site.shared.write("hang", "");
         site.shared.write(name, "host\n");
@@ -227,8 +227,8 @@ fn an_alert_that_is_under_way_is_finished_at_a_reload_and_at_a_stop() {
         let engine = pi.engine().expect("it runs").pid;
         let alerts = || pi.processes().into_iter().filter(|it| it.command.contains(&"hang".into()));
         let alert = alerts().next().expect("it runs").pid;
-        site.scene.signal("pi", if command == "stop" { Signal::TERM } else { Signal::HUP });
-        site.scene.wait("the end of that engine", || {
+        site.signal("pi", if command == "stop" { Signal::TERM } else { Signal::HUP });
+        site.wait("the end of that engine", || {
             pi.engine().is_none_or(|it| it.pid != engine).then_some(())
         });
         if command == "stop" {
@@ -242,7 +242,7 @@ fn an_alert_that_is_under_way_is_finished_at_a_reload_and_at_a_stop() {
         site.asked_again(if command == "stop" { "laptop" } else { "pi" }, name);
         std::fs::write(&file, text).expect("written");
     }
-    site.scene.wait_for_end("pi");
+    site.wait_for_end("pi");
     assert_eq!(site.alerts(), ["failure first host @pi", "failure second host @pi"]);
 }
 
@@ -252,7 +252,7 @@ fn a_node_whose_links_come_late_alerts_nothing_by_itself() {
     site.shared.write("down", "host\n");
     site.start();
     site.alerted("failure down host @pi");
-    let laptop = site.scene.lab.node("laptop");
+    let laptop = site.node("laptop");
     laptop.power_cut().expect("it was on");
     std::fs::remove_dir_all(laptop.dir().join("state")).expect("it was there");
     laptop.power_on().expect("it is on");
@@ -268,14 +268,15 @@ fn a_node_whose_links_come_late_alerts_nothing_by_itself() {
 fn watchers_and_desks_know_each_other_after_a_change_of_keys_and_a_restart_of_one() {
     let site = Site::new(&watch(&["down"]), OPEN, "[page]\n");
     site.start();
-    site.scene.change_keys();
-    site.scene.lab.node("laptop").power_cut().expect("it was on");
-    site.scene.boot("laptop");
+    site.change_keys();
+    site.cut_power("laptop");
+    site.boot("laptop");
     site.shared.write("down", "host\n");
     site.until_service("laptop", "down", |it| it["state"] == "failing" && it["node"] == "pi");
-    site.done("pi", &["monitor", "ack", "host/down"]);
-    let known = || site.done("laptop", &["events"]).contains("monitor ack host down").then_some(());
-    site.scene.wait("pi's history at laptop", known);
+    site.latido_ok("pi", &["monitor", "ack", "host/down"]);
+    let known =
+        || site.latido_ok("laptop", &["events"]).contains("monitor ack host down").then_some(());
+    site.wait("pi's history at laptop", known);
 }
 
 #[test]
@@ -292,9 +293,9 @@ fn monitors_and_alerts_find_their_daemon() {
     let alert = "#!/bin/sh\n[ \"$LATIDO_RUNTIME_DIR\" ] && exec {shared}/hb_standby\n";
     site.shared.write("leave.alert", alert);
     site.start();
-    let said = format!("90 {}", site.scene.lab.node("pi").runtime_dir().display());
+    let said = format!("90 {}", site.node("pi").runtime_dir().display());
     site.until_service("pi", "app", |it| it["state"] == "well");
     assert!(site.shared.read("seen").lines().any(|line| line == said), "{said}");
     site.shared.write("full", "");
-    site.scene.settled("web", "laptop");
+    site.settled("web", "laptop");
 }

@@ -1,6 +1,6 @@
 //! A pair that watches by a `mon.cf`, with monitors and alerts that a test can steer and read.
-use crate::world::{PAIR, Scene};
-use latido_lab::{CLIENT, Exit};
+use crate::world::{PAIR, Scene, deref_to_scene};
+use latido_lab::CLIENT;
 use latido_testing::{TempDir, write_script};
 use serde_json::Value;
 use std::fs;
@@ -52,6 +52,8 @@ pub(crate) struct Site {
     pub(crate) shared: Directory,
 }
 
+deref_to_scene!(Site);
+
 impl Site {
     /// No daemon runs yet. `tables` follow the line of `[monitor]` that names the `mon.cf`.
     pub(crate) fn new(mon_cf: &str, auth_cf: &str, tables: &str) -> Site {
@@ -65,7 +67,7 @@ impl Site {
         site.write_mon_cf(mon_cf);
         let place = site.shared.0.display().to_string();
         let tables = tables.replace("{shared}", &place);
-        site.scene.toml(&format!("{PAIR}[monitor]\nmon_cf = \"{place}/mon.cf\"\n{tables}"));
+        site.toml(&format!("{PAIR}[monitor]\nmon_cf = \"{place}/mon.cf\"\n{tables}"));
         site
     }
 
@@ -75,7 +77,7 @@ impl Site {
 
     /// Starts both daemons, and waits until both know that `pi` decides about the first service.
     pub(crate) fn start(&self) {
-        self.scene.start_and_settle();
+        self.start_and_settle();
         for node in ["pi", "laptop"] {
             self.until(node, "pi to watch", |all| all["watches"][0]["services"][0]["node"] == "pi");
         }
@@ -83,12 +85,12 @@ impl Site {
 
     /// What `latido monitor list --json` says; `null`: nothing.
     pub(crate) fn list(&self, node: &str) -> Value {
-        let (_, text) = self.scene.latido(node, &["monitor", "list", "--json"]);
+        let (_, text) = self.latido(node, &["monitor", "list", "--json"]);
         serde_json::from_str(&text).unwrap_or_default()
     }
 
     pub(crate) fn until(&self, node: &str, what: &str, fine: impl Fn(&Value) -> bool) -> Value {
-        self.scene.wait(format!("{node} to list: {what}"), || Some(self.list(node)).filter(&fine))
+        self.wait(format!("{node} to list: {what}"), || Some(self.list(node)).filter(&fine))
     }
 
     /// Waits until a service of the first watch is as it should be on a node.
@@ -109,37 +111,27 @@ impl Site {
         }
     }
 
-    /// A command that must be done; what it has printed.
-    pub(crate) fn done(&self, node: &str, words: &[&str]) -> String {
-        let (code, text) = self.scene.latido(node, words);
-        assert_eq!(code, 0, "{words:?}: {text}");
-        text
-    }
-
     /// Each as `TYPE SERVICE SUMMARY @NODE`.
     pub(crate) fn alerts(&self) -> Vec<String> {
         self.shared.read("alerts").lines().map(str::to_owned).collect()
     }
 
     pub(crate) fn alerted(&self, line: &str) {
-        self.scene.wait(format!("the alert `{line}`"), || {
+        self.wait(format!("the alert `{line}`"), || {
             self.alerts().contains(&line.to_owned()).then_some(())
         });
     }
 
     /// Runs a line of the shell on a node, which must do it; what it has printed.
     pub(crate) fn shell(&self, node: &str, line: &str) -> String {
-        match self.scene.lab.node(node).run(["sh", "-ec", line], Duration::from_secs(60)) {
-            Ok((Exit::Code(0), text)) => text,
-            other => panic!("{line} on {node}: {other:?}"),
-        }
+        self.run_ok_within(node, &["sh", "-ec", line], Duration::from_secs(60))
     }
 
     /// The same on the machine of the clients, whatever comes of it.
     pub(crate) fn as_client(&self, line: &str) -> String {
         let line = format!("exec 2>&1; {line}");
         let run = move || Command::new("sh").args(["-c", &line]).output().expect("a shell");
-        String::from_utf8_lossy(&self.scene.lab.client(CLIENT).run(run).stdout).into_owned()
+        String::from_utf8_lossy(&self.lab.client(CLIENT).run(run).stdout).into_owned()
     }
 }
 

@@ -213,14 +213,14 @@ fn each_built_in_monitor_gives_the_verdict_of_debians() {
     let path = format!("PATH={shared}/repaired:{MONDIR}:$PATH MIBDIRS=+{shared}/mibs");
     // mon ignores SIGPIPE, and so do its monitors.
     let all = format!("trap '' PIPE; cd {shared}; ls -v case* | {path} xargs -P 8 -n 1 sh");
-    site.scene.lab.node("pi").spawn("debian", ["sh", "-c", &all]).expect("it starts");
+    site.node("pi").spawn("debian", ["sh", "-c", &all]).expect("it starts");
 
     let mut wrong = Vec::new();
     for (number, (expected, line)) in cases.iter().enumerate() {
         let name = format!("s{number}");
         let exit = || Some(site.shared.read(&format!("exit{number}"))).filter(|it| !it.is_empty());
-        let debians = site.scene.wait(format!("Debian's {line}"), exit);
-        let ours = site.scene.wait(format!("our {line}"), || exits(&site).remove(&name));
+        let debians = site.wait(format!("Debian's {line}"), exit);
+        let ours = site.wait(format!("our {line}"), || exits(&site).remove(&name));
         if (debians.trim(), &*ours) != expected.split_once('/').unwrap_or((expected, expected)) {
             let detail = &super::scene::service(&site.list("pi"), &name)["detail"];
             let output = site.shared.read(&format!("out{number}"));
@@ -239,7 +239,7 @@ fn exits(site: &Site) -> BTreeMap<String, String> {
         stream.write_all(b"list opstatus\nquit\n")?;
         stream.read_to_string(&mut text).map(|_| text)
     };
-    let text = site.scene.lab.node("pi").inside(ask).expect("it is on").unwrap_or_default();
+    let text = site.node("pi").inside(ask).expect("it is on").unwrap_or_default();
     let exit = |line: &str| {
         let value = |key| line.split(' ').find_map(|word| word.strip_prefix(key));
         let exit = value("exitval=").filter(|it| it.parse::<u8>().is_ok())?;

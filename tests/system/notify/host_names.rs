@@ -3,7 +3,6 @@ use super::receivers::{broker, certify, mail_server, well};
 use super::world::web::Web;
 use super::world::{PROGRAM, SOON};
 use super::{PAIR, RECEIVER, pair, tested};
-use latido_lab::Exit;
 
 const TABLES: &str = r#"
 [[notify]]
@@ -47,8 +46,7 @@ fn notifications_checks_and_watches_find_what_getent_finds() {
     let script = "cd $0; cp /usr/bin/getent real-getent; chmod 755 getent
         mount --bind getent /usr/bin/getent; mount --bind nsswitch.conf /etc/nsswitch.conf";
     let (pi, dir) = (scene.node("pi"), scene.node("pi").dir().display().to_string());
-    let (exit, text) = pi.run(["sh", "-ec", script, &dir], SOON).expect("it ends");
-    assert_eq!(exit, Exit::Code(0), "{text}");
+    scene.run_ok("pi", &["sh", "-ec", script, &dir]);
     let (_postfix, _broker) = (mail_server(&scene), broker(&scene));
     let web = Web::start(&scene, 8000, well);
     scene.start("pi");

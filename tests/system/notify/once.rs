@@ -3,7 +3,7 @@ use super::receivers::{titles, well};
 use super::world::SOON;
 use super::world::web::{Got, Web};
 use super::{RECEIVER, pair, start};
-use latido_lab::{Exit, wait};
+use latido_lab::wait;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::time::Duration;
@@ -24,13 +24,13 @@ fn a_takeover_is_one_message_though_the_way_was_cut_and_the_desk_has_died() {
     let answer = move |_: &Got| (answers.next().unwrap_or(200), String::new());
     let web = Web::start(&scene, 8000, answer);
     start(&scene);
-    scene.lab.node("pi").power_cut().expect("it is off");
+    scene.cut_power("pi");
     let tried = |count: usize| {
         let got = web.got();
         (got.len() >= count).then_some(got)
     };
     wait::until(SOON, "a first try", || tried(1)).expect("it comes");
-    let laptop = scene.lab.node("laptop");
+    let laptop = scene.node("laptop");
     let is_desk = |one: &latido_lab::process::NodeProcess| {
         one.state != 'Z' && one.command.get(1).is_some_and(|word| word == "desk")
     };
@@ -62,8 +62,7 @@ fn what_the_dying_node_has_told_the_other_one_does_not_repeat() {
     let scene = pair(&ways);
     let web = Web::start(&scene, 8000, well);
     start(&scene);
-    let (code, text) = scene.latido("pi", &["standby", "--group", "web"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["standby", "--group", "web"]);
     let told = || Some(titles(&web, "/moved")).filter(|titles| !titles.is_empty());
     let told = wait::until(SOON, "the switchover", told).expect("it is told");
     assert_eq!(told, ["web runs on laptop now"]);
@@ -71,7 +70,7 @@ fn what_the_dying_node_has_told_the_other_one_does_not_repeat() {
     std::thread::sleep(Duration::from_millis(500));
     let message: Value = serde_json::from_str(&web.got()[0].body).expect("JSON");
     let node = message["node"].as_str().expect("a node");
-    scene.lab.node(node).power_cut().expect("it is off");
+    scene.cut_power(node);
     let dead = || Some(titles(&web, "/all")).filter(|titles| !titles.is_empty());
     let dead = wait::until(SOON, "its death", dead).expect("it is told");
     assert!(dead[0].ends_with(&format!("{node} is dead")), "{dead:?}");
@@ -85,14 +84,9 @@ fn who_does_not_get_through_is_helped_by_the_other_one() {
     let web = Web::start(&scene, 8000, well);
     start(&scene);
     // This node sends the notifications when both are healthy.
-    let route = |what: &str| {
-        let words = ["ip", "route", what, "prohibit", RECEIVER];
-        let (exit, text) = scene.lab.node("laptop").run(words, SOON).expect("it ends");
-        assert_eq!(exit, Exit::Code(0), "{text}");
-    };
+    let route = |what: &str| scene.ip("laptop", &format!("route {what} prohibit {RECEIVER}"));
     route("add");
-    let (code, text) = scene.latido("pi", &["standby", "--group", "web"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["standby", "--group", "web"]);
     let told = wait::until(SOON, "a message", || web.got().into_iter().next()).expect("it comes");
     assert!(told.body.contains("\"node\":\"pi\""), "{}", told.body);
     route("del");
@@ -104,11 +98,10 @@ fn who_does_not_get_through_is_helped_by_the_other_one() {
 fn a_full_state_directory_is_notified_and_so_is_its_end() {
     let scene = pair(&hook("/a", ""));
     let web = Web::start(&scene, 8000, well);
-    let laptop = scene.lab.node("laptop");
+    let laptop = scene.node("laptop");
     let shell = |script: &str| {
         let dir = laptop.dir().join("state").display().to_string();
-        let (exit, text) = laptop.run(["sh", "-ec", script, &dir], SOON).expect("it ends");
-        assert_eq!(exit, Exit::Code(0), "{text}");
+        scene.run_ok("laptop", &["sh", "-ec", script, &dir]);
     };
     shell("mkdir -p $0; mount -t tmpfs -o size=1m none $0; head -c 1M /dev/zero >$0/filler");
     start(&scene);

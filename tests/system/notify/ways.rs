@@ -3,9 +3,8 @@ use super::receivers::{
     broker, certify, front, heard, listen, mail_server, mails, run, titles, well,
 };
 use super::world::web::Web;
-use super::world::{PROGRAM, SOON, Scene, group_of};
+use super::world::{PROGRAM, Scene, group_of};
 use super::{RECEIVER, pair, start};
-use latido_lab::Exit;
 use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -63,7 +62,7 @@ fn mail_a_broker_and_a_program_get_it_and_home_assistant_sees_it() {
     scene.toml(&text);
     for node in ["pi", "laptop"] {
         scene.write(node, "password", "open sesame\n");
-        let path = scene.lab.node(node).dir().join("password");
+        let path = scene.node(node).dir().join("password");
         fs::set_permissions(path, fs::Permissions::from_mode(0o600)).expect("only for root");
     }
     let (_mail, _broker) = (mail_server(&scene), broker(&scene));
@@ -87,7 +86,7 @@ fn mail_a_broker_and_a_program_get_it_and_home_assistant_sees_it() {
     discovery_is_complete(&scene);
     let before = mails(&scene).len();
 
-    scene.lab.node("pi").power_cut().expect("it is off");
+    scene.cut_power("pi");
     let pings = watcher.got().len();
     let at = scene.wait("the broker to know who serves now", || owner("laptop"));
     let (_, events) = scene.latido("laptop", &["events", "--json"]);
@@ -148,8 +147,7 @@ fn acknowledged(scene: &Scene) {
     assert!(code == 0 && text.contains("node:pi  web runs on laptop now: pi is dead"), "{text}");
     let (code, text) = scene.latido("laptop", &["notify", "ack", "node:lap"]);
     assert!(code == 1 && text.contains("open now: node:pi"), "{text}");
-    let (code, text) = scene.latido("laptop", &["notify", "ack", "pi"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("laptop", &["notify", "ack", "pi"]);
     scene.wait("who takes care of it", || {
         let (_, text) = scene.latido("laptop", &["notify", "list"]);
         text.contains("acknowledged by").then_some(())
@@ -173,10 +171,7 @@ fn what_does_not_work_says_why_and_what_to_do() {
     });
     assert!(text.contains("specify the CA certificate: `ca ="), "{text}");
     assert!(text.contains("webhook to 10.77.0.3:81: ") && text.contains("refused"), "{text}");
-    let problem = scene.wait_status("pi", "cannot deliver notifications", |status| {
-        let mut all = status["problems"].as_array()?.iter().filter_map(Value::as_str);
-        all.find(|one| one.contains("cannot deliver notifications")).map(str::to_owned)
-    });
+    let problem = scene.wait_problem("pi", &["cannot deliver notifications"]);
     assert!(problem.contains("mail to other@example.org"), "{problem}");
 }
 
@@ -214,15 +209,13 @@ fn this_machines_own_sendmail_takes_it_from_a_user_without_rights() {
         fs::create_dir(own.join(name)).expect("a directory");
         run("chown", &[owner, &at(name)]);
     }
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     for (from, to) in [("etc", "/etc/postfix"), ("spool", "/var/spool/postfix")] {
-        let bound = pi.run(["mount", "--bind", &at(from), to], SOON).expect("it ends");
-        assert_eq!(bound.0, Exit::Code(0), "{}", bound.1);
+        scene.run_ok("pi", &["mount", "--bind", &at(from), to]);
     }
     pi.spawn("postfix", ["/usr/sbin/postfix", "start-fg"]).expect("it starts");
     scene.toml(&format!("{}[[notify]]\nmail = \"admin@example.org\"\n", super::PAIR));
-    let (code, text) = scene.latido("pi", &["reload"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["reload"]);
     scene.wait("the mail to be taken", || {
         let (code, text) = scene.latido("pi", &["notify", "test"]);
         if code != 0 {
@@ -246,11 +239,10 @@ fn what_is_missing_is_said_before_it_is_needed() {
         [[notify]]\nexec = [\"{dir}/tell\"]\n";
     scene.toml(&format!("{}{tables}", super::PAIR));
     scene.write("pi", "open", "secret");
-    let dir = scene.lab.node("pi").dir().display().to_string();
+    let dir = scene.node("pi").dir().display().to_string();
     let [option, path] = scene.config_args("pi");
     let words = [PROGRAM, "check", "--node", "pi", &option, &path];
-    let (exit, text) = scene.lab.node("pi").run(words, SOON).expect("it ends");
-    assert_eq!(exit, Exit::Code(0), "{text}");
+    let text = scene.run_ok("pi", &words);
     for words in [
         format!("{dir}/none: No such file"),
         format!("{dir}/open contains a secret, but all local users can read or change it"),

@@ -78,8 +78,7 @@ fn neither_node_asks_again_before_retry_after() {
         (first.take().unwrap_or(200), String::new())
     });
     start(&scene);
-    let (code, text) = scene.latido("pi", &["standby", "--group", "web"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["standby", "--group", "web"]);
     scene.wait("the first try", || web.got().pop());
     scene.wait("the message", || titles(&web, "/a").pop());
     let times: Vec<Instant> = times.try_iter().collect();

@@ -6,7 +6,7 @@
 
 use crate::web::scene;
 use crate::world;
-use latido_lab::{CLIENT, Exit};
+use latido_lab::CLIENT;
 use scene::{add_user, pair, until};
 use serde_json::Value;
 use std::io::{BufRead, BufReader};
@@ -113,7 +113,7 @@ fn an_open_page_follows_a_takeover_and_goes_on_without_its_node() {
     pages.until(direct, "a group", |line| shows_group(line, "web on pi"));
     pages.until(shared, "who answers", |line| line["from"] == "seen from pi");
 
-    scene.lab.node("pi").power_cut().expect("it was on");
+    scene.cut_power("pi");
     let seen = pages.until(direct, "the takeover", |line| shows_group(line, "web on laptop"));
     assert_eq!(seen["focused"], "Español", "the focus stays where it was: {seen}");
     let late = seen["at"].as_f64().expect("a time") / 1e3 - running_since(&scene, "laptop");
@@ -137,7 +137,7 @@ fn an_open_page_goes_to_a_nodes_own_address_when_the_groups_is_gone() {
     });
     let pages = Pages::open(&scene, &[SHARED]);
     pages.until(0, "a group", |line| shows_group(line, "web on pi"));
-    assert_eq!(scene.latido("pi", &["stop", "--group", "web"]).0, 0);
+    scene.latido_ok("pi", &["stop", "--group", "web"]);
     pages.until(0, "that nothing comes", |line| line["lost"] != "");
     let line = pages.until(0, "another address", |line| line["address"] != SHARED);
     assert!(NODES.iter().any(|at| line["address"] == *at), "{line}");
@@ -150,11 +150,11 @@ fn a_page_whose_node_is_cut_off_says_so_and_comes_back() {
     until(&scene, &[NODES[1]], "the whole page", |reply| reply.body.contains("All is well"));
     let pages = Pages::open(&scene, &[NODES[1]]);
     pages.until(0, "a group", |line| shows_group(line, "web on pi"));
-    scene.lab.node("laptop").set_cable("lan", false).expect("pulled");
+    scene.node("laptop").set_cable("lan", false).expect("pulled");
     let said = pages.until(0, "that nothing comes", |line| line["lost"] != "");
     let text = said["lost"].as_str().expect("a text");
     assert!(text.starts_with("Connection lost, retrying."), "{text}");
-    scene.lab.node("laptop").set_cable("lan", true).expect("plugged in");
+    scene.node("laptop").set_cable("lan", true).expect("plugged in");
     pages.until(0, "that it is back", |line| line["lost"] == "");
 }
 
@@ -169,8 +169,7 @@ fn nodes_whose_heartbeats_alone_are_blocked_are_not_called_dead() {
     let rules =
         "table inet cut { chain in { type filter hook input priority 0; udp dport 694 drop; }; }";
     for node in ["pi", "laptop"] {
-        let done = scene.lab.node(node).run(["nft", rules], SOON).expect("nft runs");
-        assert_eq!(done.0, Exit::Code(0), "{done:?}");
+        scene.nft(node, rules);
     }
     let expected = "All services are running, but laptop and pi cannot exchange heartbeats.";
     let line = pages.until(0, expected, |line| line["first"] == expected);

@@ -17,8 +17,7 @@ fn refused(scene: &Scene, node: &str, args: &[&str], words: &[&str]) {
 
 /// Asserts that a command was carried out.
 fn done(scene: &Scene, node: &str, args: &[&str], words: &str) {
-    let (code, text) = scene.latido(node, args);
-    assert_eq!(code, 0, "{args:?}: {text}");
+    let text = scene.latido_ok(node, args);
     assert!(text.contains(words), "{args:?} says {text:?}, which lacks {words:?}");
 }
 
@@ -44,8 +43,7 @@ fn status_says_everything() {
         };
         (links.len() == 3 && links.iter().all(fine)).then_some(())
     });
-    let (code, text) = scene.latido("pi", &["status", "--json"]);
-    assert_eq!(code, 0, "{text}");
+    let text = scene.latido_ok("pi", &["status", "--json"]);
     assert_eq!(text.trim_end().lines().count(), 1, "one line for programs");
     let status: Value = serde_json::from_str(&text).expect("JSON");
     assert_eq!(status["schema"], 1);
@@ -66,8 +64,7 @@ fn status_says_everything() {
     assert!(web["term"]["count"].as_u64().is_some_and(|count| count > 0));
     assert_eq!(web["resources"][0]["kind"], "address");
 
-    let (code, text) = scene.latido("pi", &["status"]);
-    assert_eq!(code, 0, "{text}");
+    let text = scene.latido_ok("pi", &["status"]);
     for word in ["pi", "laptop", "alive", "web", "mail", "running", "NOT safe", "eth0"] {
         assert!(text.contains(word), "{word} is missing in {text}");
     }
@@ -160,7 +157,7 @@ fn refused_commands_say_why_and_change_nothing() {
 fn nothing_is_handed_to_a_node_that_has_just_fallen_silent() {
     let scene = two_groups("10s");
     let since = Instant::now();
-    scene.lab.node("laptop").power_cut().expect("it was on");
+    scene.cut_power("laptop");
     scene.wait_status("pi", "laptop is late", |status| {
         (node_of(status, "laptop")?["state"] == "late").then_some(())
     });
@@ -234,7 +231,7 @@ fn stop_hands_over_and_leaves_nothing() {
 #[test]
 fn a_second_daemon_on_the_same_directory_is_refused() {
     let scene = two_groups("10s");
-    let config = scene.lab.node("pi").dir().join("latido.toml").display().to_string();
+    let config = scene.path("pi", "latido.toml");
     let (code, text) = scene.latido("pi", &["run", "--config", &config]);
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("another latido is running on"), "{text}");
@@ -245,7 +242,7 @@ fn a_second_daemon_on_the_same_directory_is_refused() {
 /// Cuts the power of both nodes and switches them on again.
 fn reboot(scene: &Scene) {
     for node in ["pi", "laptop"] {
-        scene.lab.node(node).power_cut().expect("it was on");
+        scene.cut_power(node);
     }
     for node in ["pi", "laptop"] {
         scene.boot(node);
@@ -276,10 +273,10 @@ fn what_people_say_holds_until_they_say_otherwise() {
         &["was stopped manually", "latido start"],
     );
     for node in ["pi", "laptop"] {
-        let engine = scene.lab.node(node).engine().expect("it runs");
-        scene.lab.node(node).signal(engine.pid, Signal::KILL).expect("it runs");
+        let engine = scene.node(node).engine().expect("it runs");
+        scene.node(node).signal(engine.pid, Signal::KILL).expect("it runs");
     }
-    scene.wait("new engines", || scene.lab.node("pi").status().ok());
+    scene.wait("new engines", || scene.node("pi").status().ok());
     scene.met();
     stays("after a crash");
     done(&scene, "laptop", &["standby"], "mail moved to pi");

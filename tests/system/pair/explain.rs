@@ -19,7 +19,7 @@ fn explain(scene: &Scene, node: &str, args: &[&str]) -> (i32, String, String) {
 }
 
 fn state(scene: &Scene, node: &str) -> PathBuf {
-    scene.lab.node(node).dir().join("state")
+    scene.node(node).dir().join("state")
 }
 
 /// Waits until an event in the latest record contains `words`, and returns the explanation.
@@ -44,7 +44,7 @@ fn a_takeover_is_explained_and_replayed_to_the_same_decisions() {
         let links = node_of(status, "pi")?["links"].as_array()?;
         links.iter().all(|link| link["sent"].as_u64() > Some(10)).then_some(())
     });
-    scene.lab.node("pi").power_cut().expect("it was on");
+    scene.cut_power("pi");
     scene.settled("web", "laptop");
 
     let told = told(&scene, "laptop", "group web: running here");
@@ -84,7 +84,7 @@ fn a_takeover_is_explained_and_replayed_to_the_same_decisions() {
 #[test]
 fn an_exported_record_replays_from_the_file_alone_and_has_no_key_in_it() {
     let scene = two_groups("1s");
-    scene.lab.node("pi").power_cut().expect("it was on");
+    scene.cut_power("pi");
     scene.settled("web", "laptop");
     told(&scene, "laptop", "group web: running here");
     let file = scene.lab.dir().join("report");
@@ -95,7 +95,7 @@ fn an_exported_record_replays_from_the_file_alone_and_has_no_key_in_it() {
     assert_eq!(code, 1);
     assert!(errors.contains("already exists"), "{errors}");
 
-    let dir = scene.lab.node("laptop").dir();
+    let dir = scene.node("laptop").dir();
     let bytes = fs::read(&file).expect("written");
     let has = |secret: &[u8]| bytes.windows(secret.len()).any(|part| part == secret);
     let config = load(&ConfigSource::Latido(dir.join("latido.toml"))).config.expect("a good file");
@@ -131,9 +131,9 @@ fn an_exported_record_replays_from_the_file_alone_and_has_no_key_in_it() {
 
 #[test]
 fn a_lease_that_ended_is_explained() {
-    let scene = three(MAJORITY);
+    let scene = three(&MAJORITY.to_string());
     for node in ["laptop", "tower"] {
-        scene.lab.node(node).power_cut().expect("it was on");
+        scene.cut_power(node);
     }
     let told = told(&scene, "pi", "group web: stopped here and released");
     let why = told["reasons"][0]["text"].as_str().expect("a reason");

@@ -1,9 +1,8 @@
 //! Mismatched configuration files: whichever value differs, the nodes hear each other and one of
 //! them serves.
 use crate::world::safety::Overlap;
-use crate::world::{PROGRAM, Scene, key_file, node_of};
-use latido_lab::plan::{Machine, MachinePort};
-use latido_lab::{LAN, LabPlan};
+use crate::world::{Scene, SceneBuilder, key_file, lan_machine, node_of};
+use latido_lab::LAN;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -226,7 +225,7 @@ fn play(kind: &Kind, from: &str, to: &str) {
     }
     // The power fails for both, and the files differ when it returns.
     for node in ["pi", "laptop"] {
-        scene.lab.node(node).power_cut().expect("it is on");
+        scene.cut_power(node);
     }
     kind.write(&scene, "pi", None);
     let since = Instant::now();
@@ -292,7 +291,7 @@ fn what_differs_is_named_with_both_values() {
     scene.settled("mail", "laptop");
     // The suggested fix works.
     scene.write("laptop", "latido.toml", BASE);
-    assert_eq!(scene.latido("laptop", &["reload"]).0, 0);
+    scene.latido_ok("laptop", &["reload"]);
     scene.met();
     assert!(!scene.status("pi")["problems"].to_string().contains("differ"));
 }
@@ -304,13 +303,11 @@ fn each_machine_calls_its_card_otherwise() {
     scene.toml(BASE);
     let rename = "ip link set eth0 down && ip link set eth0 name enp3s0 && \
                   ip address add 10.77.0.2/24 dev enp3s0 2>/dev/null; ip link set enp3s0 up";
-    let (exit, text) =
-        scene.lab.node("laptop").run(["sh", "-c", rename], crate::world::SOON).expect("it runs");
-    assert_eq!(exit, latido_lab::Exit::Code(0), "{text}");
+    scene.sh("laptop", rename);
     scene.write("laptop", "latido.toml", &BASE.replace("eth0", "enp3s0"));
     scene.start_and_settle();
     scene.settled("mail", "laptop");
-    assert_eq!(scene.latido("pi", &["standby"]).0, 0);
+    scene.latido_ok("pi", &["standby"]);
     scene.settled("web", "laptop");
     for node in ["pi", "laptop"] {
         let problems = scene.status(node)["problems"].to_string();
@@ -322,14 +319,7 @@ fn each_machine_calls_its_card_otherwise() {
 /// unaffected, and each reports the other.
 #[test]
 fn a_copied_file_makes_no_peers() {
-    let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]);
-    let port = MachinePort {
-        network: "lan".into(),
-        interface: "eth0".into(),
-        addresses: vec![(IpAddr::from([10, 77, 0, 4]), 24)],
-    };
-    plan.nodes.push(Machine { name: "ufo".into(), ports: vec![port] });
-    let scene = Scene::new(&plan);
+    let scene = SceneBuilder::pair().nodes([lan_machine("ufo", 4)]).build();
     let lan = BASE.replace("interface = \"eth1\"", "interface = \"eth0\"\nport = 695");
     scene.toml(&lan);
     let other = lan.replace("\"pi\"", "\"ufo\"").replace("\"laptop\"", "\"mars\"");
@@ -348,7 +338,7 @@ fn a_copied_file_makes_no_peers() {
         (at(WEB, "pi") && at(MAIL, "laptop")).then_some(())
     };
     scene.wait("each group at its preferred node", fine);
-    scene.lab.node("laptop").power_cut().expect("it is on");
+    scene.cut_power("laptop");
     scene.wait("a takeover although the copy goes on", || {
         (owner(&scene, MAIL).as_deref() == Some("pi")).then_some(())
     });
@@ -407,8 +397,7 @@ fn an_address_that_moves_to_another_group_has_one_owner() {
     );
     // The suggested fix works.
     for node in ["laptop", "pi"] {
-        let (code, text) = scene.latido(node, &["reload"]);
-        assert_eq!(code, 0, "{text}");
+        scene.latido_ok(node, &["reload"]);
     }
     scene.met();
     assert_eq!([scene.holders(WEB), scene.holders(MAIL)], [["pi"], ["pi"]]);

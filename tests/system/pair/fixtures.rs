@@ -1,8 +1,8 @@
 //! Configurations that people really wrote, as pairs: copied, their times shortened, their paths
 //! mapped. Interfaces and addresses stay as they are: each laboratory has them to itself.
-use crate::world::{PROGRAM, Scene, fixture, node_of, run};
+use crate::world::{Scene, SceneBuilder, fixture, node_of, run};
 use latido_lab::client::Probe;
-use latido_lab::{LabPlan, wait};
+use latido_lab::wait;
 use latido_platform::netlink::NetlinkSocket;
 use rustix::process::Signal;
 use std::net::IpAddr;
@@ -85,8 +85,9 @@ impl Cast {
         self.address().to_string()
     }
 
-    fn plan(&self) -> LabPlan {
-        let mut plan = LabPlan::pair(PROGRAM, self.nodes);
+    fn machines(&self) -> Scene {
+        let mut builder = SceneBuilder::pair_named(self.nodes);
+        let plan = &mut builder.plan;
         for (number, node) in plan.nodes.iter_mut().enumerate() {
             for (port, place) in node.ports.iter_mut().zip([&self.lan, &self.crossover]) {
                 port.interface = place.0.into();
@@ -94,13 +95,13 @@ impl Cast {
             }
         }
         plan.clients[0].ports[0].addresses = vec![(self.client.into(), 24)];
-        plan
+        builder.build()
     }
 
     /// Both nodes on, with the configuration (the first's haresources on both, unless each is to
     /// have its `own`); no daemon yet. `dead` as ha.cf writes it.
     fn stage(&self, dead: &str, own: bool) -> Scene {
-        let scene = Scene::new(&self.plan());
+        let scene = self.machines();
         scene.serve(self.address());
         let haresources = std::fs::read_to_string(fixture(self.folders[0]).join("haresources"));
         let haresources = haresources.expect("a fixture");
@@ -179,7 +180,7 @@ fn power_cut_and_return(cast: &Cast, fails_back: bool) {
     scene.answered_by(&client, first);
 
     let calls = scene.calls().len();
-    let cut = scene.lab.node(first).power_cut().expect("it was on");
+    let cut = scene.cut_power(first);
     scene.answered_by(&client, second);
     let silence = client.missed(cut, Instant::now()).silence;
     assert!(silence >= Duration::from_millis(800), "dead is 1 s: {silence:?}");
@@ -243,7 +244,7 @@ fn graceful_stop(cast: &Cast) {
     assert!(!log.contains("is dead"), "a handover waits for no dead time: {log}");
     // No process, no socket that answers, no address is left; the exit was in order.
     assert_eq!(scene.latido(first, &["status"]).0, 3);
-    assert!(scene.lab.node(first).daemon().is_none());
+    assert!(scene.node(first).daemon().is_none());
 }
 
 #[test]
@@ -294,7 +295,7 @@ fn without_auto_failback_the_group_stays_where_it_is() {
 #[test]
 fn the_serial_cable_of_web_mail_dns_is_a_link_of_its_own() {
     let scene = WEB_MAIL_DNS.begin("10");
-    let node = scene.lab.node(WEB_MAIL_DNS.nodes[0]);
+    let node = scene.node(WEB_MAIL_DNS.nodes[0]);
     let device = node.serial_device().expect("a cable").display().to_string();
     scene.wait_status(node.name(), "the cable and the crossover work both ways", |status| {
         let links = node_of(status, WEB_MAIL_DNS.nodes[1])?["links"].as_array()?;
@@ -308,7 +309,7 @@ fn the_serial_cable_of_web_mail_dns_is_a_link_of_its_own() {
 fn the_address_of_web_two_routers_has_its_label() {
     let scene = WEB_TWO_ROUTERS.begin("10");
     let address = WEB_TWO_ROUTERS.address();
-    let addresses = scene.lab.node(WEB_TWO_ROUTERS.nodes[0]).inside(|| {
+    let addresses = scene.node(WEB_TWO_ROUTERS.nodes[0]).inside(|| {
         NetlinkSocket::open().and_then(|mut netlink| Ok(netlink.addresses()?)).expect("netlink")
     });
     let addresses = addresses.expect("it is on");
@@ -332,14 +333,13 @@ fn preferred_scripts_are_run_after_a_reload_and_by_an_engines_successor() {
         })
     };
     let first = next(&serde_json::Value::Null);
-    let ha_cf = scene.lab.node(node).dir().join("ha.d/ha.cf");
+    let ha_cf = scene.node(node).dir().join("ha.d/ha.cf");
     let text = std::fs::read_to_string(ha_cf).expect("it is there");
     scene.write(node, "ha.d/ha.cf", &text.replace("keepalive 50ms", "keepalive 40ms"));
-    let (code, text) = scene.latido(node, &["reload"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok(node, &["reload"]);
     let second = next(&first);
-    let engine = scene.lab.node(node).engine().expect("it runs");
-    scene.lab.node(node).signal(engine.pid, Signal::KILL).expect("it runs");
+    let engine = scene.node(node).engine().expect("it runs");
+    scene.node(node).signal(engine.pid, Signal::KILL).expect("it runs");
     next(&second);
     scene.settled(&WEB_TWO_ROUTERS.group(), node);
     for action in ["start", "stop"] {
@@ -353,8 +353,7 @@ fn without_a_secret_status_and_log_say_unauthenticated() {
         let scene = cast.begin("10");
         let node = cast.nodes[0];
         assert_eq!(scene.status(node)["authenticated"], authenticated);
-        let (code, text) = scene.latido(node, &["status"]);
-        assert_eq!(code, 0, "{text}");
+        let text = scene.latido_ok(node, &["status"]);
         assert_eq!(text.contains("unauthenticated"), !authenticated, "{text}");
         assert_eq!(scene.log(node).contains("unauthenticated"), !authenticated);
     }
@@ -365,7 +364,7 @@ fn a_migrated_node_and_one_as_it_was_are_a_pair() {
     for cast in [&PI_AND_LAPTOP, &WEB_MAIL_DNS, &WEB_TWO_ROUTERS, &WEB_TWO_VMS] {
         let [first, second] = cast.nodes;
         let scene = cast.stage("1", false);
-        let dir = scene.lab.node(first).dir();
+        let dir = scene.node(first).dir();
         let path = |name: &str| dir.join(name).display().to_string();
         let (ha_dir, keys) = (path("ha.d"), path("keys"));
         let (code, toml, errors) =
@@ -382,7 +381,7 @@ fn a_migrated_node_and_one_as_it_was_are_a_pair() {
         scene.settled(&cast.group(), first);
         cast.started(&scene, first, 0);
         let calls = scene.calls().len();
-        scene.lab.node(first).power_cut().expect("it was on");
+        scene.cut_power(first);
         scene.settled(&cast.group(), second);
         cast.started(&scene, second, calls);
         scene.boot(first);
@@ -396,7 +395,7 @@ fn two_haresources_that_differ_are_noticed_between_the_running_nodes() {
     let cast = &WEB_TWO_VMS;
     let [master, slave] = cast.nodes;
     let scene = cast.stage("5", true);
-    let dir = |node: &str| scene.lab.node(node).dir().join("ha.d").display().to_string();
+    let dir = |node: &str| scene.path(node, "ha.d");
     let (code, text, _) = run(&["check", "--ha-dir", &dir(master), "--ha-dir", &dir(slave)]);
     assert_eq!(code, 1, "{text}");
     for words in ["the nodes differ in", "preferred nodes", "use the same haresources"] {
@@ -425,8 +424,7 @@ fn two_haresources_that_differ_are_noticed_between_the_running_nodes() {
     // The cure works: the same file on both, read again.
     let same = std::fs::read_to_string(fixture(cast.folders[0]).join("haresources"));
     scene.write(slave, "ha.d/haresources", &same.expect("a fixture"));
-    let (code, text) = scene.latido(slave, &["reload"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok(slave, &["reload"]);
     scene.met();
     scene.settled(&cast.group(), master);
     cast.started(&scene, master, 0);
@@ -444,10 +442,9 @@ fn differing_nodes_still_take_over_from_the_dead() {
     });
     scene.wait_status(master, "it may be told", |status| (status["ready"] == true).then_some(()));
     // "Until they agree or are told to": the operator's word is enough.
-    let (code, text) = scene.latido(master, &["takeover"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok(master, &["takeover"]);
     scene.settled(&cast.group(), master);
-    scene.lab.node(master).power_cut().expect("it was on");
+    scene.cut_power(master);
     scene.settled(&cast.group(), slave);
     cast.started(&scene, slave, 0);
 }

@@ -23,7 +23,7 @@ const HOOK: &str = "#!/bin/sh\n{ printf '%s ' \"$HA_CURHOST\"; cat; } >> $1\n";
 
 /// Runs a link with this name to the program: its exit code and all that it wrote.
 fn by_name(scene: &Scene, node: &str, name: &str, args: &[&str]) -> (i32, String) {
-    let machine = scene.lab.node(node);
+    let machine = scene.node(node);
     let link = machine.dir().join(name);
     if !link.exists() {
         std::os::unix::fs::symlink(PROGRAM, &link).expect("a link");
@@ -40,7 +40,7 @@ fn by_name(scene: &Scene, node: &str, name: &str, args: &[&str]) -> (i32, String
 /// Waits until exactly one such program runs, which is none of `before`; its number.
 fn beside(scene: &Scene, node: &str, before: &[i32]) -> i32 {
     scene.wait(format!("one program beside {node}'s daemon"), || {
-        let all = scene.lab.node(node).processes();
+        let all = scene.node(node).processes();
         let all: Vec<i32> = all
             .iter()
             .filter(|one| one.command.last().is_some_and(|word| word == "1234"))
@@ -65,10 +65,10 @@ fn what_worked_with_heartbeat_works() {
     // The program runs under its user, and is started again, but never twice.
     scene.logged("pi", 0, &["/bin/sh: one: daemon green"]);
     let first = beside(&scene, "pi", &[]);
-    scene.lab.node("pi").signal(first, Signal::KILL).expect("it runs");
+    scene.node("pi").signal(first, Signal::KILL).expect("it runs");
     let second = beside(&scene, "pi", &[first]);
-    let engine = scene.lab.node("pi").engine().expect("an engine");
-    scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
+    let engine = scene.node("pi").engine().expect("an engine");
+    scene.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
     beside(&scene, "pi", &[first, second]);
     scene.met();
 
@@ -85,7 +85,7 @@ fn what_worked_with_heartbeat_works() {
 
     // Each node calls its hook for what it sees, in order.
     let events = |node: &str| -> Vec<(String, String)> {
-        let text = std::fs::read_to_string(scene.lab.node(node).dir().join("events"));
+        let text = std::fs::read_to_string(scene.node(node).dir().join("events"));
         let text = text.unwrap_or_default();
         let event = |line: &str| {
             let event: Value = serde_json::from_str(line.strip_prefix(node)?.trim()).ok()?;
@@ -101,13 +101,11 @@ fn what_worked_with_heartbeat_works() {
     assert_eq!(events("pi"), [pair("group-running", "web"), pair("group-stopped", "web")]);
 
     // At the end nothing is left, and the log says what Heartbeat said.
-    let (code, text) = scene.latido("laptop", &["stop"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("laptop", &["stop"]);
     scene.wait_for_end("laptop");
     let stopped = events("laptop").into_iter().filter(|(event, _)| event == "group-stopped");
     assert_eq!(stopped.count(), 2, "the last ones are told, too");
-    let log =
-        std::fs::read_to_string(scene.lab.node("laptop").dir().join("ha-log")).expect("a log");
+    let log = std::fs::read_to_string(scene.node("laptop").dir().join("ha-log")).expect("a log");
     for line in [
         "info: Status update for node pi: status active",
         "info: Link pi:eth0 up.",

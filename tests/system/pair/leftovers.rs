@@ -24,16 +24,16 @@ const THOUGHTFUL: &str = "#!/bin/sh\n\
     esac\n";
 
 fn kill_engine(scene: &Scene, node: &str) {
-    let engine = scene.lab.node(node).engine().expect("it runs");
-    scene.lab.node(node).signal(engine.pid, Signal::KILL).expect("it runs");
+    let engine = scene.node(node).engine().expect("it runs");
+    scene.node(node).signal(engine.pid, Signal::KILL).expect("it runs");
 }
 
 /// Kills supervisor and engine together, then restarts with a different configuration.
 fn start_by_another_file(scene: &Scene, node: &str, text: &str) {
-    let daemon = scene.lab.node(node).daemon().expect("it runs");
-    scene.lab.node(node).signal_family(daemon.pid, Signal::KILL);
+    let daemon = scene.node(node).daemon().expect("it runs");
+    scene.node(node).signal_family(daemon.pid, Signal::KILL);
     scene.write(node, "latido.toml", text);
-    scene.wait("their end", || scene.lab.node(node).daemon().is_none().then_some(()));
+    scene.wait("their end", || scene.node(node).daemon().is_none().then_some(()));
     scene.start(node);
 }
 
@@ -44,7 +44,7 @@ fn what_a_reload_has_begun_does_not_outlive_the_engine_that_died_of_it() {
     scene.write("pi", "init.d/worker", SLOW);
     let more = HTTPD.replace("httpd", "worker");
     scene.write("pi", "latido.toml", &now.replace(HTTPD, &format!("{HTTPD}\n{more}")));
-    let node = scene.lab.node("pi");
+    let node = scene.node("pi");
     let there = |file: &str| node.dir().join(file).exists();
     let directory = node.runtime_dir().display().to_string();
     node.spawn("reload", [PROGRAM, "reload", "--runtime-dir", &directory]).expect("it starts");
@@ -54,8 +54,7 @@ fn what_a_reload_has_begun_does_not_outlive_the_engine_that_died_of_it() {
     scene.settled("web", "pi");
     // Again, this time to completion.
     scene.write("pi", "go", "");
-    let (code, said) = scene.latido("pi", &["reload"]);
-    assert_eq!(code, 0, "{said}");
+    scene.latido_ok("pi", &["reload"]);
     assert!(there("worker"));
     let ups = std::fs::read_to_string(node.dir().join("ups")).expect("it was started");
     assert_eq!(ups.lines().count(), 2, "{ups}");
@@ -71,9 +70,8 @@ fn a_reload_waits_until_a_new_engine_knows_what_it_has() {
     scene.write("pi", "init.d/worker", THOUGHTFUL);
     let more = HTTPD.replace("httpd", "worker");
     scene.write("pi", "latido.toml", &now.replace(HTTPD, &format!("{HTTPD}\n{more}")));
-    let (code, said) = scene.latido("pi", &["reload"]);
-    assert_eq!(code, 0, "{said}");
-    let node = scene.lab.node("pi");
+    scene.latido_ok("pi", &["reload"]);
+    let node = scene.node("pi");
     scene.write("pi", "think", "");
     scene.write("pi", "latido.toml", &now);
     kill_engine(&scene, "pi");
@@ -99,7 +97,7 @@ fn a_reload_waits_until_a_new_engine_knows_what_it_has() {
 fn what_the_next_file_lacks_is_stopped_when_the_whole_daemon_was_killed() {
     let scene = two_groups("10s");
     let now = config("10s");
-    let runs = || scene.lab.node("pi").runtime_dir().join("httpd.mark").exists();
+    let runs = || scene.node("pi").runtime_dir().join("httpd.mark").exists();
     assert!(runs());
     start_by_another_file(&scene, "pi", &now.replace(HTTPD, ""));
     scene.wait("the end of a service that has left its group", || (!runs()).then_some(()));
@@ -125,10 +123,9 @@ fn what_the_next_file_starts_otherwise_is_stopped_before_it_is_looked_for() {
         config("10s").replace(HTTPD, &mount)
     };
     scene.write("pi", "latido.toml", &with("ro"));
-    let (code, said) = scene.latido("pi", &["reload"]);
-    assert_eq!(code, 0, "{said}");
+    scene.latido_ok("pi", &["reload"]);
     start_by_another_file(&scene, "pi", &with("rw"));
-    let path = scene.lab.node("pi").dir().join("acts");
+    let path = scene.node("pi").dir().join("acts");
     let acts = || std::fs::read_to_string(&path).unwrap_or_default();
     scene.wait("the new one", || acts().contains("rw start").then_some(()));
     scene.settled("web", "pi");
@@ -143,13 +140,12 @@ fn what_the_next_file_starts_otherwise_is_stopped_before_it_is_looked_for() {
 #[test]
 fn a_group_that_the_next_file_lacks_goes_to_the_node_that_has_it() {
     let scene = two_groups("5s");
-    let runs = || scene.lab.node("pi").runtime_dir().join("httpd.mark").exists();
+    let runs = || scene.node("pi").runtime_dir().join("httpd.mark").exists();
     // The lease includes the stop timeout.
     let brief = HTTPD.replace(" },", ", stop_timeout = \"2s\" },");
     let now = config("5s").replace(HTTPD, &brief);
     scene.write("pi", "latido.toml", &now);
-    let (code, said) = scene.latido("pi", &["reload"]);
-    assert_eq!(code, 0, "{said}");
+    scene.latido_ok("pi", &["reload"]);
     assert!(runs());
     let calls = scene.calls().len();
     let (head, tail) = now.split_once("[[group]]\nname = \"web\"").expect("text");

@@ -12,27 +12,17 @@ mod wrong;
 
 use crate::world;
 use std::net::{IpAddr, Ipv4Addr};
-use world::{Scene, cluster};
+use world::{Config, Link, Scene};
 
 /// Addresses of the groups of [`two_groups`].
 const WEB: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
 const MAIL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 101));
 
 /// Two groups: `web` prefers `pi`, `mail` prefers `laptop`; three links.
-const TWO_GROUPS: &str = concat!(
-    cluster!(
-        "test",
-        r#"interval = "50ms"
-warn = "500ms"
-dead = "DEAD"
-initial_dead = "30s"
-failback_delay = "200ms"
-"#
-    ),
-    r#"[[link]]
-serial = "{serial}"
-baud = 115200
-[[group]]
+const TWO_GROUPS: Config = Config {
+    timing: "interval=50ms warn=500ms dead=DEAD initial_dead=30s failback_delay=200ms",
+    links: &[Link::Udp("eth0"), Link::Udp("eth1"), Link::Serial(115_200)],
+    tables: r#"[[group]]
 name = "web"
 prefer = ["pi", "laptop"]
 failback = "auto"
@@ -45,8 +35,9 @@ name = "mail"
 prefer = ["laptop", "pi"]
 failback = "auto"
 resources = [{ address = "10.77.0.101/24", interface = "eth0" }]
-"#
-);
+"#,
+    ..Config::PAIR
+};
 
 fn config(dead: &str) -> String {
     TWO_GROUPS.replace("DEAD", dead)

@@ -46,17 +46,17 @@ fn a_broken_file_changes_nothing_and_is_told() {
     let line = scene.logged("pi", from, &["not changed"]);
     assert!(line.contains("latido.toml") && line.contains("latido check"), "{line}");
     // A missing file is refused too.
-    std::fs::remove_file(scene.lab.node("pi").dir().join("latido.toml")).expect("it was there");
+    std::fs::remove_file(scene.node("pi").dir().join("latido.toml")).expect("it was there");
     assert_eq!(scene.latido("pi", &["reload"]).0, 1);
     assert_eq!(digest(&scene, "pi"), before);
     assert_eq!(scene.status("pi")["pid"], pid, "the engine goes on");
     undisturbed(&scene, since, calls);
     // An engine crash does not apply the invalid file either: the new engine uses the valid one.
-    let engine = scene.lab.node("pi").engine().expect("it runs");
-    scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
+    let engine = scene.node("pi").engine().expect("it runs");
+    scene.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
     scene.logged("pi", from, &["using the last good configuration"]);
     scene.wait("a new engine answers", || {
-        let status = scene.lab.node("pi").status().ok()?;
+        let status = scene.node("pi").status().ok()?;
         (status["pid"] != pid && status["config"]["digest"] == before).then_some(())
     });
     undisturbed(&scene, since, calls);
@@ -71,8 +71,7 @@ fn several_reloads_in_a_row_disturb_nothing() {
             config("10s").replace("interval = \"50ms\"", &format!("interval = \"{interval}\""));
         scene.toml(&text);
         for node in ["pi", "laptop"] {
-            let (code, text) = scene.latido(node, &["reload"]);
-            assert_eq!(code, 0, "{text}");
+            scene.latido_ok(node, &["reload"]);
         }
     }
     scene.met();
@@ -83,8 +82,7 @@ fn several_reloads_in_a_row_disturb_nothing() {
 fn an_unchanged_file_is_no_restart() {
     let scene = two_groups("10s");
     let pid = scene.status("pi")["pid"].clone();
-    let (code, text) = scene.latido("pi", &["reload"]);
-    assert_eq!(code, 0, "{text}");
+    let text = scene.latido_ok("pi", &["reload"]);
     assert!(text.contains("no changes"), "{text}");
     assert_eq!(scene.status("pi")["pid"], pid);
 }
@@ -101,8 +99,7 @@ fn a_new_interval_and_a_new_group_come_into_force_while_everything_runs() {
            resources = [{ address = \"10.77.0.102/24\", interface = \"eth0\" }]\n";
     scene.toml(&changed);
     // One by command, one by signal.
-    let (code, text) = scene.latido("pi", &["reload"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["reload"]);
     let after = digest(&scene, "pi");
     assert!(after.is_string() && after != before, "in force when the command returns: {after}");
     scene.wait_status("laptop", "pi has another configuration", |status| {
@@ -148,8 +145,8 @@ fn an_engine_that_dies_takes_no_file_that_nobody_reloaded() {
     let (before, pid) = (digest(&scene, "pi"), scene.status("pi")["pid"].clone());
     scene.write("pi", "latido.toml", &config("10s").replace("10.77.0.100/24", "10.77.0.110/24"));
     let from = scene.log("pi").len();
-    let engine = scene.lab.node("pi").engine().expect("it runs");
-    scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
+    let engine = scene.node("pi").engine().expect("it runs");
+    scene.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
     scene.logged("pi", from, &["latido.toml was edited but not reloaded", "latido reload"]);
     assert_ne!(scene.status("pi")["pid"], pid);
     assert_eq!(digest(&scene, "pi"), before);
@@ -189,8 +186,7 @@ fn a_running_group_changes_in_place() {
     let reload = |node: &str, text: &str, expected: &[&str]| {
         let calls = scene.calls().len();
         scene.write(node, "latido.toml", text);
-        let (code, said) = scene.latido(node, &["reload"]);
-        assert_eq!(code, 0, "{said}");
+        let said = scene.latido_ok(node, &["reload"]);
         assert_eq!(touched(&scene, calls), expected, "{said}");
         said
     };
@@ -258,8 +254,7 @@ mod shipped {
         let calls = scene.calls().len();
         for delay in ["300ms", "400ms", "500ms"] {
             scene.write("pi", "latido.toml", &text.replace("\"200ms\"", &format!("\"{delay}\"")));
-            let (code, said) = scene.latido("pi", &["reload"]);
-            assert_eq!(code, 0, "{said}");
+            scene.latido_ok("pi", &["reload"]);
         }
         scene.settled("web", "pi");
         let touched: Vec<_> = scene
@@ -286,8 +281,7 @@ fn a_new_group_that_cannot_start_is_told() {
         let (code, said) = scene.latido("pi", &["reload"]);
         assert!(code == 1 && said.contains("more could not be started here"), "{code}: {said}");
         scene.write("pi", "latido.toml", &now);
-        let (code, said) = scene.latido("pi", &["reload"]);
-        assert_eq!(code, 0, "{said}");
+        scene.latido_ok("pi", &["reload"]);
     }
 }
 
@@ -299,16 +293,14 @@ fn a_group_that_is_put_back_into_the_file_runs_again() {
     let less = now.split("[[group]]\nname = \"mail\"").next().expect("text");
     for (text, runs) in [(less, false), (&now, true)] {
         scene.write("laptop", "latido.toml", text);
-        let (code, said) = scene.latido("laptop", &["reload"]);
-        assert_eq!(code, 0, "{said}");
+        scene.latido_ok("laptop", &["reload"]);
         scene.wait(format!("mail runs: {runs}"), || {
             (scene.holders(MAIL).is_empty() != runs).then_some(())
         });
     }
     scene.settled("mail", "laptop");
     // A group that is stopped manually now stays stopped.
-    let (code, said) = scene.latido("pi", &["stop", "--group", "mail"]);
-    assert_eq!(code, 0, "{said}");
+    scene.latido_ok("pi", &["stop", "--group", "mail"]);
     let back = || (!scene.holders(MAIL).is_empty()).then_some(());
     wait::never(Duration::from_secs(3), "mail runs again", back).unwrap();
 }
@@ -326,8 +318,7 @@ fn two_groups_become_one() {
     let (code, said) = scene.latido("pi", &["reload"]);
     assert!(code == 1 && said.contains("reload laptop"), "{said}");
     for node in ["laptop", "pi"] {
-        let (code, said) = scene.latido(node, &["reload"]);
-        assert_eq!(code, 0, "{said}");
+        scene.latido_ok(node, &["reload"]);
     }
     scene.settled("all", "pi");
     assert_eq!([scene.holders(WEB), scene.holders(MAIL)], [["pi"], ["pi"]]);
@@ -347,10 +338,10 @@ fn a_start_that_was_cut_short_is_done_again() {
     scene.write("pi", "init.d/httpd", SCRIPT);
     scene.write("laptop", "init.d/httpd", SCRIPT);
     scene.start_all();
-    let there = |file: &str| scene.lab.node("pi").dir().join(file).exists().then_some(());
+    let there = |file: &str| scene.node("pi").dir().join(file).exists().then_some(());
     scene.wait("the server", || there("server"));
-    let engine = scene.lab.node("pi").engine().expect("it runs");
-    scene.lab.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
+    let engine = scene.node("pi").engine().expect("it runs");
+    scene.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
     scene.wait("what belongs to it", || there("helper"));
     scene.settled("web", "pi");
 }

@@ -1,36 +1,23 @@
 //! The safety verdict of `status`: true only while everything it rests on works.
 use super::WEB;
 use crate::world::safety::Overlap;
-use crate::world::{PROGRAM, Scene};
-use latido_lab::plan::{self, Machine};
-use latido_lab::{LAN, LabPlan};
+use crate::world::{Config, Link, PROGRAM, Scene, SceneBuilder, lan_machine};
 use rustix::process::Signal;
 use serde_json::Value;
-use std::net::IpAddr;
 use std::time::Instant;
 
-pub(crate) const MAJORITY: &str = r#"
-[cluster]
-name = "test"
-nodes = ["pi", "laptop", "tower"]
-[timing]
-interval = "50ms"
-warn = "500ms"
-dead = "2s"
-initial_dead = "30s"
-[quorum]
-rule = "majority"
-[keys]
-file = "{dir}/keys"
-[[link]]
-udp = "broadcast"
-interface = "eth0"
-[[group]]
+pub(crate) const MAJORITY: Config = Config {
+    nodes: &["pi", "laptop", "tower"],
+    timing: "interval=50ms warn=500ms dead=2s initial_dead=30s",
+    links: &[Link::Udp("eth0")],
+    tables: r#"[[group]]
 name = "web"
 prefer = ["pi", "laptop", "tower"]
 failback = "manual"
 resources = [{ address = "10.77.0.100/24", interface = "eth0" }]
-"#;
+"#,
+    ..Config::MAJORITY
+};
 
 /// Three nodes on one LAN that run this configuration, `web` on `pi`.
 pub(crate) fn three(config: &str) -> Scene {
@@ -41,14 +28,7 @@ pub(crate) fn three(config: &str) -> Scene {
 
 /// The same before the daemons run.
 fn powered(config: &str) -> Scene {
-    let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]);
-    let port = plan::MachinePort {
-        network: LAN.into(),
-        interface: "eth0".into(),
-        addresses: vec![(IpAddr::from([10, 77, 0, 9]), 24)],
-    };
-    plan.nodes.push(Machine { name: "tower".into(), ports: vec![port] });
-    let scene = Scene::new(&plan);
+    let scene = SceneBuilder::pair().nodes([lan_machine("tower", 9)]).build();
     scene.toml(config);
     scene.recorder("init.d", "httpd");
     scene
@@ -56,15 +36,8 @@ fn powered(config: &str) -> Scene {
 
 /// Starts a node's daemon without the privileges needed to load the lease gate.
 fn start_without_gate(scene: &Scene, node: &str) {
-    let machine = scene.lab.node(node);
-    let mut command: Vec<String> =
-        ["setpriv", "--bounding-set", "-bpf,-sys_admin,-perfmon", PROGRAM, "run"]
-            .map(str::to_owned)
-            .to_vec();
-    command.extend(scene.config_args(node));
-    command.extend(["--runtime-dir".to_owned(), machine.runtime_dir().display().to_string()]);
-    command.extend(scene.state_args(node));
-    machine.spawn("daemon", command).unwrap();
+    let command = ["setpriv", "--bounding-set", "-bpf,-sys_admin,-perfmon", PROGRAM, "run"];
+    scene.spawn_daemon(node, &command);
 }
 
 fn quorum(status: &Value) -> (bool, String) {
@@ -74,7 +47,7 @@ fn quorum(status: &Value) -> (bool, String) {
 
 #[test]
 fn three_nodes_are_safe_until_one_is_not_heard() {
-    let scene = three(MAJORITY);
+    let scene = three(&MAJORITY.to_string());
     for node in ["pi", "laptop", "tower"] {
         let why = scene.wait_status(node, "it is safe", |status| {
             let (safe, why) = quorum(status);
@@ -85,7 +58,7 @@ fn three_nodes_are_safe_until_one_is_not_heard() {
         assert!(code == 0 && text.contains("quorum majority: safe: one owner"), "{text}");
         assert!(!text.contains("PROBLEMS"), "all is well: {text}");
     }
-    scene.lab.node("tower").power_cut().unwrap();
+    scene.cut_power("tower");
     let why = scene.wait_status("pi", "it is not safe any more", |status| {
         let (safe, why) = quorum(status);
         (!safe).then_some(why)
@@ -111,8 +84,7 @@ fn services_and_another_configuration_are_named() {
     assert!(!safe && why.contains("nothing stops httpd"), "{why}");
     // The other node now has the address in a different group, which is not safe.
     scene.write("tower", "latido.toml", &service.replace("name = \"web\"", "name = \"www\""));
-    let (code, text) = scene.latido("tower", &["reload"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("tower", &["reload"]);
     scene.wait_status("pi", "tower has a different configuration", |status| {
         let warnings = status["quorum"]["warnings"].as_array()?;
         let named = |one: &Value| {
@@ -136,8 +108,8 @@ fn without_the_gate_the_lease_waits_until_the_kernel_has_dropped_the_address() {
     let (safe, why) = quorum(&status);
     assert!(safe && why.contains("every lease waits"), "{why}");
     let begin = Instant::now();
-    let daemon = scene.lab.node("pi").daemon().expect("a daemon").pid;
-    scene.lab.node("pi").signal_family(daemon, Signal::STOP);
+    let daemon = scene.node("pi").daemon().expect("a daemon").pid;
+    scene.node("pi").signal_family(daemon, Signal::STOP);
     scene.wait("another node to take over", || (scene.holders(WEB).first()? != "pi").then_some(()));
     let held = scene.lab.ownership().held(WEB, begin, Instant::now());
     assert!(held.both.is_zero(), "two kernels had the address: {held:?}");
@@ -147,7 +119,7 @@ fn without_the_gate_the_lease_waits_until_the_kernel_has_dropped_the_address() {
 #[test]
 fn the_address_of_a_killed_daemon_goes_with_the_gate_and_without() {
     for gated in [true, false] {
-        let scene = powered(MAJORITY);
+        let scene = powered(&MAJORITY.to_string());
         if gated {
             scene.serve(WEB);
             scene.safety.set(Overlap::Silent);
@@ -162,10 +134,10 @@ fn the_address_of_a_killed_daemon_goes_with_the_gate_and_without() {
         assert_eq!(scene.status("pi")["gate"]["active"], gated);
         let _client = scene.slow_client();
         let begin = Instant::now();
-        let daemon = scene.lab.node("pi").daemon().expect("a daemon").pid;
+        let daemon = scene.node("pi").daemon().expect("a daemon").pid;
         // Freeze them first, so that the supervisor cannot start a new engine between two signals.
-        scene.lab.node("pi").signal_family(daemon, Signal::STOP);
-        scene.lab.node("pi").signal_family(daemon, Signal::KILL);
+        scene.node("pi").signal_family(daemon, Signal::STOP);
+        scene.node("pi").signal_family(daemon, Signal::KILL);
         let gone = || (!scene.holders(WEB).contains(&"pi".to_owned())).then_some(());
         scene.wait("its address to go", gone);
         println!("gate {gated}: gone after {:?}", begin.elapsed());

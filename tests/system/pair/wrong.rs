@@ -50,7 +50,7 @@ fn each_mistake_is_named_once_with_its_cure() {
         ("web-two-vms/master", UDP),
     ] {
         scene.ha_dir("pi", &fixture(folder), |_, text| text);
-        let dir = scene.lab.node("pi").dir().join("ha.d").display().to_string();
+        let dir = scene.path("pi", "ha.d");
         let (code, text, _) = run(&["check", "--ha-dir", &dir]);
         let wrong = complaints.iter().any(|(severity, ..)| *severity == "error");
         assert_eq!(code, i32::from(wrong), "{folder}: {text}");
@@ -78,7 +78,7 @@ fn silently_strict_and_silently_lax_lines_are_understood_or_refused() {
             "ha.cf" => text.replace(from, to),
             _ => text,
         });
-        let dir = scene.lab.node("pi").dir().join("ha.d").display().to_string();
+        let dir = scene.path("pi", "ha.d");
         let (code, text, _) = run(&["check", "--ha-dir", &dir]);
         (code, text)
     };
@@ -97,7 +97,7 @@ fn silently_strict_and_silently_lax_lines_are_understood_or_refused() {
 #[test]
 fn what_is_not_there_is_said() {
     let scene = Scene::pair();
-    let dir = scene.lab.node("pi").dir().join("nothing").display().to_string();
+    let dir = scene.path("pi", "nothing");
     for args in [["run", "--ha-dir"], ["run", "--config"]] {
         let (code, text) = scene.latido("pi", &[args[0], args[1], &dir]);
         assert_eq!(code, 1, "{text}");
@@ -118,7 +118,7 @@ fn a_machines_own_address_is_no_groups_address() {
     let scene = Scene::pair();
     scene.toml(&config("10s").replace("10.77.0.100", "10.77.0.1"));
     let [option, path] = scene.config_args("pi");
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     let checked = pi.run([PROGRAM, "check", &option, &path], SOON).expect("a check");
     let (code, text) = scene.latido("pi", &["run", &option, &path]);
     for (exit, text) in [checked, (Exit::Code(code), text)] {
@@ -135,12 +135,9 @@ fn a_machines_own_address_is_no_groups_address() {
 /// Mounts a node's own `init.d` over the host's, for this node only.
 fn own_init_d(scene: &Scene, node: &str) {
     assert!(Path::new("/etc/init.d").is_dir(), "this test needs a directory /etc/init.d");
-    let node = scene.lab.node(node);
-    let dir = node.dir().join("init.d");
+    let dir = scene.path(node, "init.d");
     std::fs::create_dir_all(&dir).expect("a directory");
-    let command = ["mount", "--bind", &dir.display().to_string(), "/etc/init.d"];
-    let (exit, text) = node.run(command, crate::world::SOON).expect("mount runs");
-    assert_eq!(exit, latido_lab::Exit::Code(0), "{text}");
+    scene.run_ok(node, &["mount", "--bind", &dir, "/etc/init.d"]);
 }
 
 #[test]
@@ -152,7 +149,7 @@ fn without_systemd_a_service_is_an_init_script_and_a_missing_one_moves_the_group
     for node in ["pi", "laptop"] {
         own_init_d(&scene, node);
     }
-    let script = scene.lab.node("pi").dir().join("init.d/httpd");
+    let script = scene.node("pi").dir().join("init.d/httpd");
     let text = std::fs::read_to_string(&script).expect("it was written");
     std::fs::remove_file(&script).expect("it was written");
     scene.start_all();
@@ -171,8 +168,7 @@ fn without_systemd_a_service_is_an_init_script_and_a_missing_one_moves_the_group
 
     // After the suggested fix, the group moves back.
     scene.write("pi", "init.d/httpd", &text);
-    let (code, text) = scene.latido("pi", &["failback", "--group", "web"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["failback", "--group", "web"]);
     assert_eq!(scene.acted("pi", "start", 0), ["httpd"]);
     scene.settled("web", "pi");
     assert_eq!(scene.holders(WEB), ["pi"]);

@@ -2,8 +2,9 @@
 mod days;
 mod orders;
 
-use crate::world::{NODES, PORT, PROGRAM, Scene, group_of, machine, port};
-use latido_lab::plan::{LabPlan, Network, Switch};
+use crate::world::{
+    Config, Link, NODES, PORT, PROGRAM, Scene, SceneBuilder, deref_to_scene, group_of, lan_machine,
+};
 use latido_lab::{CLIENT, ClientPlan, LabClient, Probe};
 use rustix::process::Signal;
 use std::net::SocketAddr;
@@ -27,26 +28,15 @@ struct Shop {
     scene: Scene,
 }
 
-impl std::ops::Deref for Shop {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.scene
-    }
-}
+deref_to_scene!(Shop);
 
 impl Shop {
     /// Both groups are served by `pi`.
     fn open() -> Shop {
-        let on_lan = |(name, last)| machine(name, vec![port("lan", "eth0", [10, 77, 0, last])]);
-        let scene = Scene::new(&LabPlan {
-            program: PROGRAM.into(),
-            networks: vec![Network { name: "lan".into(), switch: Switch::Bridge }],
-            trunks: Vec::new(),
-            nodes: [("pi", 1), ("laptop", 2), (WITNESS, 3)].map(on_lan).into(),
-            clients: vec![on_lan((CLIENT, 10))],
-            cables: Vec::new(),
-        });
+        let scene = SceneBuilder::networks(&["lan"])
+            .nodes([lan_machine("pi", 1), lan_machine("laptop", 2), lan_machine(WITNESS, 3)])
+            .client(lan_machine(CLIENT, 10))
+            .build();
         let client = |group| {
             let target = SocketAddr::new(address(group).parse().unwrap(), port_of(group));
             let plan = ClientPlan::every_millisecond(Probe::Udp, target);
@@ -67,12 +57,16 @@ impl Shop {
 
     /// `initial_dead` makes a harmless difference; `more` is added to the group `dns`.
     fn configure(&self, initial_dead: usize, more: &str) {
-        let mut text = format!(
-            "[cluster]\nname = 'shop'\nnodes = {NODES:?}\n[[witness]]\nname = '{WITNESS}'\n\
-             [timing]\ninterval = '100ms'\ndead = '2s'\nfailback_delay = '1s'\n\
-             initial_dead = '{initial_dead}s'\n[quorum]\nrule = 'majority'\n[keys]\n\
-             file = '{{dir}}/keys'\n[[link]]\nudp = 'broadcast'\ninterface = 'eth0'\n"
-        );
+        let head = Config {
+            name: "shop",
+            witness: Some(WITNESS),
+            timing: &format!(
+                "interval=100ms dead=2s failback_delay=1s initial_dead={initial_dead}s"
+            ),
+            links: &[Link::Udp("eth0")],
+            ..Config::MAJORITY
+        };
+        let mut text = head.to_string();
         for (group, address) in GROUPS.map(|group| (group, address(group))) {
             let more = if group == "dns" { more } else { "" };
             text += &format!(

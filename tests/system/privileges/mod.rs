@@ -2,17 +2,14 @@
 mod permissions;
 mod processes;
 
-use crate::world::{SOON, Scene, cluster};
-use latido_lab::Exit;
+use crate::world::{Config, Scene};
 
 /// A pair of which only `pi` is started.
-const ALONE: &str =
-    cluster!("home", "interval = \"100ms\"\ndead = \"2s\"\ninitial_dead = \"2s\"\n");
+const ALONE: Config =
+    Config { name: "home", timing: "interval=100ms dead=2s initial_dead=2s", ..Config::PAIR };
 
 /// Runs a shell's command line in `pi`'s directory; what it printed.
 fn shell(scene: &Scene, line: &str) -> String {
     let line = format!("cd {}; {line}", scene.node("pi").dir().display());
-    let (exit, text) = scene.node("pi").run(["sh", "-ec", &line], SOON).expect("it ends");
-    assert_eq!(exit, Exit::Code(0), "{line}: {text}");
-    text
+    scene.run_ok("pi", &["sh", "-ec", &line])
 }

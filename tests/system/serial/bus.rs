@@ -1,35 +1,25 @@
 //! Three nodes on one RS-485 bus, and nothing else.
 use super::hub::Hub;
-use crate::world::{PROGRAM, Scene, node_of};
-use latido_lab::plan::{LabPlan, Machine};
+use crate::world::{Config, Link, Scene, SceneBuilder, machine, node_of};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 const NODES: [&str; 3] = ["pi", "laptop", "shed"];
 
-const CONFIG: &str = r#"
-[cluster]
-name = "bus"
-nodes = ["pi", "laptop", "shed"]
-[timing]
-interval = "150ms"
-warn = "700ms"
-dead = "2s"
-initial_dead = "20s"
-[quorum]
-rule = "majority"
-[keys]
-file = "keys"
-[[link]]
-serial = "{dir}/bus"
-baud = 115200
-mode = "rs485"
-[[group]]
+const CONFIG: Config = Config {
+    name: "bus",
+    nodes: &["pi", "laptop", "shed"],
+    timing: "interval=150ms warn=700ms dead=2s initial_dead=20s",
+    key_file: "keys",
+    links: &[Link::Other("serial = \"{dir}/bus\"\nbaud = 115200\nmode = \"rs485\"")],
+    tables: r#"[[group]]
 name = "web"
 prefer = ["pi", "laptop", "shed"]
 failback = "manual"
 resources = [{ service = "mark", script_dirs = ["{dir}/init.d"], stop_timeout = "1s" }]
-"#;
+"#,
+    ..Config::MAJORITY
+};
 
 struct Bus {
     scene: Scene,
@@ -38,16 +28,11 @@ struct Bus {
 }
 
 fn started(echo: bool) -> Bus {
-    let mut plan = LabPlan::pair(PROGRAM, ["pi", "laptop"]);
-    plan.networks.clear();
-    plan.clients.clear();
-    plan.cables.clear();
-    plan.nodes =
-        NODES.map(|name| Machine { name: name.into(), ports: Vec::new() }).into_iter().collect();
-    let scene = Scene::new(&plan);
-    let paths = NODES.map(|name| scene.lab.node(name).dir().join("bus"));
+    let nodes = NODES.map(|name| machine(name, Vec::new()));
+    let scene = SceneBuilder::networks(&[]).nodes(nodes).build();
+    let paths = NODES.map(|name| scene.node(name).dir().join("bus"));
     let hub = Hub::new(&paths, 115_200, echo);
-    scene.toml(CONFIG);
+    scene.toml(&CONFIG);
     scene.recorder("init.d", "mark");
     scene.start_all();
     Bus { scene, hub }
@@ -79,7 +64,7 @@ fn three_nodes_live_on_a_bus_and_survive_the_loss_of_each() {
         for gone in ["shed", "laptop", "pi"] {
             let rest: Vec<&str> = NODES.into_iter().filter(|node| *node != gone).collect();
             let marks: Vec<usize> = rest.iter().map(|node| scene.log(node).len()).collect();
-            scene.lab.node(gone).power_cut().unwrap();
+            scene.cut_power(gone);
             bus.alive(&rest);
             scene.boot(gone);
             bus.alive(&NODES);

@@ -1,6 +1,6 @@
 //! A pair with nothing but a null-modem cable: slow, under load, in noise.
 use super::scene::{Pair, Path, Setup};
-use super::stalls::Stalls;
+use crate::world::stalls::Stalls;
 use crate::world::{VIRTUAL, ms};
 use latido_lab::cable::CableEnd;
 use latido_lab::wait;

@@ -84,11 +84,11 @@ fn with_the_peers_power_its_lines_go_and_nobody_waits_for_dead() {
     let begin = Instant::now();
     // Its last frame is truncated, which does not indicate the cause.
     pair.lab.cable(0).unwrap().inject(CableEnd::Second, b"half of a frame\0");
-    pair.node("pi").power_cut().unwrap();
+    pair.cut_power("pi");
     set(&pair, "laptop", "");
     mark.wait("node pi is dead");
     assert!(begin.elapsed() < ms(DEAD), "it waited for `dead`");
-    pair.owned("laptop");
+    pair.wait_sole_owner("laptop");
     mark.wait("ttyUSB0 dropped, and there is no traffic on any other link");
     println!(
         "taken over {} ms after the power cut; dead is {DEAD} ms",

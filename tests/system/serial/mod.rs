@@ -9,4 +9,3 @@ mod hub;
 mod lines;
 
 use crate::faults::scene;
-use crate::majority::stalls;

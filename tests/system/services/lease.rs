@@ -2,8 +2,7 @@
 //! owner, the other node starts them only when nothing of them is left, and soon.
 use super::scene::{NGINX, configure, etc};
 use crate::world::safety::TWO_OWNERS;
-use crate::world::{NODES, PROGRAM, Scene, group_of, takeover_bound};
-use latido_lab::plan::{LabPlan, Machine, MachinePort};
+use crate::world::{Config, NODES, Scene, SceneBuilder, group_of, lan_machine, takeover_bound};
 use latido_lab::{CROSSOVER, LAN};
 use rustix::process::Signal;
 use std::net::{IpAddr, Ipv4Addr};
@@ -47,22 +46,12 @@ struct Trio {
 
 impl Trio {
     fn running() -> Trio {
-        let mut plan = LabPlan::pair(PROGRAM, NODES);
-        let port = MachinePort {
-            network: LAN.into(),
-            interface: "eth0".into(),
-            addresses: vec![(IpAddr::from([10, 77, 0, 4]), 24)],
-        };
-        plan.nodes.push(Machine { name: WITNESS.into(), ports: vec![port] });
-        let scene = Scene::new(&plan);
+        let scene = SceneBuilder::pair().nodes([lan_machine(WITNESS, 4)]).build();
         let etc = etc(&scene);
         // Default times.
+        let head = Config { witness: Some(WITNESS), key_file: "keys", ..Config::MAJORITY };
         scene.toml(&format!(
-            "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[[witness]]\n\
-             name = \"{WITNESS}\"\n\n[quorum]\nrule = \"majority\"\n\n[keys]\nfile = \"keys\"\n\n\
-             [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n\
-             [[link]]\nudp = \"broadcast\"\ninterface = \"eth1\"\n\n\
-             [[group]]\nname = \"web\"\nfailback = \"manual\"\nresources = [\n  \
+            "{head}[[group]]\nname = \"web\"\nfailback = \"manual\"\nresources = [\n  \
              {{ address = \"{VIRTUAL}/24\", interface = \"eth0\" }},\n  {{ run = [{}] }},\n  \
              {{ script = \"{etc}/init.d/stubborn\", stop_timeout = \"1m\" }},\n]\n",
             NGINX.command.replace("{etc}", &etc)
@@ -71,11 +60,7 @@ impl Trio {
             configure(&scene, node, &NGINX);
             scene.write(node, "etc/init.d/stubborn", STUBBORN);
         }
-        let keys = scene.lab.node(WITNESS).dir().join("keys");
-        let cluster = format!("test={}", keys.display());
-        let command =
-            [PROGRAM, "witness", "--name", WITNESS, "--cluster", &cluster, "--udp", "eth0"];
-        scene.lab.node(WITNESS).spawn("daemon", command).expect("a witness");
+        scene.spawn_witness(WITNESS, &["--udp", "eth0"]);
         let bound = takeover_bound(&scene.summary());
         let trio = Trio { scene, bound };
         NODES.iter().for_each(|node| trio.scene.start(node));
@@ -84,7 +69,7 @@ impl Trio {
 
     /// The number of the group's processes that live on a node.
     fn alive(&self, node: &str) -> usize {
-        let all = self.scene.lab.node(node).processes();
+        let all = self.scene.node(node).processes();
         let ours = |word: &String| word == "stubborn" || word.starts_with("nginx:");
         all.iter().filter(|one| one.state != 'Z' && one.command.iter().any(ours)).count()
     }
@@ -117,7 +102,7 @@ impl Trio {
     fn strike(&self, blow: Blow) -> Duration {
         let owner = self.settled();
         let other = NODES.into_iter().find(|node| *node != owner).expect("two of them");
-        let node = self.scene.lab.node(owner);
+        let node = self.scene.node(owner);
         let engine = node.engine().expect("an engine").pid;
         let at = Instant::now();
         match blow {

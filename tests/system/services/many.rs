@@ -1,7 +1,7 @@
 //! The cost of watching as many resources as fit, for docs/performance.md, by hand:
 //! `cargo test --test system figures_of_many -- --ignored --nocapture`.
 use super::scene::etc;
-use crate::world::{Scene, group_of};
+use crate::world::{Config, Scene, group_of};
 use std::time::Duration;
 
 const GROUPS: usize = 32;
@@ -29,13 +29,8 @@ fn ticks(pid: i32) -> [u64; 2] {
 fn measure(monitor: &str) {
     let scene = Scene::pair();
     let etc = etc(&scene);
-    let mut text = format!(
-        "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n\
-         interval = \"100ms\"\ndead = \"1s\"\n\n[quorum]\nrule = \"assume-dead\"\n\n\
-         [keys]\nfile = \"keys\"\n\n[resources]\nmonitor = {monitor}\n\n\
-         [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n\
-         [[link]]\nudp = \"broadcast\"\ninterface = \"eth1\"\n\n"
-    );
+    let head = Config { timing: "interval=100ms dead=1s", key_file: "keys", ..Config::PAIR };
+    let mut text = format!("{head}[resources]\nmonitor = {monitor}\n");
     for group in 0..GROUPS {
         let one = |number| {
             format!("  {{ script = \"{etc}/init.d/one\", args = [\"{group}.{number}\"] }},\n")
@@ -47,7 +42,7 @@ fn measure(monitor: &str) {
     ["pi", "laptop"].iter().for_each(|node| scene.write(node, "etc/init.d/one", SCRIPT));
     scene.start_all();
     (0..GROUPS).for_each(|group| scene.settled(&format!("g{group}"), "pi"));
-    let engine = scene.lab.node("pi").engine().expect("an engine").pid;
+    let engine = scene.node("pi").engine().expect("an engine").pid;
     let before = ticks(engine);
     std::thread::sleep(PERIOD);
     let after = ticks(engine);

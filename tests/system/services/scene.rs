@@ -1,5 +1,5 @@
 //! Five servers, each in a group of its own, on a pair of nodes.
-use crate::world::{Scene, group_of};
+use crate::world::{Config, Scene, group_of};
 use latido_lab::process::NodeProcess;
 use latido_lab::{CLIENT, LAN, wait};
 use rustix::process::Signal;
@@ -154,7 +154,7 @@ pub(crate) fn configure(scene: &Scene, node: &str, server: &Server) {
         scene.write(node, &format!("etc/{file}"), &text.replace("{etc}", &etc));
     };
     write(server.file, server.config);
-    let dir = scene.lab.node(node).dir().join("etc");
+    let dir = scene.node(node).dir().join("etc");
     std::fs::create_dir_all(dir.join("www/tmp")).expect("a directory");
     match server.name {
         "named" => {
@@ -206,13 +206,9 @@ impl Servers {
     fn text(&self, servers: &[Server]) -> String {
         let groups: String = servers.iter().map(Server::group).collect();
         let groups = groups.replace("{etc}", &etc(&self.0));
-        format!(
-            "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n\
-             interval = \"100ms\"\ndead = \"2s\"\n\n[quorum]\nrule = \"assume-dead\"\n\n\
-             [keys]\nfile = \"keys\"\n\n[resources]\nmonitor = \"1s\"\n\n\
-             [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n\
-             [[link]]\nudp = \"broadcast\"\ninterface = \"eth1\"\n\n{groups}"
-        )
+        let tables = &format!("[resources]\nmonitor = \"1s\"\n{groups}");
+        Config { timing: "interval=100ms dead=2s", key_file: "keys", tables, ..Config::PAIR }
+            .to_string()
     }
 
     /// Waits until a client is answered by a server.
@@ -225,8 +221,8 @@ impl Servers {
 
     /// A server's processes on a node: the first one, then the others.
     pub(crate) fn processes(&self, node: &str, server: &Server) -> Vec<NodeProcess> {
-        let all = self.0.lab.node(node).processes();
-        let engine = self.0.lab.node(node).engine().map_or(0, |engine| engine.pid);
+        let all = self.0.node(node).processes();
+        let engine = self.0.node(node).engine().map_or(0, |engine| engine.pid);
         let is_first = |one: &&NodeProcess| {
             one.parent == engine && one.command.iter().any(|word| word.contains(server.process))
         };
@@ -246,7 +242,7 @@ impl Servers {
         assert!(!family.is_empty(), "{} does not run on {node}", server.name);
         for one in family {
             // It may have ended with the one before.
-            let _ = self.0.lab.node(node).signal(one.pid, signal);
+            let _ = self.0.node(node).signal(one.pid, signal);
         }
     }
 

@@ -1,11 +1,14 @@
 //! Typical script mistakes: each produces one clear log line and has no other effect.
-use crate::world::{SOON, Scene, group_of};
+use crate::world::{Config, Link, SOON, Scene, group_of};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-const CLUSTER: &str = "[cluster]\nname = \"test\"\nnodes = [\"pi\", \"laptop\"]\n\n[timing]\n\
-    initial_dead = \"3s\"\n\n[quorum]\nrule = \"assume-dead\"\n\n[keys]\nfile = \"keys\"\n\n\
-    [[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n\n";
+const CLUSTER: Config = Config {
+    timing: "initial_dead=3s",
+    key_file: "keys",
+    links: &[Link::Udp("eth0")],
+    ..Config::PAIR
+};
 
 /// Each script's start action and the expected log text.
 const SCRIPTS: [(&str, &str, &[&str]); 6] = [
@@ -35,7 +38,7 @@ fn each_mistake_of_a_script_is_told_in_one_line() {
         let file = format!("resource.d/{name}");
         let text = format!("#!/bin/sh\ncase $1 in start) {body};; status) exit 3;; esac\n");
         scene.write("pi", &file, &text);
-        let path = scene.lab.node("pi").dir().join(&file);
+        let path = scene.node("pi").dir().join(&file);
         match name {
             "missing" => fs::remove_file(path).expect("removed"),
             "open" => fs::set_permissions(path, fs::Permissions::from_mode(0o777)).expect("set"),
@@ -75,7 +78,7 @@ fn the_daemon_of_a_script_without_status_is_restarted() {
     scene.wait("its processes to be monitored", || {
         scene.latido("pi", &["resource", "list"]).1.contains("its processes").then_some(())
     });
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     let pid = || fs::read_to_string(pi.dir().join("pid")).unwrap();
     let first = pid();
     pi.run(["kill", first.trim()], SOON).unwrap();
@@ -92,7 +95,7 @@ fn a_daemon_that_dies_at_its_first_start_is_moved_and_a_single_action_is_left_al
              resources = [{{ script = \"{{dir}}/init.d/{name}\", restarts = 1 }}]\n"
         )
     };
-    scene.toml(&[CLUSTER.to_owned(), group("daemon"), group("action")].concat());
+    scene.toml(&[CLUSTER.to_string(), group("daemon"), group("action")].concat());
     for (node, daemon) in [("pi", "false"), ("laptop", "sleep 300")] {
         let script = format!(
             "#!/bin/sh\nfile={{dir}}/run/daemon.pid\ncase $1 in\n\
@@ -108,5 +111,5 @@ fn a_daemon_that_dies_at_its_first_start_is_moved_and_a_single_action_is_left_al
     scene.logged("pi", 0, &["daemon/", "status reports it is not running"]);
     scene.settled("daemon", "laptop");
     scene.settled("action", "pi");
-    assert_eq!(fs::read_to_string(scene.lab.node("pi").dir().join("starts")).unwrap(), "\n");
+    assert_eq!(fs::read_to_string(scene.node("pi").dir().join("starts")).unwrap(), "\n");
 }

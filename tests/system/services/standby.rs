@@ -16,14 +16,6 @@ fn check(scene: &Scene, node: &str) -> String {
     scene.node(node).run(command, SOON).expect("it runs").1
 }
 
-/// Waits for a problem of `node` that has all these words.
-fn problem(scene: &Scene, node: &str, words: &[&str]) {
-    scene.wait_status(node, format!("a problem with {words:?}"), |status| {
-        let mut problems = status["problems"].as_array()?.iter().filter_map(|it| it.as_str());
-        problems.any(|text| words.iter().all(|word| text.contains(word))).then_some(())
-    });
-}
-
 #[test]
 fn a_script_that_vanishes_from_the_standby_is_reported_until_it_is_back() {
     let hook = "[[notify]]\nwebhook = \"http://10.77.0.3:8000/a\"\ngather = \"1s\"\n";
@@ -37,7 +29,7 @@ fn a_script_that_vanishes_from_the_standby_is_reported_until_it_is_back() {
 
     let script = scene.node("laptop").dir().join("resource.d/site");
     std::fs::remove_file(script).expect("removed");
-    problem(&scene, "laptop", &["laptop cannot take over web", "resource.d/site"]);
+    scene.wait_problem("laptop", &["laptop cannot take over web", "resource.d/site"]);
     let status = scene.status("laptop");
     let obstacles = group_of(&status, "web").map(|group| &group["obstacles"]);
     assert_eq!(obstacles.and_then(|all| all.as_array()).map(Vec::len), Some(1), "{status}");
@@ -69,7 +61,7 @@ resources = [
         { run = ["/bin/sleep", "600"], user = "no-such-user" }"#,
         "",
     );
-    let disk = scene.node("laptop").dir().join("disk").display().to_string();
+    let disk = scene.path("laptop", "disk");
     let missing =
         [&disk, "resource.d/server", "did you mean heartbeat:Dummy", "no-such-user", "such-server"];
     let checked = check(&scene, "laptop");
@@ -82,6 +74,6 @@ resources = [
 
     // Alone, it waits for its peer and starts nothing.
     scene.start("laptop");
-    problem(&scene, "laptop", &["cannot take over web", missing[0], missing[1]]);
-    problem(&scene, "laptop", &["cannot take over mail", missing[2], missing[3], missing[4]]);
+    scene.wait_problem("laptop", &["cannot take over web", missing[0], missing[1]]);
+    scene.wait_problem("laptop", &["cannot take over mail", missing[2], missing[3], missing[4]]);
 }

@@ -1,8 +1,8 @@
 //! Two nodes with a disk of their own each, mounted at /srv, and a vsftpd whose uploads go there.
 use crate::health::site::{CHECK, Site, VIEWS};
 use crate::world::safety::Overlap;
-use crate::world::{NODES, SOON, Scene, cluster, group_of};
-use latido_lab::{CLIENT, CROSSOVER, Exit, LAN};
+use crate::world::{Config, NODES, Scene, group_of};
+use latido_lab::{CLIENT, CROSSOVER, LAN};
 use rustix::mount::{self, MountFlags, MountPropagationFlags, UnmountFlags};
 use serde_json::Value;
 use std::fs;
@@ -12,17 +12,10 @@ use std::process::Command;
 /// Where the group's address is.
 pub(crate) const ADDRESS: &str = "10.77.0.100";
 
-const CONFIG: &str = concat!(
-    cluster!(
-        "files",
-        r#"interval = "50ms"
-warn = "300ms"
-dead = "1s"
-initial_dead = "8s"
-failback_delay = "1s"
-"#
-    ),
-    r#"[[group]]
+const CONFIG: Config = Config {
+    name: "files",
+    timing: "interval=50ms warn=300ms dead=1s initial_dead=8s failback_delay=1s",
+    tables: r#"[[group]]
 name = "ftp"
 prefer = ["pi", "laptop"]
 failback = "{failback}"
@@ -36,8 +29,9 @@ group = "ftp"
 paths = ["/srv/ftp"]
 exclude = ["*.tmp"]
 lag = "10s"
-"#
-);
+"#,
+    ..Config::PAIR
+};
 const VSFTPD: &str = "listen=YES\nbackground=NO\nanonymous_enable=YES\nlocal_enable=NO\n\
     anon_root=/srv/ftp\nanon_upload_enable=YES\nanon_other_write_enable=YES\nwrite_enable=YES\n\
     anon_umask=022\nseccomp_sandbox=NO\nsecure_chroot_dir=/srv/empty\nanon_world_readable_only=NO\n";
@@ -214,11 +208,7 @@ impl Files {
 
     /// Runs a program on a node; what it prints.
     pub(crate) fn run(&self, node: &str, command: &[&str]) -> String {
-        let command: Vec<String> = command.iter().map(|word| (*word).to_owned()).collect();
-        match self.scene.lab.node(node).run(command.clone(), SOON) {
-            Ok((Exit::Code(0), output)) => output,
-            other => panic!("{command:?} on {node}: {other:?}"),
-        }
+        self.scene.run_ok(node, command)
     }
 
     /// `latido sync setup` on both nodes, as two people would say it.

@@ -1,5 +1,5 @@
 //! The placement of a group by its tracked checks, and what the status says about them.
-use super::{HEAD, SCRIPT, configure, set_broken, succeeds, until_status_shows};
+use super::{HEAD, SCRIPT, configure, set_broken, until_status_shows};
 use crate::world::{SOON, Scene, VIRTUAL};
 use rustix::process::Signal;
 
@@ -17,7 +17,7 @@ fn a_group_prefers_a_node_that_passes_even_after_a_switchover() {
     configure(&scene, &format!("track = {{ {SCRIPT} }}"));
     scene.start_and_settle();
     until_status_shows(&scene, "laptop", "track:test passes", true);
-    succeeds(&scene, "pi", &["switchover"]);
+    scene.latido_ok("pi", &["switchover"]);
     set_broken(&scene, "laptop", true);
     scene.settled("web", "pi");
     until_status_shows(&scene, "laptop", "broken: exit code 1", true);
@@ -53,7 +53,7 @@ fn a_group_never_runs_where_a_required_check_has_not_passed() {
     configure(&scene, "track = { file = \"{dir}/keys\", invert = true }");
     assert!(scene.latido("laptop", &["reload"]).1.contains("Permission denied"));
     configure(&scene, &format!("track = {{ {SCRIPT}, required = true, label = \"db\" }}"));
-    succeeds(&scene, "laptop", &["reload"]);
+    scene.latido_ok("laptop", &["reload"]);
     until_status_shows(&scene, "laptop", "track:db passes", true);
 
     set_broken(&scene, "laptop", true);

@@ -2,12 +2,14 @@
 mod checks;
 mod notify;
 
-use crate::world::{Scene, cluster};
+use crate::world::{Config, Scene};
 
-const HEAD: &str = concat!(
-    cluster!("home", "interval = \"50ms\"\ndead = \"1s\"\nfailback_delay = \"200ms\"\n"),
-    "[[group]]\nname = \"web\"\n"
-);
+const HEAD: Config = Config {
+    name: "home",
+    timing: "interval=50ms dead=1s failback_delay=200ms",
+    tables: "[[group]]\nname = \"web\"\n",
+    ..Config::PAIR
+};
 /// A check that fails with exit code 1 while the node has the file `broken`.
 const SCRIPT: &str =
     r#"exec = ["/usr/bin/test", "!", "-e", "{dir}/broken"], user = "root", every = "100ms""#;
@@ -21,11 +23,6 @@ fn configure(scene: &Scene, lines: &str) {
 fn set_broken(scene: &Scene, node: &str, broken: bool) {
     let file = scene.node(node).dir().join("broken");
     if broken { std::fs::write(file, "") } else { std::fs::remove_file(file) }.expect("a file");
-}
-
-fn succeeds(scene: &Scene, node: &str, command: &[&str]) {
-    let (code, text) = scene.latido(node, command);
-    assert_eq!(code, 0, "{command:?}: {text}");
 }
 
 fn until_status_shows(scene: &Scene, node: &str, text: &str, shown: bool) {

@@ -1,5 +1,5 @@
 //! The calls of notify programs: their states, arguments and order.
-use super::{SCRIPT, configure, set_broken, succeeds, until_status_shows};
+use super::{SCRIPT, configure, set_broken, until_status_shows};
 use crate::world::Scene;
 use rustix::process::Signal;
 
@@ -41,7 +41,7 @@ fn each_change_is_reported_once_and_in_order() {
     expect_calls(&scene, "laptop", &["INSTANCE web BACKUP 90"]);
 
     configure(&scene, &format!("{lines}\nobjective = \"99%\""));
-    succeeds(&scene, "pi", &["reload"]);
+    scene.latido_ok("pi", &["reload"]);
     let laptop = scene.node("laptop");
     let runner = laptop.processes().into_iter().find(|it| it.command.contains(&"hooks".into()));
     laptop.signal(runner.expect("the runner").pid, Signal::KILL).expect("killed");
@@ -93,7 +93,7 @@ fn failures_are_shown_and_a_group_may_have_only_notify_programs() {
     scene.logged("pi", 0, &["/bin/sleep 600 for MASTER: timed out after 100ms"]);
     until_status_shows(&scene, "pi", "for MASTER: exit code 3: nobody", true);
     expect_calls(&scene, "pi", &["GROUP C BACKUP 100", "GROUP C MASTER 100"]);
-    succeeds(&scene, "pi", &["switchover", "--group", "cloud"]);
+    scene.latido_ok("pi", &["switchover", "--group", "cloud"]);
     expect_calls(&scene, "pi", &["GROUP C BACKUP 100"]);
     // A crash ends what the programs have started, so they are called again.
     let pi = scene.node("pi");

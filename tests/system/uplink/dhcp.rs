@@ -24,17 +24,17 @@ impl Office {
 
     fn start_dhclient(&self) {
         let command = ["unshare", "--mount", "sh", "-c", DHCLIENT];
-        self.scene.node("pi").spawn("dhclient", command).expect("it is on");
+        self.node("pi").spawn("dhclient", command).expect("it is on");
     }
 
     /// Waits until dhclient has got or renewed this address once more.
     fn is_leased(&self, address: &str) {
         let count = || {
-            let log = std::fs::read_to_string(self.scene.node("pi").log("dhclient"));
+            let log = std::fs::read_to_string(self.node("pi").log("dhclient"));
             log.unwrap_or_default().matches(&format!("bound to {address} ")).count()
         };
         let before = count();
-        self.scene.wait(format!("a lease of {address}"), || (count() > before).then_some(()));
+        self.wait(format!("a lease of {address}"), || (count() > before).then_some(()));
     }
 }
 
@@ -45,7 +45,7 @@ fn a_source_and_uplinks_follow_a_lease_that_changes_address_and_router() {
     office.lease("192.168.1.50", "192.168.1.1");
     office.start_dhclient();
     office.is_leased("192.168.1.50");
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.speaks_from(ADDRESS);
     office.is_leased("192.168.1.50");
@@ -74,7 +74,7 @@ fn a_source_and_uplinks_follow_a_lease_that_changes_address_and_router() {
 fn a_route_that_is_there_before_the_lease_leaves_room_for_that_of_dhclient() {
     let office = Office::new(&group("{ route = \"default via 192.168.1.1\" }"));
     office.sh("pi", "ip -4 address flush dev eth0");
-    office.scene.start("pi");
+    office.start("pi");
     office.speaks_from(ADDRESS);
     office.lease("192.168.1.50", "192.168.1.1");
     office.start_dhclient();

@@ -11,13 +11,13 @@ const FIREWALL: &str = "table ip nat {
 impl Office {
     /// Each router forwards its port 81 to `pi`; the second one routes to the laptop, too.
     fn forwarding(self, pi_for_lte: &str) -> Office {
-        self.scene.write("pi", "firewall", FIREWALL);
+        self.write("pi", "firewall", FIREWALL);
         self.load_firewall();
         self.sh("pi", "echo 1 > /proc/sys/net/ipv4/ip_forward");
         let behind = "ip route replace default via 10.78.0.10; \
                       ip address flush dev eth0; ip address flush dev eth1";
         self.sh("laptop", behind);
-        serve_at(self.scene.node("laptop"), "10.78.0.11:80");
+        serve_at(self.node("laptop"), "10.78.0.11:80");
         for (router, pi) in [("router-a", "192.168.1.10"), ("router-b", pi_for_lte)] {
             self.sh(router, &format!("nft add rule ip nat in tcp dport 81 dnat to {pi}"));
         }
@@ -31,13 +31,13 @@ impl Office {
     }
 
     fn load_firewall(&self) {
-        let path = self.scene.node("pi").dir().join("firewall");
+        let path = self.node("pi").dir().join("firewall");
         self.sh("pi", &format!("nft flush ruleset; nft -f {}", path.display()));
     }
 
     fn is_visited(&self) {
         for to in ["100.64.1.2:81", "100.64.2.2:81", "10.78.0.11:80"] {
-            self.scene.wait(format!("an answer from {to}"), || {
+            self.wait(format!("an answer from {to}"), || {
                 said(&mut self.connect_from("world", to).ok()?).ok().filter(|it| !it.is_empty())
             });
         }
@@ -50,13 +50,12 @@ fn replies_of_forwarded_connections_leave_by_the_uplink_that_they_came_in_on() {
     let settings = "nft list ruleset; cat /proc/sys/net/ipv4/conf/*/src_valid_mark";
     let before = (office.routing("pi"), office.sh("pi", settings));
     assert!(office.connect_from("world", "100.64.2.2:81").is_err(), "not without Latido");
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.is_visited();
     office.leaves_by("laptop", "fibre");
 
-    let (code, text) = office.scene.latido("pi", &["uplink", "use", "lte"]);
-    assert_eq!(code, 0, "{text}");
+    office.latido_ok("pi", &["uplink", "use", "lte"]);
     office.leaves_by("laptop", "lte");
     office.is_visited();
 
@@ -71,10 +70,9 @@ fn replies_of_forwarded_connections_leave_by_the_uplink_that_they_came_in_on() {
 fn two_routers_on_one_interface_each_get_their_replies() {
     let office = Office::with_one_network(&super::machine::two_routers());
     let office = office.forwarding("192.168.1.10");
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.is_visited();
-    let (code, text) = office.scene.latido("pi", &["uplink", "use", "lte"]);
-    assert_eq!(code, 0, "{text}");
+    office.latido_ok("pi", &["uplink", "use", "lte"]);
     office.is_visited();
 }

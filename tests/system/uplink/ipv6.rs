@@ -28,7 +28,7 @@ impl Office {
             router,
             &format!("--dhcp-range=2001:db8:{number}::,ra-only --ra-param=eth0,4,600"),
         );
-        self.scene.wait("an address from the router", || {
+        self.wait("an address from the router", || {
             let own = self.sh("pi", "ip -6 address show -tentative");
             own.contains(&format!("2001:db8:{number}:")).then_some(())
         });
@@ -36,7 +36,7 @@ impl Office {
 
     fn with_ipv6(self) -> Office {
         self.sh("world", "ip address add 2001:db8:ff::80/128 dev lo nodad");
-        serve_at(self.scene.node("world"), WEB);
+        serve_at(self.node("world"), WEB);
         self.give_ipv6("router-a", 1);
         self
     }
@@ -46,7 +46,7 @@ impl Office {
     }
 
     fn ipv6_leaves_by(&self, number: u8) -> TcpStream {
-        self.scene.wait(format!("IPv6 to leave by router {number}"), || {
+        self.wait(format!("IPv6 to leave by router {number}"), || {
             let mut stream = self.connect6().ok()?;
             said(&mut stream).ok()?.starts_with(&format!("2001:db8:{number}:")).then_some(stream)
         })
@@ -74,13 +74,13 @@ fn a_groups_default_route_and_source_count_before_an_advertised_route() {
                      { route = \"default via 2001:db8:1::1 dev eth0 metric 100\" }, \
                      { source = \"2001:db8:1::100\" }";
     let office = Office::new(&(super::source::group(resources) + TWO_WAYS)).with_ipv6();
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
-    office.scene.wait("the uplink to have the group's router", || {
+    office.wait("the uplink to have the group's router", || {
         let routes = office.sh("pi", "ip -6 route show table all | grep 'table 7600'; :");
         routes.contains("via 2001:db8:1::1 ").then_some(())
     });
-    office.scene.wait("the group's source", || {
+    office.wait("the group's source", || {
         let own = office.connect6().ok()?.local_addr().ok()?;
         (own.ip().to_string() == "2001:db8:1::100").then_some(())
     });
@@ -89,12 +89,12 @@ fn a_groups_default_route_and_source_count_before_an_advertised_route() {
 #[test]
 fn ipv6_changes_the_uplink_and_is_refused_while_the_one_in_use_has_none() {
     let office = Office::new(TWO_WAYS).with_ipv6();
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.ipv6_leaves_by(1);
     office.cut_first_line();
     office.leaves_by("pi", "lte");
-    office.scene.wait("IPv6 to fail at once", || {
+    office.wait("IPv6 to fail at once", || {
         (office.connect6().err()?.kind() == ErrorKind::HostUnreachable).then_some(())
     });
     office
@@ -130,11 +130,11 @@ fn replies_of_forwarded_ipv6_connections_leave_by_the_uplink_that_they_came_in_o
         "ip route add 2001:db8:22::/64 via 2001:db8:2::10; nft flush chain ip6 line pass";
     office.sh("router-b", delegated);
     office.sh("world", "ip route add 2001:db8:22::/64 via 2001:db8:f2::2");
-    serve_at(office.scene.node("laptop"), "[2001:db8:22::11]:80");
-    office.scene.start("pi");
+    serve_at(office.node("laptop"), "[2001:db8:22::11]:80");
+    office.start("pi");
     office.both_work("pi");
     office.ipv6_leaves_by(1);
-    office.scene.wait("an answer from the laptop", || {
+    office.wait("an answer from the laptop", || {
         said(&mut office.connect_from("world", "[2001:db8:22::11]:80").ok()?).ok()
     });
 }
@@ -150,7 +150,7 @@ fn two_routers_on_one_interface_are_told_apart_by_gateway6() {
     };
     let office = Office::with_one_network(&(way("fibre", 1) + &way("lte", 2))).with_ipv6();
     office.give_ipv6("router-b", 2);
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.ipv6_leaves_by(1);
     office.cut_first_line();

@@ -14,7 +14,7 @@ fn ways(hold: &str) -> String {
 /// An office with `pi` running and both uplinks up.
 fn running(hold: &str) -> Office {
     let office = Office::new(&ways(hold));
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office
 }
@@ -24,15 +24,14 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
     let office = Office::new(&ways("1s"));
     let before = office.routing("pi");
     assert_eq!(office.way("pi"), Some("fibre"), "by the machine's own default route");
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.leaves_by("pi", "fibre");
 
     // The router itself still responds.
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.leaves_by("pi", "lte");
-    let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
-    assert_eq!(code, 0, "{text}");
+    let text = office.latido_ok("pi", &["uplink", "status"]);
     let why = "not the preferred uplink: fibre: its router responds, but no host beyond it does";
     let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(text.starts_with("using lte for ") && words.contains(why), "{text}");
@@ -47,14 +46,14 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
     assert_eq!(said(&mut open).expect("the connection lives"), "100.64.2.2");
 
     // Its router has no power.
-    office.scene.lab.node("router-a").power_cut().expect("it is off");
+    office.cut_power("router-a");
     office.leaves_by("pi", "lte");
     assert_eq!(said(&mut open).expect("the connection lives"), "100.64.2.2");
     let dead = "fibre: its router 192.168.1.1 does not respond";
     office.told("pi", dead, |it| (it["not_best"] == dead).then_some(()));
 
-    office.scene.signal("pi", Signal::TERM);
-    office.scene.wait_for_end("pi");
+    office.signal("pi", Signal::TERM);
+    office.wait_for_end("pi");
     assert_eq!(office.routing("pi"), before, "everything is as it was");
     let told = office.history("pi");
     let changes = [
@@ -93,7 +92,7 @@ fn a_way_without_names_is_left_and_one_that_flaps_is_not_used_again_and_again() 
 fn names_alone_show_a_line_only_if_it_never_let_echoes_through() {
     let office = Office::new(&ways("1s"));
     office.drop_at("router-b", "ip protocol icmp");
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.leaves_by("pi", "fibre");
     // Simulate a dead uplink whose router answers on behalf of all name servers.
@@ -110,37 +109,37 @@ fn a_line_that_both_nodes_share_moves_no_group() {
     let office = Office::new(&format!("{group}{}", way.replace("200ms", "2s")));
     let nodes = ["pi", "laptop"];
     let is = |node, state: &str| {
-        office.scene.wait_status(node, state, |status| {
+        office.wait_status(node, state, |status| {
             let mut all = status["conditions"].as_array()?.iter();
             all.any(|it| it["name"] == "uplink" && it["state"] == state).then_some(())
         });
     };
-    nodes.iter().for_each(|node| office.scene.start(node));
+    nodes.iter().for_each(|node| office.start(node));
     nodes.iter().for_each(|node| is(node, "good"));
-    office.scene.settled("web", "pi");
+    office.settled("web", "pi");
     // The node that probes first sees both failure and recovery first; one of the two would move
     // the group.
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     nodes.iter().for_each(|node| is(node, "bad"));
     office.mend("router-a");
     nodes.iter().for_each(|node| is(node, "good"));
-    assert!(!office.scene.log("pi").contains("stopping here"), "{}", office.scene.log("pi"));
+    assert!(!office.log("pi").contains("stopping here"), "{}", office.log("pi"));
 }
 
 #[test]
 fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
     let office = running("1m");
-    let latido = |args: &[&str]| office.scene.latido("pi", args);
+    let latido = |args: &[&str]| office.latido("pi", args);
     assert_eq!(latido(&["uplink", "use", "lte"]), (0, "uplink use: using lte\n".to_owned()));
     assert_eq!(office.way("pi"), Some("lte"));
     let (code, text) = latido(&["uplink", "use", "dsl"]);
     assert!(code == 1 && text.contains("the uplinks of pi are: fibre, lte"), "{text}");
 
-    let node = office.scene.lab.node("pi");
+    let node = office.node("pi");
     node.power_cut().expect("it is off");
     node.power_on().expect("it is on");
     office.own_routes("pi");
-    office.scene.start("pi");
+    office.start("pi");
     office.leaves_by("pi", "lte");
     office.both_work("pi");
     let (code, text) = latido(&["uplink", "status"]);
@@ -161,10 +160,10 @@ fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
     assert_eq!(office.way("pi"), Some("fibre"));
 
     // Removing the uplinks from the configuration leaves nothing behind.
-    office.scene.toml(super::scene::PAIR);
+    office.toml(&super::scene::PAIR);
     let (code, text) = latido(&["reload"]);
     assert_eq!(code, 0, "{text}");
-    office.scene.wait("no rules", || (!office.routing("pi").contains("proto 76")).then_some(()));
+    office.wait("no rules", || (!office.routing("pi").contains("proto 76")).then_some(()));
     let told = office.history("pi");
     assert!(told.ends_with(&["back to fibre".to_owned()]), "a reload loses no event: {told:?}");
 }
@@ -174,15 +173,15 @@ fn a_group_that_needs_a_way_out_goes_to_a_node_that_has_one() {
     let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\nresources = []\n";
     // The group has an address on the second router's network, so it needs an uplink.
     let office = Office::new(&format!("{group}{}address = \"192.168.8.100/24\"\n", ways("1s")));
-    office.scene.serve([192, 168, 8, 100].into());
-    office.scene.start("pi");
-    office.scene.start("laptop");
+    office.serve([192, 168, 8, 100].into());
+    office.start("pi");
+    office.start("laptop");
     office.both_work("pi");
     office.both_work("laptop");
-    office.scene.settled("web", "pi");
+    office.settled("web", "pi");
     let visited = |by: &str| {
         let name = || (office.visited("100.64.2.2:8080")? == by).then_some(());
-        office.scene.wait(format!("a visitor to be answered by {by}"), name);
+        office.wait(format!("a visitor to be answered by {by}"), name);
     };
     // Replies leave by the uplink that the request came in on, whichever uplink is active.
     assert_eq!(office.way("pi"), Some("fibre"));
@@ -190,11 +189,11 @@ fn a_group_that_needs_a_way_out_goes_to_a_node_that_has_one() {
 
     office.drop_at("router-a", "ip saddr 192.168.1.10");
     office.leaves_by("pi", "lte");
-    office.scene.settled("web", "pi");
+    office.settled("web", "pi");
     office.drop_at("router-b", "ip saddr 192.168.8.10");
-    office.scene.settled("web", "laptop");
+    office.settled("web", "laptop");
     visited("laptop");
-    let (code, text) = office.scene.latido("pi", &["uplink", "status"]);
+    let (code, text) = office.latido("pi", &["uplink", "status"]);
     assert!(
         code == 1 && text.contains("all uplinks are down: fibre: its router responds"),
         "{text}"
@@ -238,7 +237,7 @@ fn a_group_runs_without_the_address_of_a_way_that_is_missing() {
     scene.start("laptop");
     scene.settled("web", "pi");
     office.both_work("laptop");
-    scene.lab.node("pi").set_cable("mobile", false).expect("it is pulled");
+    scene.node("pi").set_cable("mobile", false).expect("it is pulled");
     office.told("pi", "lte is down", |it| (it["ways"][1]["state"] == "down").then_some(()));
     std::thread::sleep(Duration::from_secs(1));
     scene.settled("web", "pi");

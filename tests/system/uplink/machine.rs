@@ -26,7 +26,7 @@ fn without_policy() -> String {
 #[test]
 fn two_routers_on_one_interface_are_asked_and_used_one_by_one() {
     let office = Office::with_one_network(&two_routers());
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.leaves_by("pi", "fibre");
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
@@ -41,7 +41,7 @@ fn a_way_that_only_the_machine_knows_is_used_when_all_others_are_dead() {
     let fibre = "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\ngateway = \"192.168.1.1\"\n";
     let office = Office::new(&format!("{fibre}{ASKED}"));
     office.sh("pi", "ip route replace default via 192.168.8.1");
-    office.scene.start("pi");
+    office.start("pi");
     office.leaves_by("pi", "fibre");
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.leaves_by("pi", "lte");
@@ -58,10 +58,10 @@ fn a_spare_way_is_asked_for_its_page_and_takes_the_routes_of_a_hosting_company()
     let alone = "ip address flush dev eth1; ip address add 192.168.8.10/32 dev eth1; \
                  ip route add 192.168.8.1 dev eth1";
     office.sh("pi", alone);
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.sh("pi", "ip route replace default via 192.168.1.1 mtu 1300");
-    office.scene.wait("the route in use to follow", || {
+    office.wait("the route in use to follow", || {
         office.sh("pi", "ip route show table 7600").contains("mtu 1300").then_some(())
     });
 }
@@ -79,7 +79,7 @@ fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
                ip rule del table main suppress_prefixlength 0 priority 32764";
     let leads = |to: &str| office.sh("pi", &format!("ip route get {to}"));
     office.sh("pi", tunnel);
-    office.scene.start("pi");
+    office.start("pi");
     // The kernel would drop the replies.
     let cure = "`sysctl -w net/ipv4/conf/eth0/rp_filter=2`";
     office.told("pi", cure, |it| it["troubles"][0].as_str()?.contains(cure).then_some(()));
@@ -112,20 +112,20 @@ fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
     // A network manager that removes unknown rules and routes.
     let set = office.routing("pi");
     office.sh("pi", "ip rule del table 7600; ip route flush table 7600; ip route flush table 7602");
-    office.scene.wait("what is missing to come back", || {
+    office.wait("what is missing to come back", || {
         (office.routing("pi").lines().count() == set.lines().count()).then_some(())
     });
 
     // An unplugged cable needs no second probe.
     let pulled = Instant::now();
-    office.scene.lab.node("pi").set_cable("office", false).expect("it is pulled");
-    office.scene.wait("another route", || leads("192.0.2.1").contains("dev eth1").then_some(()));
+    office.node("pi").set_cable("office", false).expect("it is pulled");
+    office.wait("another route", || leads("192.0.2.1").contains("dev eth1").then_some(()));
     println!("a cable is pulled: out by the other way after {:?}", pulled.elapsed());
     office.leaves_by("pi", "lte");
     office.told("pi", "no carrier", |it| {
         it["not_best"].as_str()?.contains("eth0 has no carrier").then_some(())
     });
-    office.scene.lab.node("pi").set_cable("office", true).expect("it is plugged in");
+    office.node("pi").set_cable("office", true).expect("it is plugged in");
     office.leaves_by("pi", "fibre");
 
     // A new DHCP lease names a router that does not exist.

@@ -26,7 +26,7 @@ every = "10s"
 /// Serves that page until the test ends.
 fn tell_addresses(office: &Office) {
     let listen = || TcpListener::bind(PAGE);
-    let world = office.scene.lab.node("world");
+    let world = office.node("world");
     let listener = world.inside(listen).expect("it is on").expect("a port");
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
@@ -54,8 +54,8 @@ fn office(tables: &str) -> Office {
     // As is usual with DHCP, the machine's only name server is its first router.
     let passes = "ip daddr 192.168.1.1 udp dport 53 dnat to 198.51.100.53";
     office.sh("router-a", &format!("nft add rule ip nat in {passes}"));
-    office.scene.write("pi", "resolv", "nameserver 192.168.1.1\n");
-    let own = office.scene.lab.node("pi").dir().join("resolv");
+    office.write("pi", "resolv", "nameserver 192.168.1.1\n");
+    let own = office.node("pi").dir().join("resolv");
     office.sh("pi", &format!("mount --bind {} /etc/resolv.conf", own.display()));
     office
 }
@@ -64,10 +64,10 @@ fn office(tables: &str) -> Office {
 fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
     let office = office(TABLES);
     tell_addresses(&office);
-    office.scene.write("pi", "tsig", "b3RoZXI=\n");
-    office.scene.start("pi");
+    office.write("pi", "tsig", "b3RoZXI=\n");
+    office.start("pi");
     let found = |address: &str| {
-        office.scene.wait(format!("office.example.net to be {address}"), || {
+        office.wait(format!("office.example.net to be {address}"), || {
             let ask = "dig @198.51.100.53 +short +tries=1 +time=1 office.example.net || true";
             (office.sh("world", ask).trim() == address).then_some(())
         });
@@ -84,7 +84,7 @@ fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
 
 /// Accepts all mail until the test ends.
 fn take_mail(office: &Office) {
-    let world = office.scene.lab.node("world");
+    let world = office.node("world");
     let listen = || TcpListener::bind("198.51.100.80:25");
     let listener = world.inside(listen).expect("it is on").expect("a port");
     std::thread::spawn(move || {
@@ -112,12 +112,12 @@ fn mail_goes_out_when_the_name_server_has_died_with_its_router() {
                 security = \"none\"\n";
     let office = office(mail);
     take_mail(&office);
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.leaves_by("pi", "lte");
-    office.scene.wait("a mail to be taken", || {
-        let (code, said) = office.scene.latido("pi", &["notify", "test"]);
+    office.wait("a mail to be taken", || {
+        let (code, said) = office.latido("pi", &["notify", "test"]);
         (code == 0 && said.contains("1 of 1 sent")).then_some(())
     });
 }

@@ -5,9 +5,8 @@
 //!      │  └───── eth1 [mobile]  router-b ── [line-b] ──┴─ world: name server, web server
 //!      └──────── eth2 [crossover]
 //! ```
-use crate::world::{SOON, Scene, machine, port, run};
-use latido_lab::plan::Network;
-use latido_lab::{Exit, LabPlan, Node, Switch};
+use crate::world::{Config, Link, Scene, SceneBuilder, deref_to_scene, machine, port, run};
+use latido_lab::Node;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::io::{Read, Write};
@@ -15,23 +14,12 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
 
 /// What every node's file begins with: times that suit a test.
-pub(crate) const PAIR: &str = r#"
-[cluster]
-name = "office"
-nodes = ["pi", "laptop"]
-[timing]
-interval = "50ms"
-warn = "300ms"
-dead = "1s"
-initial_dead = "2s"
-[quorum]
-rule = "assume-dead"
-[keys]
-file = "{dir}/keys"
-[[link]]
-udp = "broadcast"
-interface = "eth2"
-"#;
+pub(crate) const PAIR: Config = Config {
+    name: "office",
+    timing: "interval=50ms warn=300ms dead=1s initial_dead=2s",
+    links: &[Link::Udp("eth2")],
+    ..Config::PAIR
+};
 /// What both ways have in common.
 pub(crate) const ASKED: &str = r#"targets = ["198.51.100.53", "198.51.100.80"]
 dns = ["198.51.100.53"]
@@ -78,8 +66,10 @@ pub(crate) struct Office {
     pub(crate) scene: Scene,
 }
 
+deref_to_scene!(Office);
+
 /// `mobile`: the network of the second router.
-fn plan(mobile: (&str, [u8; 4])) -> LabPlan {
+fn machines(mobile: (&str, [u8; 4])) -> Scene {
     let node = |name: &str, number: u8| {
         let ports = [("office", [192, 168, 1, number]), ("mobile", [192, 168, 8, number])];
         let ports = ports.into_iter().chain([("crossover", [10, 78, 0, number])]);
@@ -92,41 +82,34 @@ fn plan(mobile: (&str, [u8; 4])) -> LabPlan {
     };
     let world =
         vec![port("line-a", "eth0", [100, 64, 1, 1]), port("line-b", "eth1", [100, 64, 2, 1])];
-    let networks = ["office", "mobile", "crossover", "line-a", "line-b"];
-    let network = |name: &str| Network { name: name.to_owned(), switch: Switch::Bridge };
-    LabPlan {
-        program: crate::world::PROGRAM.into(),
-        networks: networks.map(network).to_vec(),
-        trunks: Vec::new(),
-        nodes: vec![
+    SceneBuilder::networks(&["office", "mobile", "crossover", "line-a", "line-b"])
+        .nodes([
             node("pi", 10),
             node("laptop", 11),
             router("router-a", ("office", [192, 168, 1, 1]), "line-a", 1),
             router("router-b", mobile, "line-b", 2),
             machine("world", world),
-        ],
-        clients: Vec::new(),
-        cables: Vec::new(),
-    }
+        ])
+        .build()
 }
 
 impl Office {
     /// Everything but the daemons. Each node has the default route that its network configuration
     /// gives it: by the office's router, without a metric.
     pub(crate) fn new(uplinks: &str) -> Office {
-        Self::of(&plan(("mobile", [192, 168, 8, 1])), uplinks)
+        Self::of(machines(("mobile", [192, 168, 8, 1])), uplinks)
     }
 
     /// The same with both routers in one network.
     pub(crate) fn with_one_network(uplinks: &str) -> Office {
-        Self::of(&plan(("office", [192, 168, 1, 2])), uplinks)
+        Self::of(machines(("office", [192, 168, 1, 2])), uplinks)
     }
 
-    fn of(plan: &LabPlan, uplinks: &str) -> Office {
-        let office = Office { scene: Scene::new(plan) };
+    fn of(scene: Scene, uplinks: &str) -> Office {
+        let office = Office { scene };
         for router in ["router-a", "router-b"] {
-            office.scene.write(router, "nat", NAT);
-            let path = office.scene.lab.node(router).dir().join("nat");
+            office.write(router, "nat", NAT);
+            let path = office.node(router).dir().join("nat");
             office.sh(router, &format!("nft -f {}", path.display()));
             office.sh(router, "echo 1 > /proc/sys/net/ipv4/ip_forward");
         }
@@ -136,7 +119,7 @@ impl Office {
         for node in ["pi", "laptop"] {
             office.own_routes(node);
         }
-        office.scene.toml(&format!("{PAIR}{uplinks}"));
+        office.toml(&format!("{PAIR}{uplinks}"));
         office
     }
 
@@ -148,11 +131,11 @@ impl Office {
     }
 
     fn world(&self) {
-        let world = self.scene.lab.node("world");
+        let world = self.node("world");
         self.sh("world", "ip address add 198.51.100.53/32 dev lo");
         self.sh("world", "ip address add 198.51.100.80/32 dev lo");
         let dir = world.dir().display().to_string();
-        self.scene.write(
+        self.write(
             "world",
             "named.conf",
             "options { directory \"{dir}\"; pid-file \"{dir}/named.pid\"; session-keyfile none; \
@@ -164,27 +147,18 @@ impl Office {
              allow-update { key \"pair\"; }; };\n",
         );
         let names = "$TTL 60\n@ SOA ns root 1 60 60 60 60\n  NS ns\nns A 198.51.100.53\n";
-        self.scene.write("world", "names", names);
+        self.write("world", "names", names);
         let zone = "$TTL 60\n@ SOA ns root 1 60 60 60 60\n  NS ns\nns A 198.51.100.53\n\
                     www A 198.51.100.80\n";
-        self.scene.write("world", "zone", zone);
+        self.write("world", "zone", zone);
         let command = ["/usr/sbin/named", "-f", "-c", &format!("{dir}/named.conf")];
         world.spawn("named", command).expect("a name server");
         // Until it has read its zones it refuses everybody.
         let ask = "dig +short +tries=1 +time=1 @198.51.100.53 www.example.com || true";
-        self.scene.wait("the name server", || {
+        self.wait("the name server", || {
             self.sh("world", ask).starts_with("198.51.100.80").then_some(())
         });
         serve_at(world, WEB);
-    }
-
-    /// Runs a command on a machine; it must succeed. What it has written.
-    pub(crate) fn sh(&self, machine: &str, command: &str) -> String {
-        let ran = self.scene.lab.node(machine).run(["/bin/sh", "-c", command], SOON);
-        match ran {
-            Ok((Exit::Code(0), text)) => text,
-            other => panic!("{command} on {machine}: {other:?}"),
-        }
     }
 
     /// A router drops what it forwards if this matches; the rule is named by its comment.
@@ -205,7 +179,7 @@ impl Office {
     /// The same to any server.
     pub(crate) fn connect_from(&self, node: &str, to: &str) -> std::io::Result<TcpStream> {
         let to: SocketAddr = to.parse().expect("an address");
-        let node = self.scene.lab.node(node);
+        let node = self.node(node);
         let limit = Duration::from_secs(1);
         let stream = node.inside(move || TcpStream::connect_timeout(&to, limit));
         let stream = stream.expect("it is on")?;
@@ -217,7 +191,7 @@ impl Office {
     pub(crate) fn visited(&self, router: &str) -> Option<String> {
         let to: SocketAddr = router.parse().expect("an address");
         let limit = Duration::from_secs(1);
-        let world = self.scene.lab.node("world");
+        let world = self.node("world");
         let stream = world.inside(move || TcpStream::connect_timeout(&to, limit));
         let mut stream = stream.expect("it is on").ok()?;
         stream.set_read_timeout(Some(limit)).ok()?;
@@ -236,19 +210,19 @@ impl Office {
 
     pub(crate) fn leaves_by(&self, node: &str, way: &str) {
         let what = format!("{node}'s packets to leave by {way}");
-        self.scene.wait(what, || (self.way(node) == Some(way)).then_some(()));
+        self.wait(what, || (self.way(node) == Some(way)).then_some(()));
     }
 
     /// Waits until the web server sees a node's connections come from this address.
     pub(crate) fn is_seen_as(&self, node: &str, address: &str) {
-        self.scene.wait(format!("{node} to be seen as {address}"), || {
+        self.wait(format!("{node} to be seen as {address}"), || {
             (said(&mut self.connect(node).ok()?).ok()? == address).then_some(())
         });
     }
 
     /// Makes sure that Latido does not go on setting what is there, woken by its own changes.
     pub(crate) fn is_at_rest(&self) {
-        self.scene.wait("a second without changes of rules and routes", || {
+        self.wait("a second without changes of rules and routes", || {
             let heard = self.sh("pi", "timeout 1 ip monitor rule route; :");
             (!heard.contains("proto 7")).then_some(())
         });
@@ -256,23 +230,23 @@ impl Office {
 
     /// The processes of a machine whose program has this name.
     fn running(&self, machine: &str, program: &str) -> Vec<i32> {
-        let mut all = self.scene.node(machine).processes();
+        let mut all = self.node(machine).processes();
         all.retain(|it| it.command.first().is_some_and(|name| name == program));
         all.iter().map(|it| it.pid).collect()
     }
 
     /// Kills them, and waits for their end.
     pub(crate) fn end(&self, machine: &str, program: &str) {
-        self.scene.wait(format!("the end of {program}"), || {
+        self.wait(format!("the end of {program}"), || {
             let all = self.running(machine, program);
-            all.iter().for_each(|pid| _ = self.scene.node(machine).signal(*pid, Signal::KILL));
+            all.iter().for_each(|pid| _ = self.node(machine).signal(*pid, Signal::KILL));
             all.is_empty().then_some(())
         });
     }
 
     /// Sends a signal to all processes of `pi`'s daemon.
     pub(crate) fn signal_all(&self, signal: Signal) {
-        let node = self.scene.node("pi");
+        let node = self.node("pi");
         node.signal_family(node.daemon().expect("it runs").pid, signal);
     }
 
@@ -285,13 +259,13 @@ impl Office {
 
     /// The orderly end of `pi`'s daemon.
     pub(crate) fn stop(&self) {
-        self.scene.signal("pi", Signal::TERM);
+        self.signal("pi", Signal::TERM);
         self.has_ended();
     }
 
     fn has_ended(&self) {
-        let node = self.scene.node("pi");
-        self.scene.wait("the daemon's end", || node.daemon().is_none().then_some(()));
+        let node = self.node("pi");
+        self.wait("the daemon's end", || node.daemon().is_none().then_some(()));
     }
 
     /// dnsmasq on the inside of a router, without its name server.
@@ -299,7 +273,7 @@ impl Office {
         let always = "dnsmasq --no-daemon --conf-file=/dev/null --port=0 --leasefile-ro \
                       --interface=eth0";
         let command = always.split_whitespace().chain(options.split_whitespace());
-        self.scene.node(router).spawn("dnsmasq", command).expect("it is on");
+        self.node(router).spawn("dnsmasq", command).expect("it is on");
     }
 
     pub(crate) fn both_work(&self, node: &str) {
@@ -316,7 +290,7 @@ impl Office {
 
     /// What a node's history has of its ways out, oldest first.
     pub(crate) fn history(&self, node: &str) -> Vec<String> {
-        let state = self.scene.lab.node(node).dir().join("state").display().to_string();
+        let state = self.path(node, "state");
         let (code, text, why) = run(&["events", "--json", "--since", "1h", "--state-dir", &state]);
         assert_eq!(code, 0, "{why}");
         let events = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
@@ -326,7 +300,7 @@ impl Office {
 
     /// Waits until a node's status says this of its ways out.
     pub(crate) fn told<T>(&self, node: &str, what: &str, look: impl Fn(&Value) -> Option<T>) -> T {
-        self.scene.wait_status(node, what, |status| look(status.get("uplinks")?))
+        self.wait_status(node, what, |status| look(status.get("uplinks")?))
     }
 }
 

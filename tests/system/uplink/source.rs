@@ -18,7 +18,7 @@ pub(super) const SOURCE: &str = "{ source = \"192.168.1.100\", monitor = \"1h\" 
 impl Office {
     /// Waits until `pi`'s connections come from this address.
     pub(super) fn speaks_from(&self, address: &str) {
-        self.scene.wait(format!("connections to come from {address}"), || {
+        self.wait(format!("connections to come from {address}"), || {
             let own = self.connect("pi").ok()?.local_addr().ok()?;
             (own.ip().to_string() == address).then_some(())
         });
@@ -30,7 +30,7 @@ impl Office {
 
     /// Waits until the address has gone from `pi`, and makes sure that no route names it.
     fn has_lost_the_address(&self) {
-        self.scene.wait("the address to end", || {
+        self.wait("the address to end", || {
             (!self.sh("pi", "ip address").contains(ADDRESS)).then_some(())
         });
         let routes = self.sh("pi", "ip route show table all");
@@ -78,8 +78,7 @@ fn survives_everything(metric: u32, uplinks: &str) {
 
     scene.start("laptop");
     scene.settled("web", "pi");
-    let (code, text) = scene.latido("pi", &["standby"]);
-    assert_eq!(code, 0, "{text}");
+    scene.latido_ok("pi", &["standby"]);
     scene.settled("web", "laptop");
     is_as_found("after a switchover");
 
@@ -100,7 +99,7 @@ fn it_also_does_with_uplinks_and_without_a_metric() {
 #[test]
 fn the_source_follows_what_others_do_to_the_default_route() {
     let office = Office::with_one_network(&group(SOURCE));
-    office.scene.start("pi");
+    office.start("pi");
     office.speaks_from(ADDRESS);
 
     office.sh("pi", "ip route replace default via 192.168.1.2");
@@ -118,7 +117,7 @@ fn the_source_follows_what_others_do_to_the_default_route() {
     let vpn = "ip tuntap add tun0 mode tun; ip address add 10.8.0.2/24 dev tun0; \
                ip link set tun0 up; ip route add default dev tun0 metric 50";
     office.sh("pi", vpn);
-    office.scene.logged("pi", 0, &["a VPN or another interface has the default route"]);
+    office.logged("pi", 0, &["a VPN or another interface has the default route"]);
     let route = office.sh("pi", "ip route get 198.51.100.80");
     assert!(route.contains("dev tun0 src 10.8.0.2"), "{route}");
     office.sh("pi", "ip link del tun0");
@@ -135,7 +134,7 @@ fn the_source_is_not_used_on_another_interface_when_its_own_has_lost_its_router(
                   ip route del default; ip route add default via 192.168.1.1 metric 100; \
                   ip route add default via 192.168.8.1 metric 200";
     office.sh("pi", leased);
-    office.scene.start("pi");
+    office.start("pi");
     office.speaks_from(ADDRESS);
     office.sh("pi", "ip route del default via 192.168.1.1 metric 100");
     office.speaks_from("192.168.8.10");
@@ -148,7 +147,7 @@ fn what_an_earlier_release_has_left_is_put_back() {
     let office = Office::new(&group(SOURCE));
     let before = office.routing("pi");
     office.sh("pi", "ip route del default; ip route add default via 192.168.1.1 metric 1073741824");
-    office.scene.start("pi");
+    office.start("pi");
     office.speaks_from(ADDRESS);
     office.stop();
     assert_eq!(office.routing("pi"), before);
@@ -167,25 +166,25 @@ fn an_ipv6_source_leaves_the_route_alone_and_stop_clears_up_after_a_crash() {
         || office.sh("pi", "ip -6 route show default; ip route show table all | grep -c 10.9.0; :");
     let before = routes();
     let comes_from = |address: &str| {
-        office.scene.wait(address, || {
+        office.wait(address, || {
             let route = office.sh("pi", "ip route get 2001:db8:ff::80");
             route.contains(&format!("src {address} ")).then_some(())
         });
     };
-    office.scene.start("pi");
-    office.scene.settled("web", "pi");
+    office.start("pi");
+    office.settled("web", "pi");
     comes_from("2001:db8:1::100");
     office.stop();
     assert_eq!(routes(), before);
 
-    office.scene.start("pi");
-    office.scene.settled("web", "pi");
+    office.start("pi");
+    office.settled("web", "pi");
     office.kill_all();
-    office.scene.wait("the addresses to end", || {
+    office.wait("the addresses to end", || {
         let addresses = office.sh("pi", "ip address");
         (!addresses.contains("::100") && !addresses.contains(ADDRESS)).then_some(())
     });
     comes_from("2001:db8:1::10");
-    let (code, text) = office.scene.latido("pi", &["stop"]);
+    let (code, text) = office.latido("pi", &["stop"]);
     assert_eq!((code, routes()), (0, before), "{text}");
 }

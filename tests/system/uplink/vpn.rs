@@ -6,7 +6,7 @@ impl Office {
     /// Runs a command with a private `/run`, for the socket of wireguard-go. wg-quick starts that
     /// program if the kernel has no WireGuard.
     fn with_own_run(&self, machine: &str, command: &str) -> String {
-        let dir = self.scene.node(machine).dir().display().to_string();
+        let dir = self.node(machine).dir().display().to_string();
         let own = format!("mkdir -p {dir}/wg && cd {dir}/wg && mount --bind . /run");
         self.sh(machine, &format!("unshare --mount sh -c '{own} && {command}'"))
     }
@@ -28,14 +28,14 @@ impl Office {
              [Peer]\nPublicKey = {}AllowedIPs = 0.0.0.0/0\nEndpoint = 198.51.100.53:51820\n",
             pi.0, world.1
         );
-        self.scene.write("world", "wg/wg0.conf", &server);
-        self.scene.write("pi", "wg/wg0.conf", &client);
+        self.write("world", "wg/wg0.conf", &server);
+        self.write("pi", "wg/wg0.conf", &client);
         self.with_own_run("world", "wg-quick up ./wg0.conf");
     }
 
     fn is_in_the_tunnel(&self, by: &str) {
         self.is_seen_as("pi", "10.66.0.2");
-        self.scene.wait(format!("the tunnel to come from {by}"), || {
+        self.wait(format!("the tunnel to come from {by}"), || {
             self.is_seen_as("pi", "10.66.0.2");
             self.with_own_run("world", "wg show wg0 endpoints").contains(by).then_some(())
         });
@@ -48,7 +48,7 @@ fn wg_quick_keeps_its_packets_through_a_change_of_the_uplink_and_its_end_breaks_
     office.sh("pi", "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 2 > $it; done");
     let before = office.routing("pi");
     office.describe_tunnel();
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.speaks_from(ADDRESS);
     office.with_own_run("pi", "wg-quick up ./wg0.conf");
@@ -63,22 +63,21 @@ fn wg_quick_keeps_its_packets_through_a_change_of_the_uplink_and_its_end_breaks_
     assert_eq!(office.way("pi"), Some("lte"));
     let lan = office.sh("pi", "ip route get 10.78.0.11");
     assert!(lan.contains("dev eth2"), "{lan}{}", office.routing("pi"));
-    let (code, text) = office.scene.latido("pi", &["stop"]);
-    assert_eq!(code, 0, "{text}");
-    office.scene.wait("the routes as they were", || (office.routing("pi") == before).then_some(()));
+    office.latido_ok("pi", &["stop"]);
+    office.wait("the routes as they were", || (office.routing("pi") == before).then_some(()));
 }
 
 #[test]
 fn a_vpn_that_has_the_default_route_keeps_it_and_another_interface_is_named() {
     let office = Office::new(TWO_WAYS);
     office.sh("pi", "ip route del default; ip route add default via 192.168.1.1 metric 100");
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.leaves_by("pi", "lte");
     let says = |what: &str| {
-        office.scene.wait(what, || {
-            let (_, text) = office.scene.latido("pi", &["status"]);
+        office.wait(what, || {
+            let (_, text) = office.latido("pi", &["status"]);
             text.split_whitespace().collect::<Vec<_>>().join(" ").contains(what).then_some(())
         });
     };
@@ -96,7 +95,7 @@ fn a_vpn_that_has_the_default_route_keeps_it_and_another_interface_is_named() {
     office.sh("pi", "ip link del tun0; ip route add default via 10.78.0.11 metric 50");
     says("default route via eth2 is used only while no uplink works");
     office.leaves_by("pi", "fibre");
-    let [option, path] = office.scene.config_args("pi");
+    let [option, path] = office.config_args("pi");
     let check = format!("{} check {option} {path} 2>&1; :", crate::world::PROGRAM);
     let text = office.sh("pi", &check);
     assert!(text.contains("default route is via eth2"), "{text}");
@@ -113,7 +112,7 @@ fn packets_with_the_mark_of_tailscale_change_the_uplink_too() {
     );
     office.sh("pi", &rules);
     let before = office.routing("pi");
-    office.scene.start("pi");
+    office.start("pi");
     office.both_work("pi");
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.leaves_by("pi", "lte");

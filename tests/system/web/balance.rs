@@ -45,7 +45,7 @@ fn a_failed_real_server_is_shown_and_notified_once_across_a_switchover() {
             assert_eq!(page.contains("Connections: "), is_director, "{page}");
             assert!(!page.contains("All is well"), "{page}");
         }
-        assert_eq!(scene.latido("pi", &["standby", "--group", "web"]).0, 0);
+        scene.latido_ok("pi", &["standby", "--group", "web"]);
         scene.settled("web", "laptop");
         let _server = Web::start(&scene, 80, well);
         assert_eq!(sent(2)[1..], ["web no longer has real servers down"]);

@@ -18,7 +18,7 @@ fn install(scene: &Scene, node: &str, days: i64) -> String {
     scene.write(node, "tls/keys", &key.serialize_pem());
     scene.write(node, "page.pem", &certificate);
     scene.write(node, &format!("{days}.pem"), &certificate);
-    scene.lab.node(node).dir().join(format!("{days}.pem")).display().to_string()
+    scene.node(node).dir().join(format!("{days}.pem")).display().to_string()
 }
 
 /// The pair, not yet started; the certificate of `pi` expires in `days` days.
@@ -40,7 +40,7 @@ fn wait_for_problem(scene: &Scene, words: &str, is_there: bool) {
 fn said_by(scene: &Scene, words: &[&str]) -> String {
     let words = [PROGRAM].iter().chain(words).map(|word| (*word).to_owned());
     let command: Vec<String> = words.chain(scene.config_args("pi")).collect();
-    scene.lab.node("pi").run(command, SOON).expect("it runs").1
+    scene.node("pi").run(command, SOON).expect("it runs").1
 }
 
 fn is_served(reply: &Reply) -> bool {
@@ -73,7 +73,7 @@ fn an_expired_certificate_is_a_problem_and_is_notified_once() {
     }
     scene.start_and_settle();
     wait_for_problem(&scene, "page.pem expired on", true);
-    let pi = scene.lab.node("pi");
+    let pi = scene.node("pi");
     let desk = pi.processes().into_iter().find(|one| one.command.iter().any(|it| it == "desk"));
     pi.signal(desk.expect("it runs").pid, rustix::process::Signal::KILL).expect("sent");
     let events = scene.wait("the next companion's note", || {
@@ -109,7 +109,7 @@ fn a_bad_certificate_stops_nothing_but_the_page() {
 fn a_port_that_another_program_uses_is_reported() {
     let (scene, trusted) = prepared(90);
     let listen = || std::net::TcpListener::bind("0.0.0.0:7694").expect("it is free");
-    let other = scene.lab.node("pi").inside(listen).expect("the node is on");
+    let other = scene.node("pi").inside(listen).expect("the node is on");
     let asked = [&["check", "--node", "pi"][..], &["doctor"]];
     for text in asked.map(|words| said_by(&scene, words)) {
         assert!(text.contains("0.0.0.0:7694: in use by another program"), "{text}");

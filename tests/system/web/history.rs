@@ -16,7 +16,7 @@ fn both_nodes_know_what_a_power_cut_has_cost_and_a_node_that_was_off_catches_up(
         let (_, text) = scene.latido("laptop", &["events", "--json"]);
         events(&text).iter().any(served).then_some(())
     });
-    scene.lab.node("pi").power_cut().expect("it is off");
+    scene.cut_power("pi");
     scene.settled("web", "laptop");
     let runs = |event: &Value| {
         event["event"] == "group-running" && event["node"] == "laptop" && event["group"] == "web"
@@ -38,8 +38,7 @@ fn both_nodes_know_what_a_power_cut_has_cost_and_a_node_that_was_off_catches_up(
         let own = all.iter().filter(|event| event["node"] == "pi" && event["event"] == "started");
         (own.count() == 2 && all.iter().any(runs)).then_some(())
     });
-    let (code, text) = scene.latido("pi", &["report", "--days", "1"]);
-    assert_eq!(code, 0, "{text}");
+    let text = scene.latido_ok("pi", &["report", "--days", "1"]);
     for words in ["available", "unplanned    1, ", "its node died", "1 × takeover", "objective"] {
         assert!(text.contains(words), "{words}: {text}");
     }
@@ -74,13 +73,13 @@ fn status_events_and_report_speak_the_language_of_the_locale() {
         let served = |event: &Value| event["event"] == "group-running" && event["node"] == "pi";
         events(&text).iter().any(served).then_some(())
     });
-    scene.lab.node("pi").power_cut().expect("it is off");
+    scene.cut_power("pi");
     scene.settled("web", "laptop");
     let runtime = scene.runtime_dir("laptop");
     let spanish = |args: &[&str]| {
         let env = ["env", "LC_ALL=", "LC_MESSAGES=", "LANGUAGE=", "LANG=es_ES.UTF-8", PROGRAM];
         let command = [&env[..], args, &["--runtime-dir", runtime.as_str()]].concat();
-        scene.lab.node("laptop").run(command, SOON).expect("it ends").1
+        scene.node("laptop").run(command, SOON).expect("it ends").1
     };
     scene.wait("the takeover in the report", || {
         spanish(&["report", "--days", "1"]).contains("1 × relevo por fallo").then_some(())

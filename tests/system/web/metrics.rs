@@ -87,7 +87,8 @@ fn an_outage_a_certificate_and_a_watch_are_in_the_figures() {
     let made = Command::new("sh").args(["-c", make]).current_dir(&dir).output().expect("a shell");
     assert!(made.status.success(), "{made:?}");
     let (broken, place) = (dir.join("broken"), dir.display());
-    let (head, _) = PAIR.split_once("resources").expect("a group");
+    let config = PAIR.to_string();
+    let (head, _) = config.split_once("resources").expect("a group");
     scene.toml(&format!(
         r#"{head}resources = [
   {{ address = "10.77.0.100/24", interface = "eth0" }},

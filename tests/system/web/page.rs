@@ -110,10 +110,7 @@ fn a_page_that_cannot_be_served_is_a_problem_and_health_needs_no_login() {
     let tables =
         "[page]\nlisten = [\"192.0.2.7:7694\", \"0.0.0.0:7695\"]\nlogin = true\n[metrics]\n";
     let scene = pair(tables);
-    let problem = scene.wait_status("pi", "the page is missed", |status| {
-        let mut all = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
-        all.find(|one| one.contains("cannot listen on 192.0.2.7")).map(str::to_owned)
-    });
+    let problem = scene.wait_problem("pi", &["cannot listen on 192.0.2.7"]);
     assert!(problem.contains("ss -ltnp"), "{problem}");
     let page = ADDRESS.replace("7694", "7695");
     let health = until(&scene, &[&format!("{page}/health")], "a verdict", |it| it.status == 503);

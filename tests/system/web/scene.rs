@@ -60,7 +60,7 @@ pub(crate) fn until(
 
 /// Somebody who may log in, on both nodes: by the same file.
 pub(crate) fn add_user(scene: &Scene, name: &str, password: &str) {
-    let [path, other] = ["pi", "laptop"].map(|node| scene.lab.node(node).dir().join("users"));
+    let [path, other] = ["pi", "laptop"].map(|node| scene.node(node).dir().join("users"));
     let mut child = Command::new(PROGRAM)
         .args(["page", "user", "add", name, "--file"])
         .arg(&path)

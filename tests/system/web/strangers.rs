@@ -16,7 +16,7 @@ const MEMORY_MAX: u64 = 96 << 20;
 
 /// The desk's process on a node.
 fn desk(scene: &Scene, node: &str) -> Option<i32> {
-    let all = scene.lab.node(node).processes();
+    let all = scene.node(node).processes();
     let ours = |word: &String| word == "desk";
     all.into_iter().find(|one| one.state != 'Z' && one.command.iter().any(ours)).map(|one| one.pid)
 }
@@ -42,13 +42,13 @@ fn a_crowd_of_strangers_costs_no_heartbeat_and_little_memory() {
     let scene = pair(PAGE);
     add_user(&scene, "ana", "correct horse");
     until(&scene, &[ADDRESS], "a page", |reply| reply.status == 200);
-    let engine = scene.lab.node("pi").engine().expect("it runs").pid;
+    let engine = scene.node("pi").engine().expect("it runs").pid;
     let quiet = |scene: &Scene| {
         let (log, other) = (scene.log("pi"), scene.log("laptop"));
         let late = |text: &str| text.contains(" is late") || text.contains(" is dead");
         assert!(!late(&log) && !late(&other), "{log}\n{other}");
         scene.settled("web", "pi");
-        assert_eq!(scene.lab.node("pi").engine().map(|engine| engine.pid), Some(engine));
+        assert_eq!(scene.node("pi").engine().map(|engine| engine.pid), Some(engine));
     };
 
     // Ten thousand connections that say nothing; whoever has a seat is still served.
@@ -97,7 +97,7 @@ fn without_its_desk_a_node_misses_nothing_but_the_page() {
     until(&scene, &[ADDRESS], "a page", |reply| reply.status == 200);
     for signal in [Signal::KILL, Signal::STOP] {
         let pid = desk(&scene, "pi").expect("it lives");
-        scene.lab.node("pi").signal(pid, signal).expect("sent");
+        scene.node("pi").signal(pid, signal).expect("sent");
         scene.wait_status("pi", "the page is missing", |status| {
             let problems = status["problems"].as_array()?;
             let told = |problem: &serde_json::Value| {
@@ -115,7 +115,7 @@ fn without_its_desk_a_node_misses_nothing_but_the_page() {
 #[test]
 fn whoever_has_a_key_that_was_retired_is_a_stranger() {
     let scene = pair(PAGE);
-    let engine = Client::connect(&scene.lab.node("pi").runtime_dir());
+    let engine = Client::connect(&scene.node("pi").runtime_dir());
     let (number, key) = engine.and_then(|mut it| it.desk()).expect("root may ask").keys[0];
     // As a desk seals it: the key's number, the nonce, the tag, the question.
     let (nonce, mut question) = ([0; 24], *b"{}");

@@ -1,7 +1,6 @@
 //! One witness for two clusters on one LAN.
-use super::scene::{WITNESS, network, text, udp};
-use crate::world::{PROGRAM, Scene, machine, port};
-use latido_lab::plan::{LabPlan, Machine};
+use super::scene::{WITNESS, text};
+use crate::world::{Link, PROGRAM, SceneBuilder, lan_machine};
 use std::net::IpAddr;
 use std::time::Instant;
 
@@ -14,25 +13,18 @@ fn address(cluster: usize) -> IpAddr {
 #[test]
 fn one_witness_serves_two_clusters() {
     let names = CLUSTERS.iter().flat_map(|(_, nodes)| nodes.iter().copied());
-    let on_lan = |(number, name): (u8, &str)| -> Machine {
-        machine(name, vec![port("lan", "eth0", [10, 77, 0, number])])
-    };
-    let scene = Scene::new(&LabPlan {
-        program: PROGRAM.into(),
-        networks: vec![network("lan")],
-        trunks: Vec::new(),
-        nodes: (1..).zip(names.chain([WITNESS])).map(on_lan).collect(),
-        clients: Vec::new(),
-        cables: Vec::new(),
-    });
+    let on_lan = |(number, name): (u8, &str)| lan_machine(name, number);
+    let scene = SceneBuilder::networks(&["lan"])
+        .nodes((1..).zip(names.chain([WITNESS])).map(on_lan))
+        .build();
     let key = |cluster: usize| format!("use 1\n1 {}\n", ["5a", "6b"][cluster].repeat(32));
-    let mut file = format!("name = \"{WITNESS}\"\n{}", udp("eth0"));
+    let mut file = format!("name = \"{WITNESS}\"\n{}", Link::Udp("eth0"));
     for (index, (cluster, nodes)) in CLUSTERS.into_iter().enumerate() {
         for node in nodes {
             scene.write(
                 node,
                 "latido.toml",
-                &text(cluster, nodes, cluster, address(index), &udp("eth0")),
+                &text(cluster, nodes, cluster, address(index), &[Link::Udp("eth0")]),
             );
             scene.write(node, "keys", &key(index));
         }
@@ -40,10 +32,10 @@ fn one_witness_serves_two_clusters() {
         file.push_str(&format!("[[cluster]]\nname = \"{cluster}\"\nkeys = \"{cluster}/keys\"\n"));
     }
     scene.write(WITNESS, "witness.toml", &file);
-    let path = scene.lab.node(WITNESS).dir().join("witness.toml").display().to_string();
+    let path = scene.path(WITNESS, "witness.toml");
     let runtime = scene.runtime_dir(WITNESS);
     let command = [PROGRAM, "witness", "-v", "--config", &path, "--runtime-dir", &runtime];
-    scene.lab.node(WITNESS).spawn("daemon", command).unwrap();
+    scene.node(WITNESS).spawn("daemon", command).unwrap();
     for (_, nodes) in CLUSTERS {
         nodes.iter().for_each(|node| scene.start(node));
     }
@@ -55,7 +47,7 @@ fn one_witness_serves_two_clusters() {
     }
     // Both owners at once: each cluster is saved by the same vote.
     for (_, nodes) in CLUSTERS {
-        scene.lab.node(nodes[0]).power_cut().unwrap();
+        scene.cut_power(nodes[0]);
     }
     for (index, (cluster, nodes)) in CLUSTERS.into_iter().enumerate() {
         scene.wait(format!("{cluster} to be taken over"), || {

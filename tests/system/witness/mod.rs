@@ -3,5 +3,3 @@ mod clusters;
 mod fleet;
 pub(crate) mod scene;
 mod votes;
-
-use crate::majority::stalls;

@@ -24,10 +24,10 @@ fn the_plug_of_the_owner_pulled() {
 fn a_restarted_witness_moves_nothing() {
     let trio = Trio::running(Way::Udp);
     for _ in 0..2 {
-        let from = trio.told();
+        let from = trio.end_of_log(WITNESS);
         trio.kill_witness();
         trio.start_witness();
-        trio.witness_is("alive");
+        trio.wait_witness(WITNESS, "alive");
         trio.stays(Some("pi"), trio.bound);
         trio.votes(from);
     }
@@ -41,18 +41,14 @@ fn a_restarted_witness_moves_nothing() {
 fn without_the_witness_nothing_moves_and_nobody_takes_over() {
     let trio = Trio::running(Way::Udp);
     trio.kill_witness();
-    trio.witness_is("dead");
+    trio.wait_witness(WITNESS, "dead");
     trio.stays(Some("pi"), trio.bound * 2);
-    let problem = trio.wait_status("pi", "what a dead witness means", |status| {
-        let problems = status["problems"].as_array()?;
-        let text = problems.iter().filter_map(|problem| problem.as_str());
-        text.into_iter().find(|text| text.contains("witness pico is dead")).map(str::to_owned)
-    });
+    let problem = trio.wait_problem("pi", &["witness pico is dead"]);
     assert!(problem.contains("another failure stops every group"), "{problem}");
     trio.cut_power("pi");
     trio.wait("the address to go", || trio.holders(VIRTUAL).is_empty().then_some(()));
     trio.stays(None, trio.bound * 6);
-    let from = trio.told();
+    let from = trio.end_of_log(WITNESS);
     trio.start_witness();
     trio.votes(from);
     trio.taken_by("laptop");
@@ -63,7 +59,7 @@ fn without_the_witness_nothing_moves_and_nobody_takes_over() {
 fn nodes_that_see_only_the_witness_have_one_owner() {
     for way in [Way::Udp, Way::Serial] {
         let trio = Trio::running(way);
-        trio.lab.node("laptop").set_cable("pair", false).unwrap();
+        trio.node("laptop").set_cable("pair", false).unwrap();
         for (node, peer) in [NODES, [NODES[1], NODES[0]]].map(|pair| (pair[0], pair[1])) {
             trio.wait_status(node, "the peer is dead", |status| {
                 let nodes = status["nodes"].as_array()?;
@@ -74,7 +70,7 @@ fn nodes_that_see_only_the_witness_have_one_owner() {
         trio.stays(Some("pi"), trio.bound * 4);
         // The owner loses the witness too.
         match way {
-            Way::Udp => trio.lab.node("pi").set_cable("left", false).unwrap(),
+            Way::Udp => trio.node("pi").set_cable("left", false).unwrap(),
             Way::Serial => {
                 use latido_lab::cable::CableEnd;
                 let cable = trio.lab.cable(0).expect("pi's");
@@ -84,7 +80,7 @@ fn nodes_that_see_only_the_witness_have_one_owner() {
         }
         trio.taken_by("laptop");
         trio.stays(Some("laptop"), trio.bound * 2);
-        trio.lab.node("laptop").set_cable("pair", true).unwrap();
+        trio.node("laptop").set_cable("pair", true).unwrap();
         trio.settled(GROUP, "laptop");
         trio.never_two();
     }
@@ -93,11 +89,11 @@ fn nodes_that_see_only_the_witness_have_one_owner() {
 #[test]
 fn a_stranger_is_told_about_and_gets_no_vote() {
     let trio = Trio::running(Way::Udp);
-    let from = trio.told();
+    let from = trio.end_of_log(WITNESS);
     trio.kill_witness();
     trio.write(WITNESS, "keys", &format!("use 1\n1 {}\n", "6b".repeat(32)));
     trio.start_witness();
     trio.logged(WITNESS, from, &["no local key decrypts", "copy the key file"]);
-    trio.witness_is("dead");
+    trio.wait_witness(WITNESS, "dead");
     trio.stays(Some("pi"), LONG);
 }

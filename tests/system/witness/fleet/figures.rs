@@ -35,7 +35,7 @@ fn measure(chain: &Chain, crowd: &Crowd, pairs: usize, flood: Option<Crowd>) {
         chain.sh("crowd", "curl -sSf --noproxy '*' -o /dev/null http://10.99.0.11:7697/metrics");
         peak = peak.max(usage(chain).1);
         match half {
-            1 => drop(chain.done("w1", &["witness", "reload"])),
+            1 => drop(chain.latido_ok("w1", &["witness", "reload"])),
             _ => takeover = chain.take_over(),
         }
         std::thread::sleep(Duration::from_secs(15 * half).saturating_sub(begun.elapsed()));
@@ -63,7 +63,7 @@ fn measure(chain: &Chain, crowd: &Crowd, pairs: usize, flood: Option<Crowd>) {
 #[ignore = "a benchmark: benches/figures fleet"]
 fn figures() {
     for (pairs, flooded) in [(10, false), (1_000, false), (10_000, false), (10_000, true)] {
-        let chain = Chain::new("interval = \"1s\"\ndead = \"5s\"");
+        let chain = Chain::new("interval=1s dead=5s");
         let names = crowd::install(&chain, pairs - super::PAIRS.len());
         chain.start_witness("w1", "[metrics]");
         chain.report_when("w1", "the witness", serde_json::Value::is_object);

@@ -14,9 +14,10 @@ mod monitoring;
 mod seats;
 mod sites;
 
-use super::scene::{network, udp};
-use crate::world::{PROGRAM, SOON, Scene, machine, port};
-use latido_lab::{Exit, LabPlan, wait};
+use crate::world::{
+    Config, Link, SOON, Scene, SceneBuilder, daemon_program, deref_to_scene, machine, port,
+};
+use latido_lab::wait;
 use serde_json::Value;
 use std::fs;
 use std::net::IpAddr;
@@ -30,7 +31,7 @@ const PAIRS: [(&str, [&str; 2], u8); 2] =
 const WITNESSES: [&str; 2] = ["w1", "w2"];
 /// Their addresses are 10.99.0.11 and up.
 const DATA_CENTRE: [&str; 6] = ["w1", "w2", "e1", "e2", "e3", "crowd"];
-const QUICK: &str = "interval = \"200ms\"\ndead = \"2s\"";
+const QUICK: &str = "interval=200ms dead=2s";
 
 fn wan_address(name: &str) -> String {
     format!("10.99.0.{}", 11 + DATA_CENTRE.iter().position(|known| *known == name).unwrap())
@@ -42,13 +43,7 @@ struct Chain {
     takeovers: std::cell::Cell<usize>,
 }
 
-impl std::ops::Deref for Chain {
-    type Target = Scene;
-
-    fn deref(&self) -> &Scene {
-        &self.scene
-    }
-}
+deref_to_scene!(Chain);
 
 impl Chain {
     /// The pairs run with this `timing`, and the witnesses have their keys but do not run yet.
@@ -59,14 +54,7 @@ impl Chain {
         let paired = PAIRS.iter().flat_map(|pair| pair.1);
         nodes.extend(paired.zip(1..).map(|(name, last)| machine(name, vec![lan(last)])));
         nodes.extend(DATA_CENTRE.iter().zip(11..).map(|(it, last)| machine(it, vec![wan(last)])));
-        let scene = Scene::new(&LabPlan {
-            program: PROGRAM.into(),
-            networks: vec![network("lan"), network("wan")],
-            trunks: Vec::new(),
-            nodes,
-            clients: Vec::new(),
-            cables: Vec::new(),
-        });
+        let scene = SceneBuilder::networks(&["lan", "wan"]).nodes(nodes).build();
         let chain = Chain { scene, takeovers: 0.into() };
         chain.sh(
             "router",
@@ -80,14 +68,20 @@ impl Chain {
                 "shop" => vote_only = "witness = \"dc\"",
                 _ => peers.extend(["10.77.0.3".to_owned(), "10.77.0.4".to_owned()]),
             }
+            let head = Config {
+                name: cluster,
+                nodes: &nodes,
+                witness: Some("dc"),
+                timing,
+                key_file: "keys",
+                links: &[Link::Udp("eth0")],
+                ..Config::MAJORITY
+            };
             let text = format!(
-                "[cluster]\nname = \"{cluster}\"\nnodes = {nodes:?}\n[[witness]]\nname = \"dc\"\n\
-                 [timing]\n{timing}\n[quorum]\nrule = \"majority\"\n[keys]\nfile = \"keys\"\n{}\
-                 [[link]]\nudp = \"unicast\"\ninterface = \"eth0\"\npeers = {:?}\n{vote_only}\n\
+                "{head}\
+                 [[link]]\nudp = \"unicast\"\ninterface = \"eth0\"\npeers = {peers:?}\n{vote_only}\n\
                  [[group]]\nname = \"till\"\nprefer = {nodes:?}\nfailback = \"manual\"\n\
-                 resources = [{{ address = \"10.77.0.{last}/24\", interface = \"eth0\" }}]\n",
-                udp("eth0"),
-                peers
+                 resources = [{{ address = \"10.77.0.{last}/24\", interface = \"eth0\" }}]\n"
             );
             for node in nodes {
                 chain.write(node, "latido.toml", &text);
@@ -97,14 +91,6 @@ impl Chain {
             chain.install(cluster, &if cluster == "shop" { chain.vote_key() } else { keys });
         }
         chain
-    }
-
-    /// Runs a shell command, which must succeed, and returns its output.
-    fn sh(&self, node: &str, script: &str) -> String {
-        match self.node(node).run(["/bin/sh", "-c", script], SOON) {
-            Ok((Exit::Code(0), output)) => output,
-            other => panic!("{script} on {node}: {other:?}"),
-        }
     }
 
     /// Drops the incoming packets that match this nftables expression.
@@ -126,15 +112,8 @@ impl Chain {
         }
     }
 
-    /// Runs a `latido` command, which must succeed, and returns its output.
-    fn done(&self, node: &str, args: &[&str]) -> String {
-        let (code, text) = self.latido(node, args);
-        assert_eq!(code, 0, "{args:?} on {node}: {text}");
-        text
-    }
-
     fn vote_key(&self) -> String {
-        self.done("pi", &["key", "witness", "--config", &self.config_args("pi")[1]])
+        self.latido_ok("pi", &["key", "witness", "--config", &self.config_args("pi")[1]])
     }
 
     /// Both witnesses read the same directory.
@@ -157,8 +136,8 @@ impl Chain {
 
     fn start_witness(&self, witness: &str, tables: &str) {
         self.configure(witness, tables);
-        let file = self.node(witness).dir().join("witness.toml").display().to_string();
-        let program = std::env::var("LATIDO_PROGRAM").unwrap_or_else(|_| PROGRAM.to_owned());
+        let file = self.path(witness, "witness.toml");
+        let program = daemon_program();
         let runtime = self.runtime_dir(witness);
         let command = [&program, "witness", "--config", &file, "--runtime-dir", &runtime];
         self.node(witness).spawn("daemon", command).unwrap();

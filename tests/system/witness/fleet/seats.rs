@@ -31,7 +31,7 @@ fn a_killed_holder_is_replaced() {
     assert_eq!(chain.voting(&WITNESSES), "w2");
     println!("| the holder is killed | {:.1} |", killed.elapsed().as_secs_f64());
     etcd.set_password("s3\"cret");
-    chain.done("w1", &["witness", "reload"]);
+    chain.latido_ok("w1", &["witness", "reload"]);
     chain.logged("w1", 0, &["last renewed by w2"]);
     chain.take_over();
 }
@@ -63,7 +63,7 @@ fn etcd_loses_its_leader_and_then_its_majority() {
     start_candidates(&chain, &etcd);
     // From here on, w1 depends on its previous password.
     etcd.set_password("wrong");
-    chain.done("w1", &["witness", "reload"]);
+    chain.latido_ok("w1", &["witness", "reload"]);
     chain.logged("w1", 0, &["keeping the previous [etcd] settings", "`password_file`"]);
     chain.cut_power(etcd.leader());
     etcd.wait_for_writes(1);
@@ -117,7 +117,7 @@ fn a_holder_that_hears_no_site_is_replaced() {
     chain.node("w2").signal(chain.pid("w2", "etcd"), Signal::KILL).unwrap();
     for (keys, state) in [(super::crowd::key_file("old"), "wrong-key"), (chain.vote_key(), "ok")] {
         chain.install("shop", &keys);
-        chain.done("w2", &["witness", "reload"]);
+        chain.latido_ok("w2", &["witness", "reload"]);
         let report = chain.report_when("w2", state, |it| super::site(it, "shop")["state"] == state);
         assert_eq!(report["active"], state == "ok");
     }

@@ -81,17 +81,17 @@ fn a_vote_only_key_works_through_nat_and_can_be_rotated() {
     }
 
     let line = chain.lab.dir().join("line").display().to_string();
-    let advice = chain.done("pi", &["key", "add", "--out", &line]);
+    let advice = chain.latido_ok("pi", &["key", "add", "--out", &line]);
     assert!(advice.contains("to laptop, ") && advice.contains("latido key witness dc"), "{advice}");
-    chain.done("laptop", &["key", "add", "--from", &line]);
+    chain.latido_ok("laptop", &["key", "add", "--from", &line]);
     let (code, text) = chain.latido("pi", &["key", "use", "2"]);
     assert!(code == 1 && text.contains("dc did not accept key 2"), "{text}");
     for step in [Some(["use", "2"]), Some(["retire", "1"]), None] {
         chain.install("shop", &chain.vote_key());
-        chain.done("w1", &["witness", "reload"]);
+        chain.latido_ok("w1", &["witness", "reload"]);
         assert_eq!(site(&chain.report("w1"), "shop")["votes"][0]["node"], "pi");
         for (node, [verb, key]) in ["pi", "laptop"].into_iter().filter_map(|it| Some((it, step?))) {
-            chain.done(node, &["key", verb, key]);
+            chain.latido_ok(node, &["key", verb, key]);
         }
     }
 
@@ -99,7 +99,7 @@ fn a_vote_only_key_works_through_nat_and_can_be_rotated() {
     chain.sh("router", "ip addr del 10.99.0.1/24 dev eth1 && ip addr add 10.99.0.2/24 dev eth1");
     chain.take_over();
     chain.report_when("w1", "pi to be missed", |it| site(it, "shop")["state"] == "node-missing");
-    let text = chain.done("w1", &["witness", "status", "shop"]);
+    let text = chain.latido_ok("w1", &["witness", "status", "shop"]);
     for said in ["node laptop at 10.99.0.2:", "node pi silent for", "vote for till: laptop, for"] {
         assert!(text.contains(said), "{text}");
     }
@@ -171,6 +171,6 @@ fn nodes_explain_a_silent_witness_and_a_cancelled_takeover() {
     assert!(code == 1 && text.contains("The order was cancelled"), "{text}");
 
     std::fs::remove_file(chain.key_path("shop")).unwrap();
-    chain.done("w1", &["witness", "reload"]);
+    chain.latido_ok("w1", &["witness", "reload"]);
     chain.logged("pi", 0, &["ICMP from 10.99.0.11", "check `latido witness status` there"]);
 }

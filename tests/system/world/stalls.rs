@@ -54,6 +54,15 @@ impl Stalls {
         let within = found.iter().filter(|(end, length)| *end >= from && *end - *length <= to);
         within.map(|(_, length)| *length).max().unwrap_or_default()
     }
+
+    /// Asserts that the period took at most `limit`. The longest stall in it is added twice,
+    /// because it can delay both the old and the new owner.
+    #[track_caller]
+    pub(crate) fn assert_within(&self, what: &str, from: Instant, to: Instant, limit: Duration) {
+        let (took, stalled) = (to - from, self.worst(from, to));
+        let allowed = limit + stalled * 2;
+        assert!(took <= allowed, "{what} after {took:?}; limit {limit:?}, stalled {stalled:?}");
+    }
 }
 
 impl Drop for Stalls {
