@@ -1,4 +1,4 @@
-//! The laboratory itself: what the tests of the whole program stand on.
+//! Tests of the laboratory, on which the other system tests rely.
 use crate::world::{PORT, PROGRAM, VIRTUAL, announce};
 use latido_lab::client::{ClientPlan, LabClient, Probe};
 use latido_lab::relay::Impairment;
@@ -62,7 +62,7 @@ fn answered_by(client: &LabClient, name: &str) {
     .unwrap();
 }
 
-/// Waits until everything asked before now has its outcome.
+/// Waits until all earlier requests have been answered or have timed out.
 fn settle() -> Instant {
     let now = Instant::now();
     std::thread::sleep(Duration::from_millis(300));
@@ -92,8 +92,7 @@ fn a_power_cut_shows_as_an_outage_of_the_time_it_took() {
         })
         .unwrap();
         set_virtual(&lab, "laptop", true);
-        // The client's own neighbour cache is part of the measurement: unannounced, the new
-        // owner is not asked.
+        // Until the announcement, the client's ARP cache points to the old owner.
         wait::never(Duration::from_millis(300), "an answer before the announcement", || {
             client.last_answer().filter(|(server, _)| server == "laptop")
         })
@@ -109,7 +108,7 @@ fn a_power_cut_shows_as_an_outage_of_the_time_it_took() {
         let held = lab.ownership().held(VIRTUAL, begin, end);
         assert!(held.nobody >= away && held.nobody < away + SOON, "{held:?}");
         assert_eq!(held.both, Duration::ZERO);
-        // The node returns as a fresh one: without its service, without its address.
+        // The node boots without its service and address.
         set_virtual(&lab, "laptop", false);
         lab.node("pi").power_on().unwrap();
         assert!(lab.node("pi").processes().is_empty());
@@ -192,7 +191,7 @@ fn frozen_processes_stand_still_until_thawed() {
     let frozen = lab.node("pi").freeze();
     let period = Duration::from_millis(300);
     wait::never(period, "an answer of a frozen node", || {
-        // One may have been on its way.
+        // One answer may still be in flight.
         client.last_answer().filter(|(_, at)| *at > frozen + Duration::from_millis(100))
     })
     .unwrap();
@@ -277,7 +276,7 @@ fn the_relay_loses_delays_and_records() {
     relay.heal();
     let lost = client.missed(begin, end);
     assert_eq!(lost.served.len(), 0, "{lost:?}");
-    // Nothing was asked of the other direction, but it is useless alone.
+    // The other direction was never impaired, so answers resume.
     wait::until(SOON, "an answer after the healing", || {
         client.last_answer().filter(|(_, at)| *at > end)
     })
@@ -288,7 +287,7 @@ fn the_relay_loses_delays_and_records() {
     let client = LabClient::start(lab.client(CLIENT), question).unwrap();
     let begin = Instant::now();
     let (_, first) = wait::until(SOON, "a late answer", || client.last_answer()).unwrap();
-    // Connecting and asking: four ways at least.
+    // The handshake and the request cross the relay at least four times.
     assert!(first - begin >= Duration::from_millis(100), "{:?}", first - begin);
 }
 

@@ -1,15 +1,15 @@
-//! The check at the end of a scene, tried on planted overlaps.
+//! Tests of the check for two owners, with deliberate overlaps.
 use crate::world::safety::{Overlap, TWO_OWNERS};
 use crate::world::{NODES, PORT, PROGRAM, Scene, VIRTUAL, announce, ms};
 use latido_lab::wait;
 use latido_testing::repository;
 use std::process::Command;
 
-/// Set for the process in which a test plays its scene.
+/// Set in the child process that runs the scene.
 const IS_PLANTED: &str = "LATIDO_PLANTED_FAILURE";
 
-/// Runs the calling test again in a process of its own, where it plays `scene`. Returns `None` if
-/// that passes, and else why tests/nextest.sh would not repeat it.
+/// Runs `scene` in a child process of the calling test. Returns `None` if it passes, and otherwise
+/// the reason why tests/nextest.sh would not repeat it.
 fn outcome_of(scene: impl FnOnce(Scene)) -> Option<String> {
     if std::env::var_os(IS_PLANTED).is_some() {
         scene(Scene::pair());

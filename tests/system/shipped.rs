@@ -33,7 +33,8 @@ pub(crate) fn program(scene: &Scene, node: &str) -> PathBuf {
     let target = format!("{}-unknown-linux-musl", std::env::consts::ARCH);
     let shipped = latido_testing::repository(&format!("target/{target}/release/latido"));
     let copy = scene.node(node).dir().join("latido");
-    // By another process: a child of this one might still hold the copy open when it is started.
+    // Use `cp`: a child forked by this process could still have the copy open for writing when it
+    // is executed.
     let copied = Command::new("cp").arg(shipped).arg(&copy).status().expect("cp");
     assert!(copied.success(), "no shipped program: packaging/build-all {target}");
     copy

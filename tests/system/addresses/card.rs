@@ -1,4 +1,5 @@
-//! The card of an address that names no `interface`. `eth1` stands for Wi-Fi in another network.
+//! The choice of interface for an address without `interface`. `eth1` acts as Wi-Fi in another
+//! network.
 use crate::world::{GROUP, NODES, PAIR, SOON, Scene, VIRTUAL};
 
 const WIFI: &str = "route add default via 10.78.0.254 dev eth1 onlink";
@@ -28,7 +29,7 @@ fn an_address_waits_for_its_network_also_after_a_boot() {
     scene.node("laptop").power_on().expect("it is off");
     scene.ip("laptop", "-4 address flush dev eth0");
     scene.ip("laptop", WIFI);
-    // A VPN's route is no way into the LAN either.
+    // A VPN's route does not count as a connection to the LAN either.
     scene.ip("laptop", "route add 10.77.0.0/16 dev eth1");
     scene.start("laptop");
     scene.met();

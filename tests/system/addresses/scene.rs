@@ -13,18 +13,18 @@ use std::time::{Duration, Instant};
 pub(crate) const VIRTUAL_V6: IpAddr = IpAddr::V6(Ipv6Addr::new(0xfd00, 0x77, 0, 0, 0, 0, 0, 0x100));
 pub(crate) const CLIENT_V6: Ipv6Addr = Ipv6Addr::new(0xfd00, 0x77, 0, 0, 0, 0, 0, 3);
 
-/// What a pair is like. `..Setup::default()` for the rest.
+/// The settings of a pair.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Setup {
-    /// The address is the IPv6 one.
+    /// Use the IPv6 address.
     pub(crate) v6: bool,
-    /// Further keys of the address.
+    /// Additional TOML keys of the address resource.
     pub(crate) keys: &'static str,
 }
 
-/// `pi` owns the group, `laptop` is its peer, a client asks.
+/// A pair in which `pi` owns the group, with a client.
 pub(crate) struct Pair {
-    // Dropped first: it asks nodes that are about to go.
+    // Declared first, so that requests stop before the nodes are removed.
     pub(crate) client: LabClient,
     scene: Scene,
     pub(crate) address: IpAddr,
@@ -65,7 +65,7 @@ impl Pair {
         self.scene.answered_by(&self.client, node)
     }
 
-    /// Every place of the address on a node now.
+    /// Every assignment of the address on a node.
     pub(crate) fn places(&self, node: &str) -> Vec<IfAddress> {
         places(self, node, self.address)
     }
@@ -76,11 +76,11 @@ impl Pair {
         self.node(node).inside(list).expect("it is on")
     }
 
-    /// Begins to take the address away from a node as often as said, until told to stop.
+    /// Starts a thread that deletes the address from a node at this interval.
     pub(crate) fn vandal(&self, node: &str, every: Duration) -> Vandal {
         let (stop, stopped) = channel::<()>();
         let address = self.address;
-        // A socket stays where it was opened.
+        // The socket stays in the node's network namespace.
         let open = || NetlinkSocket::open().expect("netlink");
         let mut socket = self.node(node).inside(open).expect("it is on");
         let thread = std::thread::spawn(move || {
@@ -97,7 +97,7 @@ impl Pair {
         Vandal { stop, thread }
     }
 
-    /// What the client's machine hears of who has the address: begins to listen.
+    /// Starts capturing announcements of the address on the client's machine.
     pub(crate) fn listen(&self) -> Listener {
         let v6 = self.address.is_ipv6();
         let open = move || {
@@ -146,32 +146,32 @@ fn places(pair: &Pair, node: &str, wanted: IpAddr) -> Vec<IfAddress> {
     pair.node(node).inside(list).expect("it is on")
 }
 
-/// Somebody who takes an address away again and again.
+/// A thread that keeps deleting an address.
 pub(crate) struct Vandal {
     stop: Sender<()>,
     thread: JoinHandle<u32>,
 }
 
 impl Vandal {
-    /// Ends; how often there was something to take away.
+    /// Stops the thread, and returns the number of deletions.
     pub(crate) fn end(self) -> u32 {
         drop(self.stop);
         self.thread.join().expect("no panic")
     }
 }
 
-/// Hears claims of an address on the LAN.
+/// A capture of the announcements of an address on the LAN.
 pub(crate) struct Listener {
     socket: packet::PacketSocket,
     address: IpAddr,
 }
 
 impl Listener {
-    /// What was heard since the last call.
+    /// The announcements since the last call.
     pub(crate) fn heard(&self) -> Vec<AddressHolder> {
         let mut heard = Vec::new();
         let mut buffer = [0; 2048];
-        // An error tells once that the interface was off; the rest is for the next call.
+        // The socket returns one error after the interface was down. The next call reads the rest.
         while let Ok(Some(frame)) = self.socket.receive(&mut buffer) {
             heard.extend(holder(frame).filter(|one| one.address == self.address));
         }

@@ -6,7 +6,7 @@ use crate::world;
 use latido_lab::Exit;
 use world::{Config, SOON, Scene, group_of};
 
-/// Groups with one resource each, named after its agent, and what makes it fail.
+/// Each group, named after its agent, with a command that makes it fail.
 const FAULTS: [(&str, &str); 6] = [
     ("IPaddr2", "ip address del 10.77.0.100/24 dev eth0"),
     ("Filesystem", "umount /mnt/data"),
@@ -45,7 +45,7 @@ resources = [
     ..Config::PAIR
 };
 
-/// What differs between machines, in each node's own mounts: the agents' state, names, servers.
+/// Gives each node private mounts for the agents' state, host names and servers.
 const MACHINE: &str = r#"
 set -e
 mkdir -p /run/resource-agents
@@ -94,7 +94,7 @@ repl-diskless-sync-delay 0
 END
 "#;
 
-/// Runs a shell line on a node: what it printed; `None`: it failed.
+/// Runs a shell command on a node, and returns its output if it succeeds.
 fn shell(scene: &Scene, node: &str, line: &str) -> Option<String> {
     let ran = scene.node(node).run(["/bin/sh", "-c", line], SOON);
     match ran.unwrap_or_else(|why| panic!("{line} on {node}: {why}")) {
@@ -111,8 +111,7 @@ fn says(scene: &Scene, node: &str, line: &str, words: &[&str]) {
     });
 }
 
-/// Waits until the agent of a group is in this state on a node, after so many restarts lately, if
-/// they are said.
+/// Waits until a group's agent has this state on a node, and this restart count if one is given.
 fn agent(scene: &Scene, node: &str, name: &str, state: &str, restarts: Option<u64>) {
     scene.wait_status(node, format!("{name} is {state}, restarts {restarts:?}"), |status| {
         let agent = group_of(status, name)?["resources"].as_array()?.last()?;
@@ -154,13 +153,13 @@ fn agents_start_fail_start_again_and_move() {
     }
     runs(&scene, "pi", "laptop", 1);
 
-    // The groups leave. What can be promoted goes on, and follows the other one.
+    // The groups move. The promotable resource keeps running, as a replica of the other node.
     scene.latido_ok("pi", &["standby"]);
     runs(&scene, "laptop", "pi", 0);
     for (name, fault) in FAULTS.iter().filter(|(name, _)| *name != "redis") {
         assert_eq!(shell(&scene, "pi", fault), None, "{name} still runs: {fault}");
     }
-    // One that waits for its promotion is started again, too.
+    // A failed replica is restarted too.
     shell(&scene, "pi", FAULTS[5].1).expect("a replica");
     says(&scene, "pi", "redis-cli get key", &["laptop-0"]);
 
@@ -194,7 +193,7 @@ fn a_replica_that_dies_while_it_connects_to_the_new_master_is_restarted() {
     says(&scene, "pi", "redis-cli get key", &["new"]);
 }
 
-/// An agent whose tool is gone ends with 5 without looking at its resource.
+/// An agent whose tool is missing exits with 5 without checking its resource.
 #[test]
 fn an_agent_that_cannot_tell_keeps_its_group_from_the_other_node() {
     let scene = Scene::pair();

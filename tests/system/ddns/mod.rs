@@ -9,16 +9,16 @@ use crate::world;
 use serde_json::Value;
 use world::{PAIR, Scene};
 
-/// Where the providers are: the machine of the clients.
+/// The address of the providers, which run on the client's machine.
 const OUTSIDE: &str = "10.77.0.3";
 
-/// The pair with these tables, `{outside}` being where the providers are; its packets leave by the
-/// machine of the clients. No daemon runs yet.
+/// A pair with these tables, routed through the client's machine. `{outside}` is replaced by
+/// [`OUTSIDE`]. No daemon runs yet.
 fn pair(tables: &str) -> Scene {
     pair_of(&PAIR.to_string(), tables)
 }
 
-/// The same, where a node that starts alone soon owns the group.
+/// Like [`pair`], with a short `initial_dead`.
 fn impatient_pair(tables: &str) -> Scene {
     pair_of(&PAIR.replace("initial_dead = \"20s\"", "initial_dead = \"3s\""), tables)
 }
@@ -33,14 +33,14 @@ fn pair_of(cluster: &str, tables: &str) -> Scene {
     scene
 }
 
-/// Gives a node that was switched on its route and its name server.
+/// Sets a node's default route and name server after a boot.
 fn connect(scene: &Scene, node: &str) {
     scene.write(node, "resolv.conf", &format!("nameserver {OUTSIDE}\n"));
     let script = "ip route add default via $1; mount --bind $0/resolv.conf /etc/resolv.conf";
     shell(scene, node, script);
 }
 
-/// Runs a script on a node: `$0` is its directory, `$1` where the providers are.
+/// Runs a script on a node, with its directory as `$0` and [`OUTSIDE`] as `$1`.
 fn shell(scene: &Scene, node: &str, script: &str) {
     let dir = scene.node(node).dir().display().to_string();
     scene.run_ok(node, &["sh", "-ec", script, &dir, OUTSIDE]);
@@ -53,7 +53,7 @@ fn boot(scene: &Scene, node: &str) {
     scene.start(node);
 }
 
-/// What a node says of names, in the order in which it happened.
+/// A node's dynamic DNS events, oldest first.
 fn events(scene: &Scene, node: &str) -> Vec<String> {
     let (_, text) = scene.latido(node, &["events", "--json"]);
     let events = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());

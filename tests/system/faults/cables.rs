@@ -24,7 +24,7 @@ fn a_crossover_pulled_moves_nothing_and_is_told() {
 
 #[test]
 fn one_silent_link_of_several_is_an_event_and_no_takeover() {
-    // The carrier stays: only the silence tells.
+    // The carrier stays up, so only the missing heartbeats reveal the fault.
     let pair = Pair::running(Setup { switch: Switch::Relay, ..Setup::default() });
     let still = pair.still();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
@@ -56,8 +56,8 @@ fn a_cut_serial_cable_is_an_event_and_no_takeover() {
 
 #[test]
 fn the_owners_lan_cable_pulled_moves_the_group_at_once() {
-    // The peer is never dead: the crossover and the serial cable live. So the dead time may be as
-    // long as it wants, and nothing of it is waited for.
+    // The crossover and the serial cable keep working, so the move must not wait for the long dead
+    // time.
     let pair =
         Pair::running(Setup { dead: ms(30_000), initial_dead: ms(60_000), ..Setup::default() });
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
@@ -73,7 +73,7 @@ fn the_owners_lan_cable_pulled_moves_the_group_at_once() {
     theirs.never("node pi is dead");
     let held = pair.lab.ownership().held(VIRTUAL, pulled, Instant::now());
     assert_eq!(held.both, Duration::ZERO, "{held:?}");
-    // Plugged in again, it stays where it is: `failback = "manual"`.
+    // The group does not return with the cable, because `failback = "manual"`.
     pair.node("pi").set_cable(LAN, true).unwrap();
     pair.settled("laptop");
 }
@@ -84,7 +84,7 @@ fn the_other_nodes_lan_cable_pulled_moves_nothing() {
     let still = pair.still();
     pair.node("laptop").set_cable(LAN, false).unwrap();
     still.for_as_long_as(pair.setup.dead * 2);
-    // It cannot serve now, and does not even try when the owner is gone.
+    // The standby cannot serve now, so it does not take over when the owner dies.
     pair.wait_status("laptop", "not able", |status| {
         (status["groups"][0]["able"] == false).then_some(())
     });
@@ -123,10 +123,10 @@ fn one_way_on_the_only_link(from: &str, to: &str) {
     // A standby that hears nothing assumes that the owner is dead.
     pair.safety.set(Overlap::Allowed);
     relay.set(from, to, Impairment::LOST);
-    // Both are told: one hears nothing, the other hears that it is not heard.
+    // Both nodes notice: one receives nothing, and the other learns that from its heartbeats.
     let dead = pair.mark(to);
     dead.wait(&format!("node {from} is dead"));
-    // While nothing changes, things come to rest with one owner.
+    // The pair settles on one owner while the fault lasts.
     let one = wait::until(SOON, "one owner that lasts", || {
         let holders = pair.holders();
         let since = Instant::now();
@@ -154,15 +154,14 @@ fn the_only_link_deaf_towards_the_other_ends_with_one_owner() {
     one_way_on_the_only_link("pi", "laptop");
 }
 
-/// Seconds of the test of loss: a minute where time is no matter (`LATIDO_LONG_TESTS=1`), else
-/// less.
+/// The duration of the packet loss test.
 fn loss_period() -> Duration {
     Duration::from_secs(if long() { 60 } else { 15 })
 }
 
 #[test]
 fn a_fifth_of_all_frames_lost_on_every_link_is_no_takeover() {
-    // Ten intervals are the dead time; two links, the worst case of the budgets' figures.
+    // The worst case: only two links, and a dead time of ten intervals.
     let setup = Setup {
         interval: ms(100),
         dead: ms(1000),
@@ -175,7 +174,7 @@ fn a_fifth_of_all_frames_lost_on_every_link_is_no_takeover() {
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     let fate = Impairment::loss(0.2);
     for network in [LAN, CROSSOVER] {
-        // The client's own frames are spared: `still` asks through them.
+        // The client's frames are not dropped, because the check below needs its answers.
         pair.lab.relay(network).unwrap().set("pi", "laptop", fate);
         pair.lab.relay(network).unwrap().set("laptop", "pi", fate);
     }

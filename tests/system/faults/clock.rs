@@ -1,12 +1,12 @@
-//! Clocks that are wrong, and clocks that are set.
+//! Nodes whose clocks differ.
 use super::scene::{Pair, Setup};
 use crate::world::{PROGRAM, ms};
 
-/// Days between two machines' starts: the clocks that count have nothing in common.
+/// The nodes' `CLOCK_BOOTTIME` differs by ten days.
 #[test]
 fn nodes_that_were_switched_on_days_apart_work_together() {
     let mut pair = Pair::powered(Setup::default());
-    // A time namespace (time_namespaces(7)) moves the clock that counts from the machine's start.
+    // A time namespace (time_namespaces(7)) shifts that clock.
     let command =
         ["unshare", "--time", "--fork", "--kill-child", "--boottime", "864000", PROGRAM, "run"];
     pair.spawn_daemon("laptop", &command);
@@ -18,14 +18,14 @@ fn nodes_that_were_switched_on_days_apart_work_together() {
     };
     let apart = uptime("laptop") - uptime("pi");
     assert!(apart > 863_000.0, "the clocks are {apart} s apart: no time namespace here?");
-    // The service was started with the daemon on `pi`; the other node's is still to come.
+    // `start` has started the service only on `pi`.
     pair.serve_on("laptop");
     pair.ask();
     pair.still().for_as_long_as(ms(2000));
     pair.cut_power("pi");
     pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");
-    // And back, by hand.
+    // Move the group back manually.
     pair.boot("pi");
     pair.settled("laptop");
     pair.latido_ok("pi", &["takeover"]);

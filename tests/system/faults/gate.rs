@@ -1,4 +1,4 @@
-//! The lease gate: an address is silent when its daemon's deadline is over, not a second later.
+//! The lease gate, which silences an address as soon as its daemon's deadline passes.
 use super::scene::{Pair, Setup};
 use crate::world::ms;
 use crate::world::safety::Overlap;
@@ -19,7 +19,7 @@ const FAST: Setup = Setup {
     baud: 115_200,
 };
 
-/// How many programs are on the interfaces of a node.
+/// The number of BPF programs on a node's interfaces.
 fn programs(pair: &Pair, node: &str) -> usize {
     let count = || {
         let links = NetlinkSocket::open().expect("netlink").links().expect("a list");
@@ -29,7 +29,7 @@ fn programs(pair: &Pair, node: &str) -> usize {
     pair.node(node).inside(count).unwrap()
 }
 
-/// The owner's daemons are struck; its service, its kernel and its cables live on.
+/// Signals the owner's daemon processes. Its service, kernel and cables keep working.
 fn strike(signal: Signal) {
     let pair = Pair::running(FAST);
     assert_eq!(pair.status("pi")["gate"]["active"], true, "{}", pair.status("pi")["gate"]);
@@ -41,12 +41,12 @@ fn strike(signal: Signal) {
     pair.answered_by("laptop");
     std::thread::sleep(ms(1500));
     let end = Instant::now();
-    // Its last word holds for `dead`; a request takes a moment, this machine now and then a few.
+    // The last renewal lasts for `dead`. The margin covers a request in flight and short stalls.
     let late = pair.client().missed(struck + FAST.dead + ms(10), end);
     println!("SIG{signal:?}: {:?}", pair.client().missed(from, end));
     assert_eq!(late.served.get("pi"), None, "it still answers: {late:?}");
     assert!(late.served["laptop"] > 1000, "{late:?}");
-    // Nobody is left, and it stays shut: the kernel has its address for a second more.
+    // The gate must outlast the daemon, because the kernel keeps the address for another second.
     assert!(programs(&pair, "pi") >= 4, "two interfaces, two sides");
 }
 
@@ -62,7 +62,8 @@ fn a_killed_owner_is_silent_when_its_word_is_over() {
 
 #[test]
 fn without_a_successor_it_is_silent_just_as_soon() {
-    // Nobody draws the client away, so only the gate can end the answers before the lifetime does.
+    // No peer redirects the client, so only the gate can stop the answers before the address
+    // expires.
     for signal in [Signal::STOP, Signal::KILL] {
         let pair = Pair::running(FAST);
         pair.cut_power("laptop");

@@ -5,7 +5,7 @@ use crate::world::{VIRTUAL, announce, ms};
 use latido_lab::{CROSSOVER, LAN, wait};
 use std::time::Instant;
 
-/// Every path between the nodes, the client's ways left alone.
+/// Cuts or restores every link between the nodes. The client still reaches both.
 fn split(pair: &Pair, split: bool) {
     pair.safety.set(Overlap::Allowed);
     pair.cut_serial(split);
@@ -20,7 +20,7 @@ fn when_a_partition_heals_one_lets_go_at_once_and_nobody_restarts() {
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.clear_record();
     split(&pair, true);
-    // As the rule says, and every page about it: both own the group now.
+    // Under `assume-dead`, both nodes own the group now.
     pair.wait("both nodes to own the group", || (pair.holders().len() == 2).then_some(()));
     pair.wait_status("laptop", "it runs", |status| {
         (status["groups"][0]["local"] == "running").then_some(())
@@ -34,7 +34,7 @@ fn when_a_partition_heals_one_lets_go_at_once_and_nobody_restarts() {
         all.iter().rev().find_map(|one| one.until).filter(|until| *until > healed)
     });
     pair.settled("laptop");
-    // The budget is 100 ms on a quiet machine; the next heartbeat brings the news.
+    // The next heartbeat reveals the conflict. On an idle machine this takes at most 100 ms.
     assert!(alone - healed < ms(600), "two owners for {:?}", alone - healed);
     let held = pair.lab.ownership().held(VIRTUAL, healed, Instant::now());
     assert_eq!(held.nobody, ms(0), "{held:?}");
@@ -44,7 +44,7 @@ fn when_a_partition_heals_one_lets_go_at_once_and_nobody_restarts() {
     ours.wait("stopped here and released");
     theirs.wait("owned it at the same time as we did");
     theirs.never("stopping here");
-    // The client asked all the time and may have believed the loser: it ends with the winner.
+    // The client may have cached the loser's MAC address, but must end up at the winner.
     pair.answered_by("laptop");
     pair.still().for_as_long_as(ms(1500));
 }
@@ -55,8 +55,8 @@ fn a_client_misled_during_a_partition_is_led_back_when_it_heals() {
     split(&pair, true);
     pair.wait("both nodes to own the group", || (pair.holders().len() == 2).then_some(()));
     pair.answered_by("laptop");
-    // The new owner has announced itself for the last time, 5 s after it began. Then the other one
-    // convinces the client, as it does whenever its cable is plugged in or the client asks anew.
+    // Wait for the new owner's last announcement, 5 s after the takeover. Then the old owner wins
+    // the client back, as it would after a carrier change or a new ARP request.
     let begun = pair.lab.ownership().of(VIRTUAL).last().unwrap().from;
     while begun.elapsed() < ms(5500) {
         std::thread::sleep(ms(10));
@@ -66,7 +66,7 @@ fn a_client_misled_during_a_partition_is_led_back_when_it_heals() {
     let healed = Instant::now();
     split(&pair, false);
     pair.answered_by("laptop");
-    // Left alone the client's kernel believes the loser for five seconds and more.
+    // Without an announcement, the client's stale ARP entry would last at least five seconds.
     assert!(healed.elapsed() < ms(3000), "led back after {:?}", healed.elapsed());
     pair.settled("laptop");
 }
@@ -88,7 +88,7 @@ fn a_loser_that_is_slow_to_let_go_is_not_reported_as_another_machine() {
         std::thread::sleep(ms(200));
     }
     pair.settled("laptop");
-    // A claim that follows another one is noted ten seconds later.
+    // A repeated claim is reported ten seconds later.
     let reported = || {
         std::thread::sleep(ms(100));
         let status = pair.wait_status("laptop", "its report", |status| Some(status.clone()));
@@ -120,7 +120,7 @@ fn a_node_alone_waits_for_the_initial_dead_time_and_then_takes_over() {
     let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from - begin;
     assert!(taken >= pair.setup.initial_dead, "{taken:?}");
     pair.ask();
-    // The other one comes later, sees the owner, and leaves it the group.
+    // The peer starts later, and leaves the group with its owner.
     let still = pair.still();
     pair.start("pi");
     pair.settled("laptop");

@@ -1,5 +1,4 @@
-//! Faults: what happens to a real pair when something breaks. The whole program, in network
-//! namespaces; needs root.
+//! Faults of a running pair: cables, power, clocks, scripts and foreign traffic.
 mod cables;
 mod changes;
 mod clock;

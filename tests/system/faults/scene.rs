@@ -1,4 +1,4 @@
-//! A running pair: two nodes with the real daemon, a client that asks, scripts that record.
+//! A pair with a client, and a script resource that records its calls.
 use crate::world::safety::Overlap;
 use crate::world::{
     Config, GROUP, Link, PROGRAM, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine, ms,
@@ -11,7 +11,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-/// A third machine on the LAN, for strangers.
+/// A third machine on the LAN, which sends foreign traffic.
 pub(crate) const STRANGER: &str = "stranger";
 pub(crate) use crate::world::SOON;
 
@@ -24,7 +24,7 @@ pub(crate) enum Path {
 }
 use Path::{Crossover, Lan, Serial};
 
-/// What a pair is like. `..Setup::default()` for the rest.
+/// The settings of a pair.
 #[derive(Clone, Debug)]
 pub(crate) struct Setup {
     pub(crate) interval: Duration,
@@ -35,7 +35,7 @@ pub(crate) struct Setup {
     pub(crate) block_on_stop_failure: bool,
     pub(crate) start_timeout: Duration,
     pub(crate) stop_timeout: Duration,
-    /// Of the serial cable.
+    /// The speed of the serial cable.
     pub(crate) baud: u32,
 }
 
@@ -57,7 +57,7 @@ impl Default for Setup {
 
 /// The pair and its client.
 pub(crate) struct Pair {
-    // Dropped first: it asks nodes that are about to go.
+    // Declared first, so that requests stop before the nodes are removed.
     client: Option<LabClient>,
     scene: Scene,
     pub(crate) setup: Setup,
@@ -65,8 +65,8 @@ pub(crate) struct Pair {
 
 deref_to_scene!(Pair);
 
-/// The recorder: `start`, `stop`, `status` as an init script, each start and stop noted with the
-/// node's name. Files beside its state make it fail or hang.
+/// An init script that records each start and stop with the node's name. Files in the runtime
+/// directory make it fail or hang.
 const RECORDER: &str = r#"#!/bin/sh
 lab=$(dirname "$0")
 here=$lab/$LATIDO_NODE/run
@@ -98,7 +98,7 @@ impl Pair {
         pair
     }
 
-    /// The same with both daemons running, `pi` owning the group, and a client asking.
+    /// A running pair with a client. `pi` owns the group.
     pub(crate) fn running(setup: Setup) -> Pair {
         let mut pair = Pair::powered(setup);
         pair.start_all();
@@ -107,8 +107,8 @@ impl Pair {
         pair
     }
 
-    /// Waits until both nodes say that `owner` runs the group and that every path works, and only
-    /// it has the address.
+    /// Waits until only `owner` has the address, and both nodes report that it runs the group and
+    /// that all links are up.
     pub(crate) fn settled(&self, owner: &str) {
         self.wait_sole_owner(owner);
         self.met();
@@ -124,7 +124,7 @@ impl Pair {
         }
     }
 
-    /// Starts a client that asks the address every millisecond, and waits for the first answer.
+    /// Starts a client that sends a request every millisecond, and waits for the first answer.
     pub(crate) fn ask(&mut self) {
         self.client = Some(self.scene.client(Probe::Udp, VIRTUAL));
         wait::until(SOON, "the first answer", || self.client().last_answer()).unwrap();
@@ -178,19 +178,18 @@ impl Pair {
         self.node(node).spawn("service", command).unwrap();
     }
 
-    /// Makes the recording script of a node fail or hang (`fail-start`, `hang-stop` …), or not.
+    /// Enables or disables a fault of a node's script, such as `fail-start` or `hang-stop`.
     pub(crate) fn trouble(&self, node: &str, what: &str, on: bool) {
         let path = self.node(node).runtime_dir().join(what);
         if on { fs::write(path, "").unwrap() } else { fs::remove_file(path).unwrap() }
     }
 
-    /// What the recording scripts did, in order: `pi start` …
+    /// The recorded calls in order, such as `pi start`.
     pub(crate) fn record(&self) -> Vec<String> {
         let text = fs::read_to_string(self.lab.dir().join("record")).unwrap_or_default();
         text.lines().map(str::to_owned).collect()
     }
 
-    /// Forgets what they did.
     pub(crate) fn clear_record(&self) {
         let _ = fs::remove_file(self.lab.dir().join("record"));
     }
@@ -204,7 +203,7 @@ impl Pair {
         self.scene.answered_by(self.client(), node);
     }
 
-    /// What `node` says of its peer: alive, late, dead …
+    /// The peer's state in the status of `node`, such as `alive` or `dead`.
     pub(crate) fn peer_state(&self, node: &str) -> String {
         let status = self.status(node);
         let nodes = status["nodes"].as_array().unwrap();
@@ -212,12 +211,12 @@ impl Pair {
         peer["state"].as_str().unwrap().to_owned()
     }
 
-    /// A place in a node's log: what is written from now on.
+    /// Marks the current end of a node's log.
     pub(crate) fn mark(&self, node: &str) -> Mark<'_> {
         Mark { pair: self, node: node.to_owned(), from: self.log(node).len() }
     }
 
-    /// Everything that must not move while something else happens.
+    /// Records the owner, term and script calls, to assert later that they have not changed.
     pub(crate) fn still(&self) -> Still<'_> {
         Still {
             pair: self,
@@ -232,7 +231,7 @@ impl Pair {
         self.status(self.holders().first().expect("an owner"))["groups"][0]["term"].clone()
     }
 
-    /// Ends a process and waits until it has gone.
+    /// Kills a process and waits for its exit.
     pub(crate) fn kill(&self, node: &str, pid: i32) {
         self.safety.set(Overlap::Silent);
         self.node(node).signal(pid, rustix::process::Signal::KILL).unwrap();
@@ -244,7 +243,7 @@ impl Pair {
     }
 }
 
-/// A place in a log.
+/// A position in a node's log.
 pub(crate) struct Mark<'a> {
     pair: &'a Pair,
     node: String,
@@ -252,25 +251,25 @@ pub(crate) struct Mark<'a> {
 }
 
 impl Mark<'_> {
-    /// What was written since.
+    /// The log after the mark.
     pub(crate) fn since(&self) -> String {
         self.pair.log_since(&self.node, self.from)
     }
 
-    /// Waits until something was written.
+    /// Waits until `text` is logged after the mark.
     pub(crate) fn wait(&self, text: &str) {
         let what = format!("{}'s log to say `{text}`", self.node);
         wait::until(SOON, what, || self.since().contains(text).then_some(())).unwrap();
     }
 
-    /// Makes sure that nothing of this was written.
+    /// Asserts that `text` was not logged after the mark.
     pub(crate) fn never(&self, text: &str) {
         let since = self.since();
         assert!(!since.contains(text), "{} has said `{text}`:\n{since}", self.node);
     }
 }
 
-/// A state that must last.
+/// The state of a pair at one moment, which must not change.
 pub(crate) struct Still<'a> {
     pair: &'a Pair,
     begin: Instant,
@@ -280,7 +279,8 @@ pub(crate) struct Still<'a> {
 }
 
 impl Still<'_> {
-    /// Nothing has moved, stopped, or been started since; the address was always at one node.
+    /// Asserts that nothing has moved, stopped or started, and that the address always had one
+    /// holder.
     pub(crate) fn check(&self) {
         let held = self.pair.lab.ownership().held(VIRTUAL, self.begin, Instant::now());
         assert_eq!((held.both, held.nobody, held.arrivals), (ms(0), ms(0), 0), "{held:?}");
@@ -290,7 +290,7 @@ impl Still<'_> {
         self.pair.answered_by(&self.owner[0]);
     }
 
-    /// The same, looked at until `period` is over.
+    /// Watches the owner for `period`, and then asserts that nothing has changed.
     pub(crate) fn for_as_long_as(&self, period: Duration) {
         wait::never(period, "another owner", || {
             let holders = self.pair.holders();

@@ -46,7 +46,7 @@ fn a_device_missing_at_the_start_may_come_later() {
     cable.unplug(CableEnd::First);
     let ours = pair.mark("pi");
     pair.start_all();
-    // The pair does its work without it, and the owner says what is missing.
+    // The pair works without the device, and the owner reports it as missing.
     pair.wait_sole_owner("pi");
     ours.wait("ttyUSB0");
     pair.serial_is("pi", "down");
@@ -61,8 +61,8 @@ fn a_device_missing_at_the_start_may_come_later() {
 
 #[test]
 fn a_line_that_nobody_reads_fills_up_and_holds_up_nothing() {
-    // The peer's program stands still: its end is open, but nobody takes the bytes. The owner's
-    // line and buffers fill up; its other links and the group must not notice.
+    // The peer's end is open, but nothing reads from it, so the owner's buffers fill up. That must
+    // not affect the other links or the group.
     let setup = Setup { interval: ms(20), dead: ms(1000), ..Setup::default() };
     let pair = Pair::running(setup);
     let ours = pair.mark("pi");
@@ -83,7 +83,7 @@ fn a_line_that_nobody_reads_fills_up_and_holds_up_nothing() {
 
 #[test]
 fn a_line_too_slow_for_every_heartbeat_carries_some_of_them() {
-    // A frame takes most of half a second here: at 20 a second only every tenth or so can go.
+    // A frame takes almost half a second, so only about one heartbeat in ten can be sent.
     let pair = Pair::running(Setup { baud: 2400, dead: ms(3000), ..Setup::default() });
     let still = pair.still();
     let marks = [pair.mark("pi"), pair.mark("laptop")];

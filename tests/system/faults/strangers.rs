@@ -17,7 +17,7 @@ const EVERYBODY: (Ipv4Addr, u16) = (Ipv4Addr::BROADCAST, PORT);
 /// Frames per second of a flood.
 const FLOOD: u32 = 20_000;
 
-/// The stranger's socket: it hears what the nodes broadcast, and can broadcast itself.
+/// A broadcast socket on the third machine.
 fn stranger(pair: &Pair) -> UdpSocket {
     pair.lab
         .client(STRANGER)
@@ -32,7 +32,7 @@ fn stranger(pair: &Pair) -> UdpSocket {
         .unwrap()
 }
 
-/// What the stranger hears for so long.
+/// The frames received during `period`.
 fn capture(socket: &UdpSocket, period: Duration) -> Vec<Vec<u8>> {
     let (begin, mut frames) = (Instant::now(), Vec::new());
     let mut buffer = [0; 2048];
@@ -61,7 +61,7 @@ impl Random {
     }
 }
 
-/// Makes up bad frames from what was overheard.
+/// A generator of invalid frames from captured ones.
 struct Forger {
     heard: Vec<Vec<u8>>,
     keys: Keys,
@@ -71,7 +71,7 @@ struct Forger {
 
 impl Forger {
     fn new(heard: Vec<Vec<u8>>) -> Forger {
-        // The number of the true key, and another secret.
+        // The real key's number with a different secret.
         let keys = Keys::new(1, &[(1, [0x66; 32])]).unwrap();
         Forger { heard, keys, random: Random(0x1d0_5eed), turn: 0 }
     }
@@ -80,9 +80,9 @@ impl Forger {
         let mut frame = self.heard[self.random.below(self.heard.len())].clone();
         self.turn += 1;
         match self.turn % 5 {
-            // As it was.
+            // An unchanged replay.
             0 => {}
-            // Sealed with a wrong key, in the name and incarnation of a node, and newer.
+            // A newer frame with a node's identity and incarnation, sealed with the wrong key.
             1 => {
                 let mut header = Header::decode(&frame).unwrap();
                 header.sequence += 1_000_000 + self.turn as u64;
@@ -91,7 +91,7 @@ impl Forger {
                 frame = out[..length].to_vec();
             }
             2 => frame.truncate(self.random.below(frame.len())),
-            // One bit.
+            // One flipped bit.
             3 => {
                 let at = self.random.below(frame.len());
                 frame[at] ^= 1 << self.random.below(8);
@@ -105,7 +105,7 @@ impl Forger {
     }
 }
 
-/// A thread that sends until it is told to end; returns how many frames it sent.
+/// A thread that sends frames until it is stopped, and returns their number.
 struct Flood {
     end: Arc<AtomicBool>,
     thread: JoinHandle<u64>,
@@ -114,7 +114,7 @@ struct Flood {
 impl Flood {
     fn begin(socket: UdpSocket, mut forger: Forger) -> Flood {
         let end = Arc::new(AtomicBool::new(false));
-        // Made before, so that an unoptimised forger is fast enough.
+        // Generated in advance, because a debug build is too slow for this rate.
         let frames: Vec<Vec<u8>> = (0..FLOOD).map(|_| forger.next()).collect();
         let stop = Arc::clone(&end);
         let thread = std::thread::spawn(move || {
@@ -122,7 +122,7 @@ impl Flood {
             let mut frames = frames.iter().cycle();
             while !stop.load(Ordering::Relaxed) {
                 let due = (begin.elapsed() * FLOOD).as_secs();
-                // A busy machine is behind; it does not catch up with more than a burst.
+                // Limit the burst with which a busy machine catches up.
                 let burst = usize::try_from((due - sent).min(400)).unwrap();
                 for frame in frames.by_ref().take(burst) {
                     let _ = socket.send_to(frame, EVERYBODY);
@@ -152,7 +152,7 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
     let socket = stranger(&pair);
     let heard = capture(&socket, ms(1000));
     let forger = Forger::new(heard);
-    // What is replayed is older than the dead time, as a recording is.
+    // Let the captured frames become older than the dead time.
     std::thread::sleep(pair.setup.dead);
     let still = pair.still();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
@@ -240,8 +240,8 @@ fn noise_on_the_serial_cable_changes_nothing() {
     still.check();
 }
 
-/// Frames of heartbeats (UDP over IPv4) among recorded ones. Their checksum is left out (0): the
-/// sender's kernel had left it to the network card, and the receiver's would drop them.
+/// The heartbeats (UDP over IPv4) among captured frames. Their checksum is cleared: it is
+/// incomplete because of checksum offloading, so the receiver would drop them.
 fn heartbeats(recorded: Vec<latido_lab::relay::CapturedFrame>) -> Vec<Vec<u8>> {
     let frames = recorded.into_iter().filter(|one| one.from == "pi" || one.from == "laptop");
     let to_port = |frame: &Vec<u8>| {
@@ -278,7 +278,7 @@ fn a_capture_of_the_dead_peer_does_not_convince_a_fresh_node() {
     let theirs = pair.mark("laptop");
     let booted = Instant::now();
     pair.boot("laptop");
-    // Everything that was ever said is said again, exactly as it was, several times a second.
+    // Replay all captured frames unchanged, several times a second.
     let mut frames = captured.iter().map(|frames| frames.iter().cycle()).collect::<Vec<_>>();
     let mut replay = || {
         for (network, frames) in networks.iter().zip(&mut frames) {
@@ -302,7 +302,7 @@ fn a_capture_of_the_dead_peer_does_not_convince_a_fresh_node() {
     })
     .unwrap();
     let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from - booted;
-    // With the initial dead time: not before it, and not prolonged by what was replayed.
+    // The takeover comes after `initial_dead`. The replay neither shortens nor extends that.
     assert!(taken >= pair.setup.initial_dead, "{taken:?}");
     assert!(taken < pair.setup.initial_dead * 3, "{taken:?}");
     pair.wait_sole_owner("laptop");

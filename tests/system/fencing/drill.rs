@@ -7,7 +7,7 @@ fn the_drill_cuts_the_other_nodes_power_and_waits_for_its_return() {
     let pair = Pair::running();
     let args = ["drill", "--json", "--yes-really", "power"];
     let text = pair.latido_ok("laptop", &args);
-    // What the node owned was moved first: nobody was shot with it, and it has it again.
+    // The node's group was moved away before the power cut, and back afterwards.
     assert_eq!(pair.orders(), ["off pi", "on pi"], "{text}");
     assert!(text.contains("pi was switched off"), "{text}");
     pair.settled(GROUP, "pi");

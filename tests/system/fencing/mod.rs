@@ -1,4 +1,4 @@
-//! The rule fencing with real daemons: a strip of outlets switches the nodes' power. Needs root.
+//! Rule `fencing`, with a simulated power strip. Needs root.
 mod broken;
 mod drill;
 mod scene;

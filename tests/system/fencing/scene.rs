@@ -1,4 +1,4 @@
-//! A pair powered through a strip of outlets that both nodes can ask.
+//! A pair on a power strip that both nodes control.
 use crate::world::{Config, Link, PROGRAM, Scene, VIRTUAL, node_of};
 use latido_lab::client::LabClient;
 use latido_lab::outlet::{OutletAnswer, Outlets};
@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Two nodes, three paths, one group that prefers `pi`. A fence takes two seconds at most, so that
-/// the node that shoots second waits for 3.1 s.
+/// Two nodes, three links, and a group that prefers `pi`. The fence timeout is two seconds, so the
+/// node that fences second waits for 3.1 s.
 const CONFIG: Config = Config {
     timing: "interval=50ms warn=500ms dead=1s initial_dead=3s",
     links: &[Link::Udp("eth0"), Link::Udp("eth1"), Link::Serial(115_200)],
@@ -33,7 +33,7 @@ resources = [
     ..Config::PAIR
 };
 
-/// A service that cannot be stopped while the node's file `stubborn` is there.
+/// A service whose stop fails while the node has the file `stubborn`.
 const STUBBORN: &str = r#"#!/bin/sh
 case $1 in
 start) : > {dir}/run/service;;
@@ -42,19 +42,19 @@ status) if [ -e {dir}/run/service ]; then echo running; else echo stopped; exit 
 esac
 "#;
 
-/// What the strip and the test share.
+/// The state shared by the power strip and the test.
 pub(crate) struct Stage {
     scene: Scene,
-    /// Every path between the nodes is cut, also for a node that starts.
+    /// All links between the nodes are cut, even after a node reboots.
     cut: AtomicBool,
-    /// The strip obeys nobody.
+    /// The power strip fails every command.
     broken: AtomicBool,
     orders: Mutex<Vec<(Instant, String)>>,
 }
 
 /// The pair, its strip and a client.
 pub(crate) struct Pair {
-    // In this order: the client asks nodes, the strip switches them.
+    // Dropped in this order, because the client and the power strip use the nodes.
     client: Option<LabClient>,
     _outlets: Outlets,
     stage: Arc<Stage>,
@@ -70,8 +70,8 @@ impl Deref for Pair {
 }
 
 impl Stage {
-    /// What an outlet does: a power cut is one, and what is switched on starts its daemon. A
-    /// machine that resets itself starts slowly: not before the test has it start.
+    /// Executes a command of the power strip. `on` also starts the node's daemon. After `reset`,
+    /// the node stays off until the test boots it.
     fn switch(&self, action: &str, name: &str) -> OutletAnswer {
         if self.broken.load(Ordering::Acquire) {
             return Err("the strip does not answer".to_owned());
@@ -91,7 +91,7 @@ impl Stage {
         }
         if action == "on" && !node.is_on() {
             node.power_on().map_err(text)?;
-            // Its cables are as they were.
+            // A boot reconnects the cables, so cut them again.
             self.apply_cut();
             self.scene.start(name);
         }
@@ -108,8 +108,8 @@ impl Stage {
 }
 
 impl Pair {
-    /// Both daemons running under the rule fencing, `pi` owning the group, every device tested, and
-    /// a client asking.
+    /// A running pair with a client. `pi` owns the group, and the fence devices have passed their
+    /// self-test.
     pub(crate) fn running() -> Pair {
         Pair::with("rule = \"fencing\"")
     }
@@ -161,19 +161,19 @@ impl Pair {
         self.served_by(owner);
     }
 
-    /// What the strip was told, self-tests left out.
+    /// The commands that the power strip has received, except self-tests.
     pub(crate) fn orders(&self) -> Vec<String> {
         self.stage.orders.lock().unwrap().iter().map(|(_, order)| order.clone()).collect()
     }
 
-    /// When it was told so.
+    /// When the power strip first received this command.
     pub(crate) fn ordered(&self, order: &str) -> Instant {
         let orders = self.stage.orders.lock().unwrap();
         let found = orders.iter().find(|(_, one)| one == order);
         found.unwrap_or_else(|| panic!("nobody said `{order}`: {orders:?}")).0
     }
 
-    /// Makes the strip deaf, or not.
+    /// Makes the power strip fail, or work again.
     pub(crate) fn break_strip(&self, broken: bool) {
         self.stage.broken.store(broken, Ordering::Release);
     }
@@ -184,18 +184,18 @@ impl Pair {
         self.stage.apply_cut();
     }
 
-    /// What a node says of another one's fencing.
+    /// The fencing state of `other` in the status of `node`.
     pub(crate) fn fence_of(&self, node: &str, other: &str) -> Value {
         node_of(&self.status(node), other).map_or(Value::Null, |node| node["fence"].clone())
     }
 
-    /// Never, not for a moment, did both nodes have the address since the beginning.
+    /// Asserts that the nodes never had the address at the same time.
     pub(crate) fn never_both(&self) {
         let held = self.lab.ownership().held(VIRTUAL, self.begun, Instant::now());
         assert_eq!(held.both, Duration::ZERO, "{held:?}");
     }
 
-    /// A node's service cannot be stopped from now on, until its power goes.
+    /// Makes the stop of a node's service fail until its next boot.
     pub(crate) fn make_stubborn(&self, node: &str) {
         std::fs::write(self.node(node).runtime_dir().join("stubborn"), "").unwrap();
     }

@@ -1,7 +1,6 @@
 //! The witness's firmware in QEMU.
 use std::path::Path;
 
-/// The emulator.
 pub(crate) const QEMU: &str = "qemu-system-arm";
 
 /// The command line of a board with a serial line to each of two nodes. In `dir` are its flash, its

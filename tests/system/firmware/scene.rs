@@ -22,15 +22,15 @@ use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// A packet, a wake-up, the address itself, and the looking for it; and the emulator's threads, to
-/// which a byte is three wake-ups.
+/// The margin on top of the bound, for latency, scheduling, adding the address and polling. The
+/// emulator also needs three thread wake-ups for each byte.
 const ALLOWANCE: Duration = Duration::from_millis(150);
-/// Longer than a lease, and than what a witness waits after its start.
+/// Longer than a lease, and than a witness's wait after its start.
 pub(crate) const LONG: Duration = Duration::from_secs(13);
 const FLASH_LEN: usize = 2 * 4096;
 const NODE: &str = "node";
 
-/// A board, as it is emulated.
+/// An emulated board.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Board {
     /// QEMU's mps2-an385.
@@ -41,7 +41,7 @@ pub(crate) enum Board {
 
 /// The nodes and the board.
 pub(crate) struct Site {
-    // Dropped first: it asks nodes that are about to go.
+    // Declared first, so that requests stop before the nodes are removed.
     caller: Caller,
     board: Board,
     scene: Scene,
@@ -51,7 +51,7 @@ pub(crate) struct Site {
 
 deref_to_scene!(Site);
 
-/// The firmware, as `boards/build` leaves it beside the program under test.
+/// The path of a firmware image from `boards/build`.
 fn firmware(name: &str) -> PathBuf {
     let target = Path::new(PROGRAM).ancestors().nth(2).expect("a target directory");
     let path = target.join("firmware").join(name);
@@ -82,7 +82,7 @@ fn machines() -> Scene {
 }
 
 impl Site {
-    /// A board fresh from the factory, and no daemon.
+    /// A site with an unprovisioned board. No daemon runs yet.
     pub(crate) fn new(board: Board) -> Site {
         Site::with(board, |text| text)
     }
@@ -105,7 +105,7 @@ impl Site {
         site
     }
 
-    /// All at work: `pi` owns the group, and the board's vote is given to it.
+    /// A running site: `pi` owns the group and has the board's vote.
     pub(crate) fn running() -> Site {
         Site::running_on(Board::Qemu)
     }
@@ -115,7 +115,7 @@ impl Site {
         Site::new(board).begun()
     }
 
-    /// The same with relays on the board, and a service that nothing else ends.
+    /// A running site with relays on the board, and a service that only fencing can stop.
     pub(crate) fn fencing() -> Site {
         let address = "stop_timeout = \"100ms\" }";
         let service =
@@ -147,13 +147,13 @@ impl Site {
         self.node(WITNESS).dir().join("qmp")
     }
 
-    /// Puts the board under power.
+    /// Starts the board's emulator.
     pub(crate) fn power_board(&self) {
         let command = match self.board {
             Board::Qemu => self.qemu(),
             Board::Pico => self.rp2040js(),
         };
-        // A real board does not wait for this machine's other work: real-time, as the daemons.
+        // Real-time priority, because a real board does not share the host's CPU.
         let real_time = ["chrt", "--rr", "1"].map(str::to_owned).into_iter();
         let node = self.node(WITNESS);
         node.spawn("board", real_time.chain(command)).unwrap_or_else(|why| panic!("{why}"));
@@ -187,7 +187,7 @@ impl Site {
         qemu::command(&firmware("witness-qemu"), [&lines[0], &lines[1]], dir)
     }
 
-    /// Takes the board's power away.
+    /// Cuts the board's power by killing its emulator.
     pub(crate) fn cut_board(&self) {
         let board = self.board().expect("a board");
         self.node(WITNESS).signal(board, Signal::KILL).unwrap();
@@ -202,12 +202,12 @@ impl Site {
         all.into_iter().find(|one| ours(&one.command) && one.state != 'Z').map(|one| one.pid)
     }
 
-    /// A command of QEMU's own protocol: `system_reset`, `stop`, `cont`.
+    /// Sends a QMP command, such as `system_reset`, `stop` or `cont`.
     pub(crate) fn order(&self, command: &str) {
         self.execute(&format!("{{\"execute\": \"{command}\"}}"));
     }
 
-    /// Which relays are switched: the lamps of the board's controller, from outside.
+    /// The states of the relays, read from the board's LED register.
     pub(crate) fn relays(&self) -> [bool; 2] {
         let look = r#"{"execute": "human-monitor-command",
             "arguments": {"command-line": "xp /1wx 0x4002f004"}}"#;
@@ -218,7 +218,7 @@ impl Site {
         [lamps & 1 != 0, lamps & 2 != 0]
     }
 
-    /// Waits until the board has been on for so long.
+    /// Waits until the board's uptime exceeds `span`.
     pub(crate) fn older_than(&self, span: Duration) {
         self.wait_long("the board's age", || {
             let status = self.status("pi");
@@ -227,7 +227,7 @@ impl Site {
         });
     }
 
-    /// As [`Scene::wait`], for what takes longer.
+    /// Like [`Scene::wait`], with a longer time limit.
     pub(crate) fn wait_long<T>(&self, what: &str, look: impl FnMut() -> Option<T>) -> T {
         wait::until(LONG * 6, what, look).unwrap_or_else(|why| panic!("{why}"))
     }
@@ -279,7 +279,7 @@ impl Site {
         self.wait("the board to read its lines", || lines.iter().all(is_read).then_some(()));
     }
 
-    /// Waits until the board gives its vote to the owner: another failure would stop nothing.
+    /// Waits until the board has been up for long enough to vote.
     pub(crate) fn votes(&self) {
         for node in NODES.into_iter().filter(|node| self.node(node).is_on()) {
             self.wait_status(node, "all three vote", |status| {
@@ -289,27 +289,28 @@ impl Site {
         }
     }
 
-    /// What a node says of the board.
+    /// The board's entry in a node's status.
     pub(crate) fn health<'a>(&self, status: &'a Value) -> Option<&'a Value> {
         let board = &status["witnesses"][0]["board"];
         board.is_object().then_some(board)
     }
 
-    /// Makes sure that what began at `since` took no longer than the computed bound. What this
-    /// machine stood still meanwhile is added, once for each side.
+    /// Asserts that a takeover stayed within the bound from `latido check`, allowing for stalls of
+    /// the host.
     pub(crate) fn within_bound(&self, what: &str, since: Instant, until: Instant) {
         let (bound, stalled) = (self.bound, self.stalls.worst(since, until));
         println!("{what} after {:?}; bound {bound:?}, stalled {stalled:?}", until - since);
         self.stalls.assert_within(what, since, until, bound + ALLOWANCE);
     }
 
-    /// Makes sure that the address is gone, and stays so until the board may vote again.
+    /// Waits until no node has the address, and asserts that none takes it within the takeover
+    /// bound.
     pub(crate) fn stays_gone(&self) {
         self.wait("the address to go", || self.holders(VIRTUAL).is_empty().then_some(()));
         self.stays(None, self.bound);
     }
 
-    /// Makes sure that for a while no two nodes have the address.
+    /// Asserts that at most one node has the address during `period`.
     pub(crate) fn stays_with_one(&self, period: Duration) {
         wait::never(period, "two nodes have the address", || {
             let holders = self.holders(VIRTUAL);
@@ -318,7 +319,7 @@ impl Site {
         .unwrap();
     }
 
-    /// Never did two nodes serve at once.
+    /// Asserts that the client's answers never showed two owners.
     pub(crate) fn never_two(&self) {
         self.caller.never_two(&self.scene);
     }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 pub(crate) const GATEWAY: &str = "gateway";
 
-/// What a pair is like. `..Setup::default()` for the rest.
+/// The settings of a pair.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Setup {
     pub(crate) interval: Duration,
@@ -21,9 +21,9 @@ pub(crate) struct Setup {
     /// Heartbeats go over the LAN, too, not only over the crossover and the serial cable.
     pub(crate) lan: bool,
     pub(crate) probe: bool,
-    /// How long a better connected node must be so; `None`: there are no references.
+    /// The `settle` time of the reference hosts. `None` configures no references.
     pub(crate) settle: Option<Duration>,
-    /// The references, if there are any.
+    /// The contents of the TOML array `hosts`.
     pub(crate) hosts: &'static str,
 }
 
@@ -42,15 +42,15 @@ impl Default for Setup {
 }
 
 impl Setup {
-    /// How many references there are: a list of hosts is one.
+    /// The number of references. A nested list counts as one.
     fn references(&self) -> usize {
         if self.hosts.starts_with('[') { 1 } else { self.hosts.split(',').count() }
     }
 }
 
-/// `pi` owns the group, `laptop` is its peer, a client asks.
+/// A pair in which `pi` owns the group, with a client.
 pub(crate) struct Pair {
-    // Dropped first: it asks nodes that are about to go.
+    // Declared first, so that requests stop before the nodes are removed.
     client: LabClient,
     scene: Scene,
     pub(crate) setup: Setup,
@@ -79,12 +79,13 @@ impl Pair {
         Pair { client, scene, setup }
     }
 
-    /// From now on the gateway answers ARP for everybody.
+    /// Makes the gateway answer ARP for every address.
     pub(crate) fn proxy(&self) -> Impostor {
         Impostor::start(self.lab.client(GATEWAY), "eth0").unwrap_or_else(|why| panic!("{why}"))
     }
 
-    /// Vouches on `laptop` that `pi` is off, as its problem says.
+    /// Runs `confirm-dead pi` on `laptop` once its status suggests that, and waits for the
+    /// takeover.
     pub(crate) fn overrule(&self) {
         self.wait_problem("laptop", &["web is not taken over", "latido confirm-dead pi"]);
         self.latido_ok("laptop", &["confirm-dead", "pi", "--yes-really"]);
@@ -97,7 +98,7 @@ impl Pair {
         self.lab.relay(LAN).expect("a relay")
     }
 
-    /// Cuts two machines from each other on the LAN, both ways, without a lost carrier; or not.
+    /// Cuts or restores the LAN between two machines in both directions. The carrier stays up.
     pub(crate) fn cut(&self, one: &str, other: &str, cut: bool) {
         let fate = if cut { Impairment::LOST } else { Impairment::default() };
         self.lan().set(one, other, fate);
@@ -116,7 +117,7 @@ impl Pair {
         self.cut("pi", "laptop", cut);
     }
 
-    /// Cuts a node from everybody.
+    /// Cuts a node off from all other machines, or reconnects it.
     pub(crate) fn isolate(&self, node: &str, cut: bool) {
         self.cut_nodes(cut);
         for other in [CLIENT, GATEWAY] {
@@ -128,7 +129,7 @@ impl Pair {
         self.scene.answered_by(&self.client, node)
     }
 
-    /// Waits until a node says that so many references answer.
+    /// Waits until a node reaches exactly `count` references.
     pub(crate) fn reaches(&self, node: &str, count: usize) {
         self.wait_status(node, format!("{count} references answer"), |status| {
             let all = status["references"].as_array()?;
@@ -141,18 +142,18 @@ impl Pair {
         self.scene.holders(VIRTUAL)
     }
 
-    /// Who served the client of those asked since, whatever became of the others.
+    /// The nodes that answered the requests sent after `since`.
     pub(crate) fn servers_since(&self, since: Instant) -> BTreeSet<String> {
         let answers = self.client.answers(since, Instant::now());
         answers.into_iter().filter(|one| one.asked >= since).map(|one| one.server).collect()
     }
 
-    /// For how long both nodes had the address since.
+    /// How long both nodes had the address after `since`.
     pub(crate) fn both_since(&self, since: Instant) -> Duration {
         self.lab.ownership().held(VIRTUAL, since, Instant::now()).both
     }
 
-    /// How often the address has arrived anywhere since.
+    /// How often a node added the address after `since`.
     pub(crate) fn arrivals_since(&self, since: Instant) -> usize {
         self.lab.ownership().held(VIRTUAL, since, Instant::now()).arrivals
     }

@@ -5,7 +5,7 @@ use crate::world::ms;
 use crate::world::safety::Overlap;
 use latido_lab::{CLIENT, wait};
 
-/// No heartbeats on the LAN: there only the addresses answer.
+/// No heartbeats on the LAN, so only probes reach the peer there.
 const APART: Setup = Setup {
     interval: ms(50),
     dead: ms(800),

@@ -7,7 +7,7 @@ mod quiet;
 use crate::world;
 use world::Config;
 
-/// Two nodes, one path; `{extra}` is a table more.
+/// A pair whose group fails back automatically.
 const PAIR: Config = Config {
     timing: "interval=50ms warn=500ms dead=2s initial_dead=30s failback_delay=1s",
     tables: r#"[[group]]

@@ -6,7 +6,7 @@ use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Heartbeats of each node that go by meanwhile.
+/// The length of the observation, in heartbeats.
 const HEARTBEATS: u64 = 100;
 
 struct Quiet {
@@ -52,7 +52,7 @@ impl Quiet {
         self.status(node)?["counters"]["sent"].as_u64()
     }
 
-    /// Bytes that a node's processes have had written to disks, each with its name.
+    /// The PID of each daemon process, with the bytes that it has written to disk.
     fn written(&self, node: &str) -> Vec<(i32, u64)> {
         let machine = self.scene.node(node);
         let processes = [machine.daemon(), machine.engine()].into_iter().flatten();
@@ -76,7 +76,7 @@ fn a_quiet_pair_writes_nothing() {
             .all(|node| node["me"] == true || node["state"] == "alive");
         (peer && status["groups"][0]["state"] == "running").then_some(())
     });
-    // What the start has left to be written is written.
+    // Let the writes from the startup finish.
     let pass = |heartbeats: u64| {
         for node in ["pi", "laptop"] {
             let before = quiet.sent(node).expect("a status");

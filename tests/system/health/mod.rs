@@ -1,5 +1,5 @@
-//! Tests that status, page, metrics, report and notifications say what the clients see, and of
-//! recovery. `sync/days` plays random days with the same parts.
+//! Tests of recovery, and that status, page, metrics, report and notifications match what clients
+//! see. `sync/days` uses the same helpers.
 pub(crate) mod observer;
 mod outages;
 mod recovery;

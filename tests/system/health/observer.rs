@@ -1,5 +1,5 @@
-//! A client that records what it sees, and what the nodes say meanwhile. Times are seconds since
-//! 1970, as in a report.
+//! A client that records its answers, and the health that the nodes report meanwhile. Times are
+//! Unix times in seconds.
 use crate::world::{NODES, Scene};
 use latido_lab::CLIENT;
 use serde_json::Value;
@@ -23,13 +23,13 @@ pub(crate) fn now() -> f64 {
 
 #[derive(Default)]
 struct Seen {
-    /// When the client asked, and whether it was served.
+    /// The time of each request, and whether it succeeded.
     answers: Vec<(f64, bool)>,
-    /// When a view was asked, which, and whether it said that the group is served.
+    /// The time and name of each sampled view, and whether it showed the group as serving.
     claims: Vec<(f64, String, bool)>,
 }
 
-/// Asks once, and notes the answer.
+/// Takes and records one sample.
 type Look = Box<dyn Fn(&Weak<Mutex<Seen>>) + Send>;
 
 /// Its threads end when it is dropped.
@@ -40,7 +40,7 @@ impl Observer {
         let seen = Arc::new(Mutex::new(Seen::default()));
         let repeat = |pause: u64, look: Look| {
             let seen = Arc::downgrade(&seen);
-            // A thread is in the network of the one that has made it.
+            // A thread inherits the network namespace of its creator.
             scene.lab.client(CLIENT).run(move || {
                 std::thread::spawn(move || {
                     while seen.strong_count() > 0 {
@@ -77,7 +77,7 @@ impl Observer {
         Observer(seen)
     }
 
-    /// Whether a question that was asked since then has been answered well, and no later one badly.
+    /// Whether the latest request was sent after `since` and succeeded.
     pub(crate) fn is_served_since(&self, since: f64) -> bool {
         self.0.lock().expect("no panic").answers.last().is_some_and(|(at, ok)| *ok && *at > since)
     }
@@ -95,7 +95,7 @@ impl Observer {
         outages
     }
 
-    /// Panics if a view was wrong for longer than a check needs to notice, but for these times.
+    /// Panics if a view was wrong for longer than [`NOTICE`], except in the `excused` periods.
     pub(crate) fn judge_views(&self, excused: &[(f64, f64)]) {
         let seen = self.0.lock().expect("no panic");
         assert!(seen.claims.len() > 10, "the views were not asked");
@@ -108,13 +108,13 @@ impl Observer {
     }
 }
 
-/// Whether the client has seen nothing but the opposite, from [`NOTICE`] before until just after.
+/// Whether all answers from [`NOTICE`] before `at` until just after it contradict `serves`.
 fn is_wrong(answers: &[(f64, bool)], at: f64, serves: bool) -> bool {
     let is_covered = answers.first().is_some_and(|it| it.0 < at - NOTICE)
         && answers.last().is_some_and(|it| it.0 > at + 1.0);
     let is_around = |(asked, _): &&(f64, bool)| (at - NOTICE..at + 1.0).contains(asked);
-    // A question that was answered only at its second try has waited out a short outage. The
-    // status reports a switchover from just before that until the first check has passed.
+    // A request that succeeded only after a retransmission has spanned a short outage. The status
+    // reports a switchover from just before that until the first check has passed.
     let has_waited = |pair: &[(f64, bool)]| {
         (pair[0].0 - 1.0..pair[1].0 + 1.0).contains(&at) && pair[1].0 - pair[0].0 > 0.3
     };
@@ -122,7 +122,7 @@ fn is_wrong(answers: &[(f64, bool)], at: f64, serves: bool) -> bool {
     is_covered && !is_hidden && answers.iter().filter(is_around).all(|(_, ok)| *ok != serves)
 }
 
-/// Seconds of these outages since then.
+/// The total length of the outages after `since`, in seconds.
 pub(crate) fn downtime(outages: &[(f64, f64)], since: f64) -> f64 {
     outages.iter().map(|(from, to)| (to - from.max(since)).max(0.0)).sum()
 }
@@ -131,8 +131,8 @@ fn note(seen: &Weak<Mutex<Seen>>, change: impl FnOnce(&mut Seen)) {
     seen.upgrade().inspect(|seen| change(&mut seen.lock().expect("no panic")));
 }
 
-/// What each view of a node says. One that is cut off, or has just started, claims nothing.
-/// `troubled`: when its status has shown a problem last.
+/// Whether each view of a node shows the group as serving. Empty if the node is isolated or has
+/// just started. `troubled` is the last time that its status had a problem.
 fn views(socket: &Path, page: SocketAddr, troubled: &Cell<f64>) -> Vec<(&'static str, bool)> {
     let status = status(socket).unwrap_or_default();
     let is_well = |status: &Value| status["problems"].as_array().is_some_and(Vec::is_empty);
@@ -142,7 +142,7 @@ fn views(socket: &Path, page: SocketAddr, troubled: &Cell<f64>) -> Vec<(&'static
     let state = status["groups"][0]["health"]["state"].as_str();
     let Some(state) = state.filter(|state| *state != "unknown") else { return Vec::new() };
     let mut said = vec![("status", state == "serving")];
-    // It is 503 for every other problem, too.
+    // `/health` also returns 503 for unrelated problems.
     let stays_well = || self::status(socket).is_some_and(|status| is_well(&status));
     let is_about_service = |ok: &bool| *ok || now() - troubled.get() > NOTICE && stays_well();
     said.extend(
@@ -163,7 +163,7 @@ fn status(socket: &Path) -> Option<Value> {
     serde_json::from_str(&line).ok()
 }
 
-/// Whether the answer is 200, and all of it.
+/// Whether the status is 200, and the whole response.
 fn get(server: SocketAddr, path: &str) -> Option<(bool, String)> {
     let (mut stream, mut text) =
         (TcpStream::connect_timeout(&server, PATIENCE).ok()?, String::new());

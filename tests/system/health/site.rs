@@ -1,4 +1,4 @@
-//! nginx by an init script, which a test can break on each node, and a receiver of notifications.
+//! An nginx init script with injectable faults, and a receiver of notifications.
 use crate::world::web::Web;
 use crate::world::{NODES, PAIR, SOON, Scene, group_of};
 use latido_lab::Exit;
@@ -13,7 +13,7 @@ pub(crate) const CHECK: &str = r#"start_timeout = "4s", check = { http = "http:/
 pub(crate) const VIEWS: &str = "[page]\nlisten = \"0.0.0.0:7694\"\n[[notify]]\n\
     webhook = \"http://10.77.0.3:8000/\"\ngather = \"1s\"\n";
 
-/// As Debian's, it sleeps between the stop and the start of a restart.
+/// Like Debian's script, it sleeps in the middle of a restart.
 const SCRIPT: &str = r#"#!/bin/sh
 d={lab}/www-$(uname -n)
 case $(uname -n) in pi) pid={pi}/nginx.pid;; *) pid={laptop}/nginx.pid;; esac
@@ -35,7 +35,7 @@ status) alive || { rm -f $pid; exit 3; };;
 esac
 "#;
 
-/// What can be wrong with the server on a node.
+/// A fault of the server on one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Flaw {
     /// It does not start.
@@ -63,7 +63,7 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    /// Before the daemons start.
+    /// Installs the script and starts the receiver. Call it before the daemons start.
     pub(crate) fn install(scene: &Scene) -> Site {
         let (lab, mut text) = (scene.lab.dir(), SCRIPT.to_owned());
         for node in NODES {
@@ -78,7 +78,7 @@ impl Site {
         Site { script: script.display().to_string(), receiver }
     }
 
-    /// A pair whose group `web` is served by `pi`. `keys`: of the server's resource.
+    /// A pair whose group `web` runs on `pi`. `keys` are added to the server's resource.
     pub(crate) fn pair(keys: &str, tables: &str) -> (Scene, Site) {
         let scene = Scene::pair();
         let site = Site::install(&scene);
@@ -104,7 +104,7 @@ impl Site {
         if has { fs::write(file, "").expect("written") } else { _ = fs::remove_file(file) }
     }
 
-    /// Sends a signal to the server of a node; whether there was one.
+    /// Signals a node's server. Returns false if none runs.
     pub(crate) fn signal(&self, scene: &Scene, node: &str, signal: Signal) -> bool {
         let all = scene.node(node).processes();
         let is_server = |first: &String| first.ends_with("sbin/nginx");
@@ -113,7 +113,7 @@ impl Site {
         server.is_some_and(|server| scene.node(node).signal(server.pid, signal).is_ok())
     }
 
-    /// Calls the init script, as an administrator does; whether it has succeeded.
+    /// Calls the init script directly, and returns whether it succeeded.
     pub(crate) fn by_hand(&self, scene: &Scene, node: &str, action: &str) -> bool {
         let line = format!("{} {action} >/dev/null 2>&1", self.script);
         scene.node(node).run(["sh", "-c", &line], SOON).expect("it ends").0 == Exit::Code(0)
@@ -148,7 +148,7 @@ pub(crate) fn wait_health(scene: &Scene, state: &str, owner: Option<&str>) -> Ve
     on.map(wait).collect()
 }
 
-/// The outages of the first group in a node's report: from when until when.
+/// The start and end of each outage of the first group in a node's report.
 pub(crate) fn reported_outages(scene: &Scene, node: &str) -> Vec<(f64, f64)> {
     let (code, said) = scene.latido(node, &["report", "--days", "1", "--json"]);
     let report: Value = serde_json::from_str(&said).unwrap_or_else(|_| panic!("{code}: {said}"));

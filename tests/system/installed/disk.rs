@@ -1,5 +1,5 @@
-//! A disk that both machines see, and a service of systemd's that needs it: killed, broken and
-//! upgraded, they run on one machine at a time, and the disk is never mounted on two.
+//! A shared disk and a systemd service that needs it. Through kills, failures and upgrades, the
+//! disk is never mounted on both machines.
 use super::machine::{Machine, output};
 use super::{ADDRESS, install, resource};
 use crate::world::key_file;
@@ -44,7 +44,7 @@ resources = [
   { address = "10.88.0.100/24", interface = "eth0" },
 ]
 "#;
-/// It works on the disk, and so keeps it busy. Where the disk is not nobody can start it.
+/// A service that keeps the disk busy, and cannot start without it.
 const DATABASE: &str = "[Unit]
 AssertPathIsMountPoint=/srv/data
 [Service]
@@ -55,7 +55,7 @@ ExecStart=/usr/bin/sleep infinity
 WantedBy=multi-user.target
 ";
 
-/// A disk with an ext4 on it. It is gone when nobody uses it any more, however this test ends.
+/// An ext4 disk. It disappears with its last user, however the test ends.
 struct Disk {
     _dir: TempDir,
     number: u64,
@@ -75,14 +75,14 @@ impl Disk {
         Disk { _dir: dir, number: std::os::unix::fs::MetadataExt::rdev(&meta), _open: open }
     }
 
-    /// Plugs it in.
+    /// Attaches the disk to a machine.
     fn connect(&self, machine: &Machine) {
         let (major, minor) = (rustix::fs::major(self.number), rustix::fs::minor(self.number));
         machine.does(&format!("mknod -m 600 /dev/shared b {major} {minor}"));
     }
 }
 
-/// What a node says of the service.
+/// The service in a node's status.
 fn database(node: &Machine) -> Value {
     resource(node, 1)
 }
@@ -91,7 +91,7 @@ fn is_mounted(node: &Machine) -> bool {
     node.run("mountpoint -q /srv/data").code == Some(0)
 }
 
-/// The service's process, and the program's that Latido runs itself.
+/// The PIDs of the service and of the program that Latido runs itself.
 fn processes(node: &Machine) -> String {
     node.does("systemctl show --property=MainPID --value database; pgrep --exact sleep")
 }
@@ -99,7 +99,7 @@ fn processes(node: &Machine) -> String {
 /// Waits until the whole group runs on one node; the disk is never mounted on both.
 fn serves(node: &Machine, other: &Machine) {
     node.until("serving", || {
-        // In this order: what the other one still has then, both had a moment ago.
+        // Look at the new owner first: anything still on the old one afterwards was on both.
         assert!(!(is_mounted(node) && is_mounted(other)), "{TWO_OWNERS} of the disk");
         node.has(ADDRESS) && database(node)["watched_by"] == "its processes and its status"
     });
@@ -133,13 +133,13 @@ fn a_unit_that_is_killed_is_started_again_and_then_moves_with_its_disk() {
     let [pi, laptop] = pair(&disk);
     assert_ne!(laptop.run("systemctl start database").code, Some(0), "the disk is elsewhere");
     for times in 1..=3 {
-        // Nothing is asked for ten minutes: the end of the process tells.
+        // The next poll is ten minutes away, so only the process's exit can reveal the failure.
         pi.does("systemctl kill --signal=KILL database");
         pi.until("started again", || {
             let said = database(&pi);
             said["restarts"] == times && said["watched_by"] == "its processes and its status"
         });
-        // What ends again at once has not been cured by its restart, and moves sooner.
+        // A service that fails right after a restart would be moved sooner.
         pi.until("served", || pi.does("latido status --json").contains("\"serving\""));
         assert!(!laptop.has(ADDRESS), "it stays while it can be started again");
     }
@@ -148,7 +148,7 @@ fn a_unit_that_is_killed_is_started_again_and_then_moves_with_its_disk() {
     let said = pi.does("latido resource list");
     assert!(said.contains("journalctl -u database"), "{said}");
 
-    // Where it does not start, or systemd leaves it out and says nothing, the group does not stay.
+    // The group leaves a node where the unit fails to start, or where systemd silently skips it.
     let broken = "/run/systemd/system/database.service.d";
     for line in ["[Service]\\nExecStartPre=/usr/bin/false", "[Unit]\\nConditionPathExists=/nowhere"]
     {
@@ -160,7 +160,7 @@ fn a_unit_that_is_killed_is_started_again_and_then_moves_with_its_disk() {
         serves(&laptop, &pi);
     }
 
-    // A machine that is switched off hands over; nobody waits until it is silent.
+    // A shutdown causes a switchover, without waiting for the dead time.
     pi.does(&format!("rm -r {broken}; systemctl daemon-reload; latido failback --group data"));
     serves(&pi, &laptop);
     pi.run("systemctl poweroff");
@@ -181,7 +181,7 @@ fn what_runs_outlives_the_engine_and_an_upgrade_moves_it_once() {
     pi.does("systemctl daemon-reload && systemctl reload latido");
     pi.does("systemctl set-property --runtime latido.service MemoryHigh=8G");
     assert_eq!(group(), own);
-    // One greedy process of one service is no reason to stop everything.
+    // An OOM kill in one service must not stop the whole unit.
     assert_eq!(pi.unit("OOMPolicy"), "continue");
 
     let engine = || pi.run("pgrep --full '^latido engine'").text;

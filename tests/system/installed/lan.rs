@@ -1,4 +1,4 @@
-//! A small site before Latido is set up: unlike machines with sshd and the user `ana`.
+//! A small site before Latido is set up: different machines with sshd and the user `ana`.
 //!
 //! ```text
 //!                                 router, DHCP: 192.168.0.1
@@ -224,7 +224,7 @@ impl Lan {
         self.update_carriers();
     }
 
-    /// A deaf port of the switch keeps its carrier, and passes nothing.
+    /// Makes a switch port drop all frames while its carrier stays up.
     pub(super) fn set_port_deaf(&self, model: Model, deaf: bool) {
         let master = if deaf { "nomaster" } else { "master lan" };
         self.inside(&format!("ip link set {} {master}", port(model, Card::Lan)));

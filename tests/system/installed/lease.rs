@@ -1,5 +1,5 @@
-//! Rule `majority` with services that no request ends, in control groups of systemd's: before the
-//! other node starts them, nothing of them is left.
+//! Rule `majority` with systemd services that ignore a stop. They are killed before the other node
+//! starts them.
 use super::machine::Machine;
 use super::{ADDRESS, install, resource};
 use crate::world::key_file;
@@ -59,15 +59,15 @@ systemd-run --unit=witness ip netns exec third latido witness --name pico \
     --cluster site=/etc/latido/keys --udp eth0
 ";
 
-/// How many processes of the group live on a node. An engine that hangs collects no dead ones.
+/// The number of the group's processes on a node, without the zombies that a hung engine leaves.
 fn alive(node: &Machine) -> usize {
     node.run("ps -C sleep -o stat=").text.lines().filter(|state| !state.starts_with('Z')).count()
 }
 
-/// Waits until the group runs on `new`; on `old` nothing of it is left by then.
+/// Waits until the group runs on `new`, and asserts that none of its processes is left on `old`.
 fn moved(new: &Machine, old: &Machine) {
     new.until("serving", || {
-        // In this order: what still lives there lived beside the new ones.
+        // Look at the new owner first: anything still on the old one afterwards was on both.
         let (here, there) = (alive(new), alive(old));
         assert!(here == 0 || there == 0, "{TWO_OWNERS}: {here} processes here, {there} there");
         here == 2 && new.has(ADDRESS)
@@ -121,14 +121,14 @@ fn is_killed_in_time(database: &str) {
     moved(&pi, &laptop);
     with_all_others(&pi);
 
-    // Its engine sees the end of the lease coming, while a stop that comes to nothing is under way.
+    // The lease is about to expire while the stop hangs.
     pi.does("ip link set eth0 down");
     moved(&laptop, &pi);
     pi.does("ip link set eth0 up");
     with_all_others(&laptop);
 
-    // Nobody but its supervisor can end them.
-    // The frozen engine cannot remove the address; `moved` checks the service.
+    // Only the supervisor can kill the processes now. The frozen engine cannot remove the address;
+    // `moved` checks the service.
     laptop.safety.set(Overlap::Allowed);
     laptop.does("kill -STOP $(pgrep --full '^latido engine')");
     moved(&pi, &laptop);

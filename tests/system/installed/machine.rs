@@ -198,7 +198,7 @@ impl Machine {
                 let boot = fs::read_to_string(self.dir.join("boot.log")).unwrap_or_default();
                 panic!("{}: never {what}\n{boot}{journal}", self.name);
             }
-            // Each look starts several processes, which take CPU time from the machines.
+            // Each poll starts several processes, which take CPU time from the machines.
             let pause = (begun.elapsed() / 4).as_millis().clamp(20, 250);
             std::thread::sleep(Duration::from_millis(pause as u64));
         }

@@ -1,4 +1,4 @@
-//! Keys of running daemons: rotated, refused, and another cluster's name told from a wrong key.
+//! Key rotation, refused key changes, and the diagnosis of a wrong key or cluster name.
 mod names;
 mod refusals;
 mod rotation;
@@ -31,12 +31,12 @@ fn pair() -> Scene {
     scene
 }
 
-/// A `latido key` command that is done.
+/// Runs a `latido key` command that must succeed.
 fn key(scene: &Scene, node: &str, args: &[&str]) -> String {
     scene.latido_ok(node, &[&["key"], args].concat())
 }
 
-/// One that is refused; in one line, whatever the terminal's width.
+/// Runs a `latido key` command that must exit with 1.
 fn refused(scene: &Scene, node: &str, args: &[&str]) -> String {
     let (code, text) = scene.latido(node, &[&["key"], args].concat());
     assert_eq!(code, 1, "{node} {args:?}: {text}");

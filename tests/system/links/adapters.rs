@@ -6,7 +6,7 @@ fn a_link_follows_its_name_to_another_card() {
     for kind in ["ethernet = \"eth1\"", "udp = \"broadcast\"\ninterface = \"eth1\""] {
         let bare = Bare::new(&(link(kind) + &link("ethernet = \"eth0\"")));
         let ip = |commands: &[&str]| commands.iter().for_each(|it| bare.ip("laptop", it));
-        // At first a card that leads nowhere has the name.
+        // At first the name belongs to an unconnected interface.
         ip(&["link set eth1 down", "link set eth1 name cabled"]);
         ip(&["link add eth1 up type veth peer name nowhere", "link set nowhere up"]);
         bare.start_and_settle();

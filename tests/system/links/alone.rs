@@ -1,4 +1,4 @@
-//! A pair with one link only, no IP address between its nodes, and the power of one cut.
+//! Takeovers in a pair with a single link and no IP addresses between its nodes.
 use super::scene::{Bare, DEAD, forget_ip, link};
 use crate::world::safety::SafetyCheck;
 use crate::world::{GROUP, PROGRAM, SOON, VIRTUAL};
@@ -6,8 +6,7 @@ use latido_lab::Pair;
 use latido_lab::pair::{Expect, PairLink, PairSettings};
 use std::path::Path;
 
-/// The power of the owner is cut: the other takes over and clients are answered. It comes back,
-/// and the two agree again.
+/// Cuts the owner's power, and expects the peer to serve. Then the old owner boots and rejoins.
 fn lives_and_takes_over(links: &str) {
     let bare = Bare::at_work(links);
     for (node, peer) in [("pi", "laptop"), ("laptop", "pi")] {

@@ -92,8 +92,8 @@ fn spent() -> f64 {
     now.tv_sec as f64 * 1e6 + now.tv_nsec as f64 / 1e3
 }
 
-/// One thread sends a heartbeat at one node and takes it at the other: what both and the kernel
-/// need for that, without the rest of the engine.
+/// The cost of sending and receiving one heartbeat, including the kernel but not the rest of the
+/// engine.
 #[test]
 #[ignore = "figures, not a verdict"]
 fn figures_of_sending_and_receiving() {

@@ -28,7 +28,8 @@ fn rules_for_ip_stop_udp_and_no_raw_ethernet() {
     }
     seen(["down", "up", "up", "up"]);
 
-    // A filter of the interface itself stands below IP; a tagged link listens before it.
+    // A netdev filter also blocks raw Ethernet, but a tagged link receives its frames before that
+    // filter.
     let hooked = "type filter hook ingress device eth1 priority 0; policy drop;";
     for node in ["pi", "laptop"] {
         bare.nft(node, &format!("table netdev shut {{ chain ingress {{ {hooked} }}; }}"));

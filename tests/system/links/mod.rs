@@ -1,5 +1,4 @@
-//! Pairs that live on raw Ethernet, or on a null-modem cable, alone: the whole program, in network
-//! namespaces; needs root.
+//! Links without IP: raw Ethernet and null-modem cables. Needs root.
 mod adapters;
 mod alone;
 mod cable;

@@ -1,9 +1,8 @@
-//! The cost of a pair while nothing happens and nobody asks it anything: `benches/figures idle`.
+//! The CPU use of an idle pair: `benches/figures idle`.
 //!
-//! The links are those that docs/links.md recommends: UDP on the LAN, raw Ethernet on a cable
-//! between the nodes. Beside it, in the same laboratory, what others cost: keepalived with one
-//! link, and the least that any program could do with our two, which is to send and to receive on
-//! them.
+//! The links are those that docs/links.md recommends: UDP on the LAN, and raw Ethernet on a direct
+//! cable. For comparison it measures keepalived with one link, and a minimal loop that only sends
+//! and receives on both links.
 use crate::world::{NODES, PROGRAM, SOON};
 use latido_config::{ETHERTYPE, Link as LinkConfig, Medium, PORT};
 use latido_core::limits::FRAME_MAX;
@@ -22,7 +21,7 @@ const PERIOD: Duration = Duration::from_secs(30);
 /// Intervals and dead times, in milliseconds.
 const PACES: [(u64, u64); 2] = [(100, 1000), (10, 30)];
 
-/// CPU time in ns, and how often it has slept, of each thread of a process.
+/// The CPU time in ns and the number of sleeps of each thread of a process.
 fn threads(pid: i32) -> BTreeMap<String, (u64, u64)> {
     let read = |path: &Path, name: &str| std::fs::read_to_string(path.join(name)).expect("alive");
     let tasks = std::fs::read_dir(format!("/proc/{pid}/task")).expect("a process");
@@ -39,18 +38,18 @@ fn threads(pid: i32) -> BTreeMap<String, (u64, u64)> {
     tasks.flatten().map(|task| look(task.path())).collect()
 }
 
-/// The same of a process and all that it has started.
+/// Like [`threads`], including the process's descendants.
 fn family(root: i32) -> BTreeMap<String, (u64, u64)> {
     let children = descendants(root).into_iter().map(|one| one.pid);
     std::iter::once(root).chain(children).flat_map(threads).collect()
 }
 
-/// Milliseconds of CPU time a minute, of so many nanoseconds in a [`PERIOD`].
+/// Converts nanoseconds per [`PERIOD`] to milliseconds per minute.
 fn minute(ns: u64) -> f64 {
     ns as f64 / 1e6 * 60.0 / PERIOD.as_secs_f64()
 }
 
-/// Prints what these families cost within a [`PERIOD`]; `each`: thread by thread, too.
+/// Prints the CPU use of these process trees over a [`PERIOD`]. `each` adds a line per thread.
 fn measure(what: &str, roots: [(&str, i32); 2], each: bool) {
     let before = roots.map(|(_, root)| family(root));
     std::thread::sleep(PERIOD);
@@ -81,7 +80,7 @@ fn latido(program: &str, (interval, dead): (u64, u64)) {
     };
     let pair = Pair::start(Path::new(program), &settings).expect("a laboratory");
     let owner = pair.ready(Duration::from_secs(20)).expect("an owner");
-    // What a start leaves to be done is done by then.
+    // Let the startup work finish.
     std::thread::sleep(Duration::from_secs(6));
     let other = pair.peer_of(&owner);
     let root = |node: &str| pair.lab.node(node).daemon().expect("a daemon").pid;
@@ -117,10 +116,10 @@ fn keepalived(interval: u64) {
     measure(&format!("{interval} ms | keepalived, 1 link"), roots, false);
 }
 
-/// Sends on both links each `interval`, or whenever the other node has sent; reads what comes. CPU
-/// time in ns that it took in a [`PERIOD`].
+/// Receives on both links, and sends every `interval`, or else in reply. Returns the CPU time in ns
+/// for a [`PERIOD`].
 fn beat(mut ports: [Port; 2], interval: Option<Duration>) -> u64 {
-    // What the kernel's filter looks at, and as many bytes as a heartbeat of a pair has.
+    // A frame of a heartbeat's size that passes the socket filter.
     let mut frame = vec![1, 1];
     frame.extend(TAG.to_le_bytes());
     frame.resize(105, 0x5A);

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 pub(crate) const DEAD: Duration = Duration::from_secs(1);
 
-/// A pair whose nodes have no IP address but the one that moves; `pi` is preferred.
+/// A pair whose only IP address is the floating one. `pi` is preferred.
 pub(crate) struct Bare {
     scene: Scene,
 }
@@ -43,7 +43,7 @@ impl Bare {
         bare
     }
 
-    /// The same, with both daemons, once they have met and `pi` serves.
+    /// A running pair with these links, in which `pi` serves.
     pub(crate) fn at_work(links: &str) -> Bare {
         let bare = Bare::new(links);
         bare.start_and_settle();
@@ -54,7 +54,7 @@ impl Bare {
         self.scene.client(Probe::Udp, VIRTUAL)
     }
 
-    /// How a node sees the link to a peer in this place: `up`, `one-way`, `down`.
+    /// The state of the link with this index in a node's status: `up`, `one-way` or `down`.
     pub(crate) fn link_state(&self, node: &str, peer: &str, link: usize) -> String {
         let status = self.status(node);
         let links = node_of(&status, peer).and_then(|peer| peer["links"].as_array());
@@ -71,7 +71,7 @@ impl Bare {
     }
 }
 
-/// No IPv6, hence no link-local address either; and that there is no address is made sure of.
+/// Disables IPv6 to remove link-local addresses, and asserts that only loopback addresses remain.
 pub(crate) fn forget_ip(node: &Node) {
     let left = node.inside(|| {
         for interface in ["all", "default", "eth0", "eth1"] {

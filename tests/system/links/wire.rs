@@ -1,4 +1,4 @@
-//! Raw Ethernet beside another link: tags, addresses, interfaces that go, and other traffic.
+//! Raw Ethernet: VLAN tags, MAC addresses, deleted interfaces and unrelated traffic.
 use super::scene::{Bare, DEAD, link};
 use crate::world::{GROUP, node_of};
 use latido_platform::netlink::{LinkKind, NamespaceRef, NetlinkSocket};
@@ -29,7 +29,7 @@ fn written(mac: [u8; 6]) -> String {
     mac.map(|byte| format!("{byte:02x}")).join(":")
 }
 
-/// Hears every frame of our EtherType on a node's interface.
+/// Opens a socket for Latido's EtherType on a node's interface.
 fn listen(bare: &Bare, node: &str) -> packet::PacketSocket {
     let socket = bare.node(node).inside(|| {
         let socket = packet::PacketSocket::sender().expect("a socket");
@@ -40,7 +40,7 @@ fn listen(bare: &Bare, node: &str) -> packet::PacketSocket {
     socket.expect("it is on")
 }
 
-/// The next frame that a listener hears.
+/// Waits for the next frame on the socket.
 fn hear(bare: &Bare, socket: &packet::PacketSocket) -> Vec<u8> {
     let mut buffer = [0; 2048];
     bare.wait("a frame on the cable", || {
@@ -56,12 +56,12 @@ fn a_tagged_link_ignores_frames_of_another_vlan() {
     bare.start_and_settle();
     for (node, peer) in [("pi", "laptop"), ("laptop", "pi")] {
         bare.wait_link(node, peer, 1, "up");
-        // They arrive, and are not ours.
+        // The frames arrive, but are ignored.
         let heard = listen(&bare, node);
         (0..40).for_each(|_| drop(hear(&bare, &heard)));
         assert_eq!(bare.link_state(node, peer, 0), "down", "{node}");
     }
-    // The same VLAN, once somebody has corrected the file.
+    // Correct the VLAN in the file.
     bare.write("laptop", "latido.toml", &super::scene::toml(&links(42)));
     bare.signal("laptop", rustix::process::Signal::HUP);
     bare.wait_link("laptop", "pi", 0, "up");
@@ -90,7 +90,7 @@ fn a_pair_that_names_its_machines_sends_to_nobody_else() {
     bare.answered_by(&client, "laptop");
 }
 
-/// A cable of its own between the nodes' interfaces `eth2`.
+/// Connects the nodes directly with new interfaces named `eth2`.
 fn plug_in(bare: &Bare) {
     let far = bare.node("laptop").inside(|| File::open("/proc/thread-self/ns/net"));
     let far = far.expect("it is on").expect("its namespace");
@@ -124,7 +124,7 @@ fn an_interface_that_is_deleted_and_made_again_carries_on() {
         both("up");
     }
     bare.logged("pi", from, &["link eth2 ethernet is lost here"]);
-    // Another one that is given the name while the old one lives on under its new one.
+    // Rename the old interface, and give its name to a new one.
     bare.ip("pi", "link set eth2 down");
     bare.ip("pi", "link set eth2 name old2");
     bare.ip("laptop", "link set eth2 down");
@@ -133,7 +133,7 @@ fn an_interface_that_is_deleted_and_made_again_carries_on() {
     plug_in(&bare);
     both("up");
     bare.settled(GROUP, "pi");
-    // And it is good for what it is there for.
+    // The link also works as the only one.
     bare.lab.cable(0).expect("the serial cable").unplug(latido_lab::cable::CableEnd::First);
     bare.wait_link("laptop", "pi", 1, "down");
     std::thread::sleep(DEAD * 2);
@@ -142,7 +142,7 @@ fn an_interface_that_is_deleted_and_made_again_carries_on() {
     bare.settled(GROUP, "laptop");
 }
 
-/// How often a node's engine has gone to sleep: once for each time that it was woken.
+/// The number of wake-ups of a node's engine.
 fn naps(bare: &Bare, node: &str) -> u64 {
     let engine = bare.node(node).engine().expect("an engine").pid;
     let status = fs::read_to_string(format!("/proc/{engine}/status")).expect("its status");
@@ -163,7 +163,7 @@ fn other_traffic_on_the_interface_costs_the_daemon_nothing() {
     for place in 0..3 {
         bare.wait_link("laptop", "pi", place, "up");
     }
-    // A heartbeat as it is on the cable: all that follows is like it but for one thing.
+    // Capture a real heartbeat. Each frame below differs from it in one field.
     let good = hear(&bare, &listen(&bare, "laptop"));
     let changed = |at: usize, bytes: &[u8]| {
         let mut frame = good.clone();
@@ -192,21 +192,22 @@ fn other_traffic_on_the_interface_costs_the_daemon_nothing() {
         });
         assert_eq!(sent.expect("it is on") as u64, count, "the cable takes them all");
     };
-    // Of another cluster's frames some are let in, so that it can be told: not counted here.
+    // The filter passes a few frames of other clusters so that they can be reported. They are not
+    // counted here.
     let names = ["malformed", "foreign", "unsealed", "unreadable", "own", "replaced"];
     let before = names.map(|name| counter(&bare, "laptop", name));
     let (begin, slept) = (Instant::now(), naps(&bare, "laptop"));
     flood(junk.to_vec(), FRAMES);
     let (took, woken) = (begin.elapsed(), naps(&bare, "laptop") - slept);
     assert_eq!(names.map(|name| counter(&bare, "laptop", name)), before, "none was received");
-    // As often as in as much time without the flood; the test's own questions wake it too.
+    // Compare with the same time without a flood, because the test's queries also wake the engine.
     let (begin, slept) = (Instant::now(), naps(&bare, "laptop"));
     std::thread::sleep(took.max(Duration::from_secs(1)));
     let usual = (naps(&bare, "laptop") - slept) as f64 / begin.elapsed().as_secs_f64();
     let expected = usual * took.as_secs_f64();
     println!("{woken} times woken during {FRAMES} frames in {took:?}, {expected:.0} are usual");
     assert!((woken as f64) < expected * 1.5 + 100.0, "{woken} times, {expected:.0} are usual");
-    // The measure has teeth: of frames that pass the filter each is received and counted.
+    // As a control, each frame that passes the filter is received and counted.
     let unsealed = counter(&bare, "laptop", "unsealed");
     let end = good.len() - 1;
     flood(vec![changed(end, &[good[end] ^ 1])], 1000);

@@ -1,4 +1,4 @@
-//! A serial line whose other end is played here: a daemon's frames, an echo, noise, silence.
+//! A serial line with a simulated remote end: a daemon, an echo, noise or silence.
 use super::KEY;
 use latido_core::framing::{Deframer, ENCODED_MAX, encode};
 use latido_core::id::{Incarnation, LinkSet, NodeId};
@@ -14,25 +14,25 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// What the other end does.
+/// The behaviour of the remote end.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Far {
-    /// A daemon speaks there.
+    /// It sends heartbeats.
     pub(crate) speaks: bool,
-    /// It hears us.
+    /// It receives our frames.
     pub(crate) hears: bool,
-    /// What we send comes back.
+    /// It echoes our bytes.
     pub(crate) echo: bool,
-    /// The speed at its end; at another one bytes are damaged both ways.
+    /// Its baud rate. A mismatch corrupts bytes in both directions.
     pub(crate) baud: u32,
     /// Its key, and the tag of its cluster.
     pub(crate) key: u8,
     pub(crate) cluster: &'static str,
-    /// It babbles.
+    /// It sends random bytes.
     pub(crate) noise: bool,
 }
 
-/// Nothing at all.
+/// An unconnected line.
 pub(crate) const NOBODY: Far = Far {
     speaks: false,
     hears: false,
@@ -108,7 +108,7 @@ impl End {
 
     fn turn(&mut self) {
         let mut bytes = [0; 4096];
-        // Nobody has the device open: an error, and nothing to do.
+        // The read fails while no process has the device open.
         let len = rustix::io::read(&self.master, &mut bytes).unwrap_or(0);
         let mut sent = bytes[..len].to_vec();
         if self.far.echo {
@@ -162,7 +162,7 @@ impl End {
         line[..len].to_vec()
     }
 
-    /// At another speed every byte is another one. The master sees the speed that is set.
+    /// Corrupts the bytes if the baud rates differ. The pty master sees the rate set on the slave.
     fn distort(&mut self, bytes: &mut [u8]) {
         let speed = rustix::termios::tcgetattr(&self.master).map(|it| it.output_speed());
         if speed.is_ok_and(|speed| speed != self.far.baud) {

@@ -1,4 +1,4 @@
-//! `latido link test` on pseudo-terminals and in network namespaces: every fault by its name.
+//! The diagnoses of `latido link test`, on pseudo-terminals and in network namespaces.
 mod line;
 mod network;
 mod serial;
@@ -54,7 +54,7 @@ impl Place {
     }
 }
 
-/// What the verdict says, all in one.
+/// The verdict's text and hints, as one string.
 fn words(verdict: &Value) -> String {
     let hints = verdict["hints"].as_array().map(Vec::as_slice).unwrap_or_default();
     let hints: Vec<&str> = hints.iter().filter_map(Value::as_str).collect();

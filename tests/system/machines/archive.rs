@@ -1,4 +1,4 @@
-//! The file system that a machine starts with: a cpio archive (newc), as the kernel unpacks it.
+//! A machine's initramfs: a cpio archive in the newc format.
 
 #[derive(Default)]
 pub(crate) struct Archive {
@@ -8,7 +8,7 @@ pub(crate) struct Archive {
 }
 
 impl Archive {
-    /// A file, and the folders on the way to it.
+    /// Adds a file and its parent directories.
     pub(crate) fn add(&mut self, name: &str, content: &[u8], mode: u32) {
         let name = name.trim_start_matches('/');
         let mut at = 0;

@@ -9,7 +9,7 @@ pub(crate) enum Board {
     /// An x86-64 PC: two serial lines, network cards, an i6300ESB watchdog.
     #[default]
     Pc,
-    /// QEMU's own arm64 machine, with the same.
+    /// QEMU's generic arm64 machine, with the same devices.
     Virt,
     /// A Raspberry Pi 3B: one serial line, and network cards on USB.
     Pi,
@@ -17,11 +17,11 @@ pub(crate) enum Board {
 
 /// The socket, pseudo-terminals and network that a machine is wired to.
 pub(crate) struct Wires {
-    /// Of the console.
+    /// The console's socket.
     pub(crate) console: PathBuf,
-    /// Of its serial lines.
+    /// The pseudo-terminals of the serial lines.
     pub(crate) serial: Vec<PathBuf>,
-    /// Of each network card: its own socket, the switch's, and its address.
+    /// For each network card: its socket, the switch's socket and its MAC address.
     pub(crate) network: Vec<(PathBuf, PathBuf, String)>,
 }
 
@@ -39,7 +39,7 @@ impl Board {
         }
     }
 
-    /// What its network cards need.
+    /// The kernel modules for its network cards.
     pub(crate) fn network_drivers(self) -> &'static [&'static str] {
         match self {
             Board::Pc | Board::Virt => &["virtio_pci", "virtio_net"],
@@ -47,7 +47,7 @@ impl Board {
         }
     }
 
-    /// The options of QEMU that make it.
+    /// The QEMU options for this machine.
     pub(crate) fn options(self, parts: &Parts, wires: &Wires) -> Vec<String> {
         let (machine, console, more) = match self {
             Board::Pc => ("q35 -cpu max -m 320", "ttyS0", "tsc=reliable no_timer_check"),
@@ -64,13 +64,13 @@ impl Board {
         let socket = format!("socket,id=console,path={path}.socket,server=on,wait=off");
         add("-chardev", format!("{socket},logfile={path}"));
         for (number, path) in wires.serial.iter().enumerate() {
-            // Not `serial`: that would ask the pseudo-terminal for modem lines, which it has not.
+            // The backend `serial` needs modem lines, which a pseudo-terminal lacks.
             add("-chardev", format!("pipe,id=line{number},path={}", path.display()));
         }
         match self {
             Board::Pc => add("-device", "isa-serial,chardev=console".to_owned()),
             Board::Virt => add("-serial", "chardev:console".to_owned()),
-            // The good one goes to the cable, as on a real one with `dtoverlay=disable-bt`.
+            // The cable gets the PL011 UART, as on a real Pi with `dtoverlay=disable-bt`.
             Board::Pi => {
                 let first = if wires.serial.is_empty() { "null" } else { "chardev:line0" };
                 add("-serial", first.to_owned());
@@ -96,9 +96,8 @@ impl Board {
     }
 }
 
-/// The Pi's description of itself, with its good UART free: the mainline kernel gives it to
-/// Bluetooth. As `dtoverlay=disable-bt` does, but in place: the node loses what a driver is found
-/// by.
+/// The Pi's device tree without Bluetooth, which occupies the PL011 UART in the mainline kernel.
+/// The node's `compatible` property is blanked in place, so that no driver binds to it.
 fn without_bluetooth(parts: &Parts) -> PathBuf {
     const CHIP: &[u8] = b"brcm,bcm43438-bt\0";
     const NOTHING: [u8; 4] = 4_u32.to_be_bytes();

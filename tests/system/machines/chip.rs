@@ -1,5 +1,5 @@
-//! The kernel's own simulated GPIO chip. Debian leaves it out, so it is built here from Debian's
-//! source, once; nothing is installed.
+//! The kernel module gpio-sim. Debian does not ship it, so it is built once from Debian's source.
+//! Nothing is installed.
 use super::machine::Machine;
 use super::parts::{Apt, Processor, cache, run};
 use std::fs;
@@ -8,7 +8,7 @@ use std::process::Command;
 
 /// Lines of the chip.
 const LINES: u32 = 8;
-/// Where the world is joined to it.
+/// The sysfs prefix through which tests read and drive the lines.
 const WORLD: &str = "/sys/devices/platform/gpio-sim.0/gpiochip*/sim_gpio";
 
 /// The module for an emulated PC.
@@ -42,10 +42,10 @@ fn build(folder: &Path) -> Result<(), String> {
         .arg(folder)
         .args(["--transform", "s:.*/::"])
         .args(parts.map(|part| format!("{source}/{part}"))))?;
-    // The module cannot have its own name for a part.
+    // A source file of a multi-file module cannot have the module's name.
     fs::rename(folder.join("gpio-sim.c"), folder.join("chip.c")).map_err(fail)?;
-    // Interrupts of a simulated chip are part of the kernel only where it has the chip; what they
-    // call is not for modules, but does no more than this.
+    // The kernel has irq_sim only if it was built with gpio-sim. Replace the function that is not
+    // exported to modules with an equivalent.
     let interrupts = folder.join("irq_sim.c");
     let text = fs::read_to_string(&interrupts).map_err(fail)?;
     let text = text.replace("handle_simple_irq(irq_to_desc(irqnum))", "generic_handle_irq(irqnum)");
@@ -67,18 +67,18 @@ fn absolute(path: &Path) -> Result<PathBuf, String> {
     path.canonicalize().map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// What a machine's script does to have the chip: `gpiochip0`, with eight lines.
+/// Shell commands that create `gpiochip0` with eight lines.
 pub(crate) fn script() -> String {
     let chip = "/sys/kernel/config/gpio-sim/chip";
     format!("mkdir -p {chip}/bank\necho {LINES} >{chip}/bank/num_lines\necho 1 >{chip}/live\n")
 }
 
-/// The level of a line, as the world sees it.
+/// Reads the level of a line from outside the chip.
 pub(crate) fn level(machine: &Machine, line: u32) -> bool {
     machine.run(&format!("cat {WORLD}{line}/value")).1 == "1"
 }
 
-/// The world pulls a line up or down.
+/// Pulls a line up or down from outside the chip.
 pub(crate) fn pull(machine: &Machine, line: u32, up: bool) {
     let way = if up { "pull-up" } else { "pull-down" };
     let (code, said) = machine.run(&format!("echo {way} >$(echo {WORLD}{line})/pull"));

@@ -28,7 +28,8 @@ fn the_drill_has_its_machine_reset_and_nobody_misses_it() {
     assert_eq!(code, 0, "{said}");
     site.machines[0].until_it_ends(LONG);
     assert!(site.machines[0].bitten(), "{:?}", site.machines[0].events());
-    // Handed over before. The drill's own switchover, there and back, may be too quick to be seen.
+    // The group moved before the reset. The drill's earlier switchover and failback may be too
+    // quick to be seen.
     let owners = site.owners(begun);
     assert!(owners.starts_with(&NODES) && owners.ends_with(&NODES), "{owners:?}");
     let back = site.machines[0].cut();

@@ -1,7 +1,7 @@
-//! One emulated machine: Debian's kernel, busybox, this program, and a script that it plays.
+//! An emulated machine with Debian's kernel, busybox, Latido and a boot script.
 //!
-//! Without KVM a machine needs some seconds to start, and its clock is rough: tests judge by order,
-//! not by milliseconds.
+//! Without KVM a boot takes seconds and timing is imprecise, so tests check the order of events
+//! rather than their times.
 use super::archive::Archive;
 use super::board::{Board, Wires};
 use rustix::process::{Pid, Signal};
@@ -15,10 +15,10 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 const INIT: &str = include_str!("init.sh");
-/// For QEMU to answer, and for a command on a machine.
+/// The time limit for a QMP reply or a command on a machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What a machine is made of.
+/// The hardware and files of a machine.
 pub(crate) struct Plan<'a> {
     pub(crate) name: &'a str,
     pub(crate) board: Board,
@@ -28,13 +28,13 @@ pub(crate) struct Plan<'a> {
     pub(crate) hardware: &'a [&'a str],
     /// Path and content of each file.
     pub(crate) files: &'a [(&'a str, &'a str)],
-    /// Programs and what they need: the path of each there, and here.
+    /// Programs and their libraries: the path in the guest and on the host.
     pub(crate) programs: &'a [(&'a str, PathBuf)],
-    /// What is played once it has started.
+    /// The script that runs after the boot.
     pub(crate) script: &'a str,
     /// Pseudo-terminals at its serial lines.
     pub(crate) serial: Vec<PathBuf>,
-    /// Its own socket and the switch's for each network card, and the card's address.
+    /// For each network card: its socket, the switch's socket and its MAC address.
     pub(crate) network: Vec<(PathBuf, PathBuf, String)>,
 }
 
@@ -83,7 +83,7 @@ impl Machine {
         machine
     }
 
-    /// Switches it on; it starts from nothing.
+    /// Boots the machine from scratch.
     pub(crate) fn power_on(&mut self) {
         assert!(self.qemu.is_none(), "it is on");
         for left in self.sockets.iter().chain([&self.dir.join("qmp")]) {
@@ -102,7 +102,7 @@ impl Machine {
         self.listen();
     }
 
-    /// Pulls its plug; when.
+    /// Cuts the power, and returns the time.
     pub(crate) fn cut(&mut self) -> Instant {
         let mut qemu = self.qemu.take().expect("it is on");
         qemu.kill().expect("QEMU ends");
@@ -111,7 +111,7 @@ impl Machine {
         when
     }
 
-    /// Keeps what QEMU tells.
+    /// Starts recording QEMU's QMP messages.
     fn listen(&mut self) {
         let path = self.dir.join("qmp");
         let deadline = Instant::now() + PATIENCE;
@@ -137,7 +137,7 @@ impl Machine {
         self.told.lock().expect("events").clone()
     }
 
-    /// Gives QEMU an order (`stop`, `cont`) and waits until it was carried out.
+    /// Sends a QMP command, such as `stop` or `cont`, and waits for the reply.
     pub(crate) fn order(&mut self, command: &str, arguments: serde_json::Value) {
         let answers = |told: Vec<serde_json::Value>| {
             told.into_iter().filter(|one| one.get("return").or(one.get("error")).is_some())
@@ -157,26 +157,25 @@ impl Machine {
         assert!(answer.get("error").is_none(), "{command}: {answer}");
     }
 
-    /// Stops the emulator itself, or lets it go on: the machine's clocks jump over the time
-    /// between.
+    /// Signals QEMU. After SIGSTOP and SIGCONT, the guest's clocks jump ahead by the pause.
     pub(crate) fn signal(&self, signal: Signal) {
         let pid = self.qemu.as_ref().expect("it is on").id();
         let pid = Pid::from_raw(pid.cast_signed()).expect("a process");
         rustix::process::kill_process(pid, signal).expect("QEMU takes signals");
     }
 
-    /// The names of the events that QEMU has told so far.
+    /// The names of the QMP events so far.
     pub(crate) fn events(&self) -> Vec<String> {
         let name = |one: &serde_json::Value| one["event"].as_str().map(str::to_owned);
         self.told().iter().filter_map(name).collect()
     }
 
-    /// Whether the machine's watchdog has bitten.
+    /// Whether the machine's watchdog has fired.
     pub(crate) fn bitten(&self) -> bool {
         self.events().iter().any(|event| event == "WATCHDOG")
     }
 
-    /// What stands on its screen since it was switched on.
+    /// The console output since the last boot.
     pub(crate) fn console(&self) -> String {
         let bytes = fs::read(self.dir.join("console")).unwrap_or_default();
         String::from_utf8_lossy(&bytes).replace('\r', "")
@@ -191,13 +190,13 @@ impl Machine {
         self.qemu.as_mut().is_none_or(|qemu| qemu.try_wait().expect("QEMU").is_some())
     }
 
-    /// Waits for a word of the script.
+    /// Waits until the script prints this marker.
     pub(crate) fn until(&mut self, word: &str, limit: Duration) {
         let line = format!("MARK {word}");
         let deadline = Instant::now() + limit;
         while !self.console().contains(&line) {
             let ended = self.has_ended();
-            // It may have been written just before.
+            // The marker may have been printed just before QEMU exited.
             let there = self.console().contains(&line);
             assert!(there || !ended, "it ended before `{word}`: {}", self.all());
             assert!(Instant::now() < deadline, "`{word}` did not come: {}", self.all());
@@ -212,11 +211,12 @@ impl Machine {
             assert!(Instant::now() < deadline, "it goes on: {}", self.all());
             std::thread::sleep(Duration::from_millis(50));
         }
-        // The thread that listens has the last lines to read.
+        // Let the QMP thread read the last messages.
         std::thread::sleep(Duration::from_millis(200));
     }
 
-    /// Runs a line of shell on the machine, whose script has ended: its status and what it printed.
+    /// Runs a shell command, and returns its exit code and output. The boot script must have
+    /// finished.
     pub(crate) fn run(&self, line: &str) -> (i32, String) {
         assert!(!line.contains('\n'), "one line: {line}");
         let mut stream = UnixStream::connect(self.dir.join("console.socket")).expect("a console");

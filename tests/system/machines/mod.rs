@@ -1,5 +1,5 @@
-//! Emulated machines: what a container cannot show, such as a watchdog that really resets, another
-//! processor, or clocks that stand still.
+//! Emulated machines, for what namespaces cannot test: watchdog resets, other architectures and
+//! stopped clocks.
 //!
 //! They take minutes and packages from Debian, so they are ignored unless asked for:
 //! `LATIDO_MACHINES=1 ./test`, or `cargo test --test system machines:: -- --ignored`.
@@ -23,11 +23,10 @@ use latido_testing::TempDir;
 use std::path::Path;
 use std::time::Duration;
 
-/// Until a machine has started and played the first part of its script: seconds where nothing else
-/// runs, minutes beside ten compilers.
+/// The time limit for a boot, which takes seconds on an idle host and minutes on a busy one.
 const START: Duration = Duration::from_secs(300);
 
-/// Where the files of one scene are. They are kept when it fails.
+/// A test's directory, which is kept if the test fails.
 struct Folder(Option<TempDir>);
 
 impl Folder {

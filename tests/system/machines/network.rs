@@ -1,5 +1,5 @@
-//! The networks between machines: a switch within the test, and on it a client that keeps asking
-//! who has an address. Nothing leaves this process but to the emulators.
+//! An in-process switch between the emulators, with a client that keeps sending ARP requests for an
+//! address.
 use std::net::Ipv4Addr;
 use std::os::unix::net::UnixDatagram;
 use std::path::{Path, PathBuf};
@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 const FRAME_MAX: usize = 65_536;
-/// Between two questions of the client.
+/// The interval of the client's requests.
 const EVERY: Duration = Duration::from_millis(100);
-/// How soon a switch notices that it is to end.
+/// How often the switch checks whether to stop.
 const PAUSE: Duration = Duration::from_millis(200);
 const BROADCAST: [u8; 6] = [0xff; 6];
 const CLIENT: [u8; 6] = [2, 0, 0, 0, 0, 0xfe];
@@ -35,7 +35,7 @@ struct Port {
     machine: PathBuf,
 }
 
-/// A machine has said that it has the address.
+/// An ARP reply for the address.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Answer {
     pub(crate) port: usize,
@@ -75,13 +75,13 @@ impl Network {
         (port.machine.clone(), port.own.clone())
     }
 
-    /// Whether the machines are cut off from each other. The client still reaches all of them: the
-    /// worst cut that there is.
+    /// Cuts the machines off from each other, or reconnects them. The client still reaches all of
+    /// them, which is the worst case.
     pub(crate) fn cut(&self, cut: bool) {
         self.shared.cut.store(cut, Ordering::Relaxed);
     }
 
-    /// Who has answered for the address since then, one after another.
+    /// The ARP replies after `since`, in order.
     pub(crate) fn answers(&self, since: Instant) -> Vec<Answer> {
         let answers = self.shared.answers.lock().expect("answers");
         answers.iter().filter(|answer| answer.when >= since).copied().collect()
@@ -109,14 +109,14 @@ impl Shared {
         self.ended.load(Ordering::Relaxed)
     }
 
-    /// Carries what a machine sends to all others.
+    /// Forwards a machine's frames to all others.
     fn carry(&self, number: usize) {
         let mut buffer = vec![0; FRAME_MAX];
         while !self.ended() {
             let Ok(length) = self.ports[number].socket.recv(&mut buffer) else { continue };
             let frame = &buffer[..length];
             if frame.starts_with(&CLIENT) {
-                // It speaks no more than ARP, and asks for one address only.
+                // Any frame for the client is a reply to its ARP request.
                 let answer = Answer { port: number, when: Instant::now() };
                 self.answers.lock().expect("answers").push(answer);
             } else if !self.cut.load(Ordering::Relaxed) {
@@ -136,7 +136,7 @@ impl Shared {
     }
 }
 
-/// "Who has `address`?", from its network's last address but one.
+/// An ARP request for `address`, from host 254 of its network.
 fn question(address: Ipv4Addr) -> Vec<u8> {
     let [a, b, c, _] = address.octets();
     let sender = [a, b, c, 254];

@@ -1,7 +1,7 @@
 //! The parts of the emulated machines: Debian's kernel and busybox, and this program.
 //!
-//! apt fetches the packages into `$LATIDO_MACHINES_CACHE`, or `target/machines`, with settings of
-//! its own: nothing is installed, and the machine's own apt knows nothing of it.
+//! apt downloads the packages into `$LATIDO_MACHINES_CACHE` or `target/machines`. It uses separate
+//! settings and installs nothing on the host.
 use crate::world::PROGRAM;
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,18 +13,18 @@ use std::sync::OnceLock;
 const KEYRING: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
 const RELEASE: &str = "bookworm";
 
-/// What a machine's program is compiled for.
+/// A CPU architecture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Processor {
-    /// A PC's, 64 bit.
+    /// x86-64.
     X86,
-    /// A Raspberry Pi's, 64 bit.
+    /// arm64.
     Arm,
 }
 
-/// What apt has fetched for a processor, and the program for it.
+/// The downloaded files and the Latido binary for an architecture.
 pub(crate) struct Parts {
-    /// As QEMU starts it.
+    /// The kernel image that QEMU boots.
     pub(crate) kernel: PathBuf,
     pub(crate) busybox: PathBuf,
     /// The static program, as it is shipped.
@@ -37,18 +37,18 @@ pub(crate) struct Parts {
     builtin: String,
 }
 
-/// Where cargo builds.
+/// Cargo's target directory.
 pub(crate) fn target() -> &'static Path {
     Path::new(PROGRAM).ancestors().nth(2).expect("a target directory")
 }
 
-/// Where everything fetched is kept.
+/// The download directory.
 pub(crate) fn cache() -> PathBuf {
     std::env::var_os("LATIDO_MACHINES_CACHE")
         .map_or_else(|| target().join("machines"), PathBuf::from)
 }
 
-/// Runs a tool; what is wrong in words.
+/// Runs a tool, and returns its output or an error message.
 pub(crate) fn run(command: &mut Command) -> Result<String, String> {
     let name = command.get_program().to_string_lossy().into_owned();
     let output = command.output().map_err(|error| format!("{name}: {error}; install it"))?;
@@ -59,7 +59,7 @@ pub(crate) fn run(command: &mut Command) -> Result<String, String> {
 }
 
 impl Processor {
-    /// Debian's name of it.
+    /// Debian's name of the architecture.
     fn debian(self) -> &'static str {
         match self {
             Processor::X86 => "amd64",
@@ -67,7 +67,6 @@ impl Processor {
         }
     }
 
-    /// The emulator.
     pub(crate) fn qemu(self) -> &'static str {
         match self {
             Processor::X86 => "qemu-system-x86_64",
@@ -75,7 +74,7 @@ impl Processor {
         }
     }
 
-    /// Fails in words where something is missing: the flag was given, so nothing is skipped.
+    /// Panics if a part is missing, because these tests were requested and must not be skipped.
     pub(crate) fn parts(self) -> &'static Parts {
         static PARTS: [OnceLock<Parts>; 2] = [const { OnceLock::new() }; 2];
         PARTS[self as usize].get_or_init(|| {
@@ -108,7 +107,7 @@ impl Processor {
         let fail = |error: std::io::Error| format!("{}: {error}", root.display());
         let boot = fs::read_dir(root.join("boot")).map_err(fail)?.flatten();
         let mut names = boot.map(|entry| entry.file_name().to_string_lossy().into_owned());
-        // The kernel without its decompressor stands there, too, once it was made.
+        // The directory may also contain the decompressed kernel.
         let kernel_of = |name: String| {
             let version = name.strip_prefix("vmlinuz-")?.to_owned();
             root.join("lib/modules").join(&version).exists().then_some(version)
@@ -126,14 +125,14 @@ impl Processor {
     }
 }
 
-/// apt with a home of its own, for any processor.
+/// apt with a private state directory, for any architecture.
 pub(crate) struct Apt {
     home: PathBuf,
     debian: &'static str,
 }
 
 impl Apt {
-    /// That of a PC, which is also where modules for it are built.
+    /// The instance for amd64, which is also used to build modules.
     pub(crate) fn for_pc() -> Apt {
         let debian = Processor::X86.debian();
         Apt { home: cache().join(debian), debian }
@@ -173,14 +172,14 @@ impl Apt {
         run(self.command("apt-get").arg("update")).map(drop)
     }
 
-    /// The package that an ever-changing one stands for.
+    /// The package that a metapackage depends on.
     fn newest(&self, package: &str) -> Result<String, String> {
         let depends = run(self.command("apt-cache").args(["depends", package]))?;
         let newest = depends.lines().find_map(|line| line.trim().strip_prefix("Depends: "));
         newest.map(str::to_owned).ok_or_else(|| format!("apt knows no {package}"))
     }
 
-    /// Fetches packages and unpacks them below `root`, which is there only when all of them are.
+    /// Downloads packages and unpacks them into `root`, which appears only once it is complete.
     pub(crate) fn unpack(&self, packages: &[&str], root: &Path) -> Result<(), String> {
         let fail = |error: std::io::Error| format!("{}: {error}", root.display());
         let half = root.with_extension("part");
@@ -194,7 +193,7 @@ impl Apt {
     }
 }
 
-/// The kernel without its decompressor: QEMU starts it by itself, which takes 2 s instead of 6.
+/// Decompresses the kernel, which shortens the boot from 6 s to 2 s.
 fn bare_kernel(image: &Path) -> Result<PathBuf, String> {
     const XZ: &[u8] = b"\xfd7zXZ\0";
     let path = image.with_extension("elf");
@@ -213,7 +212,7 @@ fn bare_kernel(image: &Path) -> Result<PathBuf, String> {
     let mut stdin = child.stdin.take().ok_or("no pipe")?;
     let feed = std::thread::spawn(move || stdin.write_all(&bytes[start..]));
     let output = child.wait_with_output().map_err(|error| error.to_string())?;
-    // What follows the kernel is no more of xz.
+    // Ignore errors: the data after the kernel is not part of the xz stream.
     let _ = feed.join();
     if !output.stdout.starts_with(b"\x7fELF") {
         return Err("the kernel could not be unpacked".to_owned());
@@ -222,7 +221,7 @@ fn bare_kernel(image: &Path) -> Result<PathBuf, String> {
     Ok(path)
 }
 
-/// Modules by name; the kernel takes `-` and `_` for the same.
+/// Collects the modules by name. The kernel treats `-` and `_` alike.
 fn find_modules(folder: &Path, found: &mut BTreeMap<String, PathBuf>) {
     for path in fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()) {
         if path.is_dir() {
@@ -236,8 +235,7 @@ fn find_modules(folder: &Path, found: &mut BTreeMap<String, PathBuf>) {
 }
 
 impl Parts {
-    /// A driver's module and, before it, those that it needs. What is part of the kernel is left
-    /// out.
+    /// Adds a driver's module after its dependencies. Built-in drivers are skipped.
     pub(crate) fn driver(&self, name: &str, found: &mut Vec<PathBuf>) {
         let own = Path::new(name).is_absolute().then(|| PathBuf::from(name));
         let name = name.replace('-', "_");

@@ -4,7 +4,7 @@ use super::site::{LONG, NODES, Site};
 use latido_lab::wait;
 use std::time::Instant;
 
-/// The plug of one pulled, then, when it is back, that of the other.
+/// Cuts the power of each machine in turn.
 fn either_survives_the_other(other: Board) {
     let mut site = Site::pair([Board::Pc, other]);
     let owner = site.owners(site.begun);

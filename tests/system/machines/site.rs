@@ -21,9 +21,9 @@ use std::time::{Duration, Instant};
 pub(crate) const NODES: [&str; 2] = ["alpha", "beta"];
 pub(crate) const KEYS: &str =
     "use 1\n1 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef\n";
-/// For whatever takes long on a machine as slow as these, beside other work.
+/// The time limit for waits on emulated machines on a busy host.
 pub(crate) const LONG: Duration = Duration::from_secs(180);
-/// As the client asks for it.
+/// The floating address.
 const ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 9, 0, 100);
 
 const CONFIG: &str = r#"
@@ -50,7 +50,7 @@ failback = "manual"
 resources = [{ address = "10.9.0.100/24", interface = "eth0" }]
 "#;
 
-/// What the daemon stands on, and the daemon unless the test starts it.
+/// The boot script, which prepares the machine for the daemon.
 const SCRIPT: &str = r#"
 for name in peer witness; do [ -e /$name ] && ln -s $(cat /$name) /dev/$name; done
 mount -t debugfs debug /sys/kernel/debug
@@ -58,24 +58,24 @@ ip addr add 10.9.0.$(cat /number)/24 dev eth0
 up() { latido run --config /etc/latido/latido.toml >/tmp/log 2>&1 & }
 "#;
 
-/// What a pair is made of.
+/// The hardware and files of a pair.
 #[derive(Default)]
 pub(crate) struct Kit<'a> {
     pub(crate) boards: [Board; 2],
-    /// What the configuration has besides timing, three links and an address.
+    /// Configuration in addition to the timing, three links and an address.
     pub(crate) config: &'a str,
-    /// Besides those of the network.
+    /// Kernel modules in addition to the network drivers.
     pub(crate) drivers: &'a [&'a str],
-    /// What the first machine has besides, as QEMU's options.
+    /// Additional QEMU options for the first machine.
     pub(crate) hardware: &'a [&'a str],
-    /// What they do when they have started.
+    /// Commands that run after the boot.
     pub(crate) script: &'a str,
-    /// Pseudo-terminals at their second serial lines, there `/dev/witness`.
+    /// The pseudo-terminals of their second serial lines, `/dev/witness` in the guest.
     pub(crate) extra: [&'a [PathBuf]; 2],
-    /// Programs besides, and texts: the path of each there.
+    /// Additional programs and text files, by their path in the guest.
     pub(crate) programs: &'a [(&'a str, PathBuf)],
     pub(crate) texts: &'a [(&'a str, &'a str)],
-    /// Bytes of a disk that keeps what is written when the power is cut; 0: they have none.
+    /// The size in bytes of a persistent disk, or 0 for none.
     pub(crate) disk: u64,
 }
 
@@ -85,14 +85,14 @@ pub(crate) struct Site {
     pub(crate) lan: Network,
     pub(crate) crossover: Network,
     cable: NullModem,
-    /// When its client began to ask.
+    /// When the client started.
     pub(crate) begun: Instant,
     _folder: Folder,
 }
 
 impl Site {
-    /// A pair under `assume-dead`, both daemons at work, `alpha` the owner. A lamp says so at GPIO
-    /// 5, where there is one.
+    /// A running pair under `assume-dead`, with `alpha` as the owner. GPIO 5 is the owner LED on
+    /// boards that have pins.
     pub(crate) fn pair(boards: [Board; 2]) -> Site {
         let config = "[quorum]\nrule = \"assume-dead\"\n[panel]\nowner = \"5\"\n";
         let site = Site::new(&Kit { boards, config, ..Kit::default() });
@@ -149,7 +149,7 @@ impl Site {
         Site { machines, lan, crossover, cable, begun, _folder: folder }
     }
 
-    /// What `latido status` says on a machine, if its daemon answers.
+    /// A machine's status, if its daemon answers.
     pub(crate) fn status(&self, node: usize) -> Option<Value> {
         let (code, said) = self.machines[node].run("latido status --json");
         (code == 0)
@@ -161,7 +161,7 @@ impl Site {
         self.machines[node].run("cat /tmp/log").1
     }
 
-    /// Waits until a machine's status fulfils something.
+    /// Waits until `holds` accepts a machine's status.
     pub(crate) fn until(&self, node: usize, what: &str, holds: impl Fn(&Value) -> bool) -> Value {
         let deadline = Instant::now() + LONG;
         loop {
@@ -188,22 +188,22 @@ impl Site {
         }
     }
 
-    /// Whether a machine's lamp shines, as its kernel has it.
+    /// Whether a machine's LED is on, according to its kernel.
     pub(crate) fn shines(&self, node: usize) -> bool {
         let (code, said) = self.machines[node].run("grep latido /sys/kernel/debug/gpio");
         assert_eq!(code, 0, "no pin is taken: {said}{}", self.log(node));
         said.ends_with("out hi")
     }
 
-    /// What the processes of a machine's daemon take of its memory (PSS), in kB.
+    /// The PSS of a machine's daemon processes, in kB.
     pub(crate) fn memory(&self, node: usize) -> u32 {
         let line = "for one in $(pidof latido); do grep ^Pss: /proc/$one/smaps_rollup; done";
         let (_, said) = self.machines[node].run(line);
         said.split_whitespace().filter_map(|word| word.parse::<u32>().ok()).sum()
     }
 
-    /// Cuts every path between the machines, or mends them. The client reaches both all the while:
-    /// it would see two owners.
+    /// Cuts or restores every link between the machines. The client still reaches both, so it would
+    /// see two owners.
     pub(crate) fn isolate(&self, cut: bool) {
         self.lan.cut(cut);
         self.crossover.cut(cut);
@@ -211,7 +211,7 @@ impl Site {
         self.cable.set(CableEnd::Second, !cut);
     }
 
-    /// Who has answered the client since then: each owner once for every time that it began.
+    /// The sequence of owners that the client has seen after `since`.
     pub(crate) fn owners(&self, since: Instant) -> Vec<&'static str> {
         let mut owners: Vec<_> =
             self.lan.answers(since).iter().map(|answer| NODES[answer.port]).collect();
@@ -219,7 +219,7 @@ impl Site {
         owners
     }
 
-    /// Waits until a machine answers the client; when it first did since then.
+    /// Waits for a machine's first answer after `since`, and returns its time.
     pub(crate) fn taken_by(&self, node: usize, since: Instant) -> Instant {
         let deadline = Instant::now() + LONG;
         loop {
@@ -233,7 +233,7 @@ impl Site {
         }
     }
 
-    /// Puts a machine under power again, with its daemon.
+    /// Boots a machine and starts its daemon.
     pub(crate) fn boot(&mut self, node: usize) {
         self.machines[node].power_on();
         self.machines[node].until("end", START);
@@ -241,7 +241,7 @@ impl Site {
     }
 }
 
-/// A new disk of so many bytes, as QEMU's options.
+/// Creates a disk of this size, and returns its QEMU options.
 fn disk(path: &Path, bytes: u64) -> Vec<String> {
     if bytes == 0 {
         return Vec::new();

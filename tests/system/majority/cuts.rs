@@ -1,4 +1,5 @@
-//! Cables cut in turn, in pairs, and around each voter, while both clients ask every 2 ms.
+//! Cuts of single cables, of pairs of cables and around each voter. Both clients send a request
+//! every 2 ms.
 use super::scene::{CLIENTS, Third, Timing, Trio, WITNESS, wire, wires};
 use super::strikes::revive;
 use super::{long, signal};
@@ -26,13 +27,13 @@ fn reaches(from: &str, node: &str, cut: &[SwitchCable]) -> bool {
     path.iter().all(|wire| !cut.contains(wire))
 }
 
-/// The clients on whose side `node` is.
+/// The clients that can reach `node`.
 fn clients_of(node: &str, cut: &[SwitchCable]) -> Vec<&'static str> {
     CLIENTS.into_iter().filter(|client| reaches(client, node, cut)).collect()
 }
 
-/// All cables over which heartbeats come to a voter from the others: `near` it, so that it is
-/// alone, or behind its switch, so that the client there is with it.
+/// The cables to cut to isolate a voter. With `near` it is alone; otherwise it keeps its switch and
+/// the client on it.
 fn around(voter: &str, near: bool) -> Vec<SwitchCable> {
     let switch = LAN.iter().find(|(_, name)| *name == voter).expect("on the LAN").0;
     let between = [("pi", "laptop"), ("pi", WITNESS), ("laptop", WITNESS)];
@@ -56,7 +57,7 @@ fn name(cut: &[SwitchCable]) -> String {
     names.collect::<Vec<_>>().join(" and ")
 }
 
-/// Longer than whatever could follow from a cut.
+/// Long enough for every effect of a cut to show.
 fn hold(trio: &Trio) -> Duration {
     trio.bound * 2 + trio.timing.dead
 }
@@ -74,8 +75,8 @@ fn serves(trio: &Trio, cut: &[SwitchCable]) {
     });
 }
 
-/// Cuts, lets time pass, mends, and waits until all is well again. One or two cables leave every
-/// voter a way to a majority, so whoever is on the owner's side of the LAN is served throughout.
+/// Cuts cables for a while, restores them, and waits for recovery. With at most two cut, every
+/// voter still reaches a majority, so the clients on the owner's side are served throughout.
 fn cut_and_mend(trio: &Trio, cut: &[SwitchCable], what: &str) {
     let from = Instant::now();
     trio.set_cut(cut, true);
@@ -87,7 +88,7 @@ fn cut_and_mend(trio: &Trio, cut: &[SwitchCable], what: &str) {
     let owner = trio.settle();
     let to = Instant::now();
     trio.never_two(what, from, to);
-    // What is cut is cut.
+    // No answer crosses the cut.
     for client in CLIENTS {
         let across = trio
             .client(client)
@@ -96,8 +97,8 @@ fn cut_and_mend(trio: &Trio, cut: &[SwitchCable], what: &str) {
             .find(|answer| answer.asked > done && !reaches(client, &answer.server, cut));
         assert_eq!(across, None, "{what}: {client} was answered across it");
     }
-    // One that stood still for a moment, because the machine did, may have lost the group; even
-    // so those who reach both nodes are without an answer for no longer than the bound.
+    // A stall of the host may have moved the group. Even then, a client that reaches both nodes
+    // waits no longer than the bound.
     for client in CLIENTS
         .iter()
         .filter(|client| NODES.iter().all(|node| clients_of(node, cut).contains(client)))
@@ -122,20 +123,19 @@ fn every_cable_and_every_two_cables_cut_leave_one_owner() {
     }
 }
 
-/// What a voter still has to do with the others.
+/// The directions in which a voter is cut off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Isolation {
-    /// Nothing.
+    /// Both directions.
     Whole,
-    /// It is heard, and hears nothing.
+    /// It can send, but not receive.
     Deaf,
-    /// It hears, and nothing is heard of it.
+    /// It can receive, but not send.
     Mute,
 }
 
 impl Isolation {
-    /// The directions that are cut of a cable of the voter; of a trunk as well, if it names the
-    /// voter's switch first.
+    /// The directions to cut. `first` is true if the voter or its switch is the cable's first end.
     fn ways(self, first: bool) -> Vec<CableDirection> {
         match self {
             Isolation::Whole => CableDirection::BOTH.to_vec(),
@@ -146,7 +146,7 @@ impl Isolation {
     }
 }
 
-/// Cuts a voter off. A cable between two voters starts at the one that its name names first.
+/// Isolates or reconnects a voter. A cable's name lists its first end first.
 fn set_isolated(trio: &Trio, voter: &str, near: bool, isolation: Isolation, cut: bool) {
     let switch = LAN.iter().find(|(_, name)| *name == voter).expect("on the LAN").0;
     for wire in around(voter, near) {
@@ -160,7 +160,8 @@ fn set_isolated(trio: &Trio, voter: &str, near: bool, isolation: Isolation, cut:
     }
 }
 
-/// Isolates a voter. The group moves if it was the owner, within the bound, and else it does not.
+/// Isolates a voter. The group must move within the bound if that was the owner, and otherwise
+/// stay.
 fn isolate(trio: &Trio, voter: &'static str, near: bool, isolation: Isolation) {
     let owner = trio.owner();
     let side = if near { "alone" } else { "with its client" };
@@ -170,7 +171,7 @@ fn isolate(trio: &Trio, voter: &'static str, near: bool, isolation: Isolation) {
     set_isolated(trio, voter, near, isolation, true);
     let done = Instant::now();
     let expected = if voter == owner { Trio::peer_of(owner) } else { owner };
-    // In one direction datagrams of clients are lost as well: nobody answers across.
+    // A one-way cut also blocks the clients' requests or answers.
     let served = trio.first_answer(expected, done);
     std::thread::sleep(hold(trio));
     serves(trio, &cut);
@@ -189,7 +190,7 @@ fn an_isolated_voter_never_answers_beside_the_majority() {
     for _ in 0..if long() { 4 } else { 1 } {
         for near in [true, false] {
             for isolation in [Isolation::Whole, Isolation::Deaf, Isolation::Mute] {
-                // The owner, thereby the other; the one that owns nothing; the third vote.
+                // The owner, the new owner, the standby, and the third voter.
                 isolate(&trio, trio.owner(), near, isolation);
                 isolate(&trio, trio.owner(), near, isolation);
                 isolate(&trio, Trio::peer_of(trio.owner()), near, isolation);
@@ -199,8 +200,8 @@ fn an_isolated_voter_never_answers_beside_the_majority() {
     }
 }
 
-/// The owner's daemons are struck in the moment in which it is cut off together with a client,
-/// who goes on asking it. Without the lease gate it answers, and that is found.
+/// Signals the owner's daemons while cutting it off together with a client. Without the lease gate
+/// it keeps answering that client, which the test must detect.
 fn strike_and_isolate(trio: &Trio, signal: Signal, gated: bool) {
     let owner = trio.settle();
     let other = Trio::peer_of(owner);
@@ -256,7 +257,7 @@ fn three_voters_without_each_other_serve_nobody_until_two_have_met() {
     trio.wait("silence", silent);
     trio.wait("nobody to have the address", || trio.holders(VIRTUAL).is_empty().then_some(()));
     let other = Trio::peer_of(owner);
-    // The other one and the third vote meet again, over the LAN alone.
+    // Reconnect the standby and the third voter, over the LAN only.
     let switch = LAN.iter().find(|(_, name)| *name == other).expect("on the LAN").0;
     let trunks = [wire("west", "middle"), wire("middle", "east")];
     let ports = [wire(WITNESS, "middle"), wire(other, switch)];
@@ -269,8 +270,8 @@ fn three_voters_without_each_other_serve_nobody_until_two_have_met() {
     trio.never_two("all cables", from, Instant::now());
 }
 
-/// A client behind a cable that was cut while the group moved is led to the new owner when the
-/// cable is mended, although no node was ever silent.
+/// A client that was cut off while the group moved must find the new owner once its cable is
+/// restored, although no node was ever silent.
 fn lead_back(trio: &Trio, cut: impl Fn(&Trio, bool), what: &str) {
     let from = Instant::now();
     trio.bring_to("pi");
@@ -279,7 +280,7 @@ fn lead_back(trio: &Trio, cut: impl Fn(&Trio, bool), what: &str) {
         trio.latido_ok("laptop", &["takeover"]);
     }
     trio.answered_by(trio.client("east"), "laptop");
-    // The new owner has announced itself for the last time, 5 s after it began.
+    // Wait for the new owner's last announcement, 5 s after the takeover.
     let begun = trio.lab.ownership().of(VIRTUAL).last().unwrap().from;
     while begun.elapsed() < ms(5500) {
         std::thread::sleep(ms(10));
@@ -287,7 +288,7 @@ fn lead_back(trio: &Trio, cut: impl Fn(&Trio, bool), what: &str) {
     let mended = Instant::now();
     cut(trio, false);
     trio.answered_by(trio.client("west"), "laptop");
-    // Left alone the client's kernel asks for the old owner for five seconds and more.
+    // Without an announcement, the client's stale ARP entry would last at least five seconds.
     assert!(mended.elapsed() < ms(3000), "{what}: led back after {:?}", mended.elapsed());
     trio.settle();
     trio.never_two(what, from, Instant::now());
@@ -296,12 +297,12 @@ fn lead_back(trio: &Trio, cut: impl Fn(&Trio, bool), what: &str) {
 
 #[test]
 fn clients_behind_a_cut_cable_are_led_to_the_new_owner_when_it_is_mended() {
-    // Nothing may move by itself for seconds.
+    // Longer times, so that no stall moves the group during the wait.
     let timing = Timing { interval: ms(50), dead: ms(500), ..TIMING };
     let trio = Trio::running(Third::Node, timing, ms(2));
     let trunk = |trio: &Trio, cut| trio.set_cut(&[wire("west", "middle")], cut);
     lead_back(&trio, trunk, "a trunk of the LAN");
-    // Heard by all the others, all the time.
+    // The other voters keep receiving its heartbeats.
     let deaf = |trio: &Trio, cut| {
         set_isolated(trio, "pi", false, Isolation::Deaf, cut);
         trio.wait("the end of its lease", || {

@@ -1,12 +1,12 @@
-//! Figures for docs/performance.md, by hand: `cargo test --test system majority::figures --
-//! --ignored --nocapture --test-threads=1`, with `LATIDO_RUNS=20` for so many of each kind.
+//! The measurements for docs/performance.md. `LATIDO_RUNS` is the number of runs of each kind:
+//! `cargo test --test system majority::figures -- --ignored --nocapture --test-threads=1`.
 use super::scene::{FAST, Third, Timing, Trio};
 use super::strikes::revive;
 use crate::world::{VIRTUAL, ms};
 use rustix::process::Signal;
 use std::time::{Duration, Instant};
 
-/// What ends the owner.
+/// How the owner fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     Stop,
@@ -14,7 +14,7 @@ enum End {
     Power,
 }
 
-/// One takeover, counted from the owner's end.
+/// The times of one takeover, from the owner's failure.
 struct Takeover {
     /// Until the address was at the other node.
     address: Duration,
@@ -22,7 +22,7 @@ struct Takeover {
     answer: Duration,
     /// Until the old owner's last answer.
     silent: Duration,
-    /// The longest time that the machine stood still meanwhile.
+    /// The host's longest stall during the takeover.
     stalled: Duration,
 }
 
@@ -48,7 +48,7 @@ fn end(trio: &Trio, how: End) -> Takeover {
         End::Power => {
             trio.reboot(owner);
             trio.settle();
-            // For ten seconds it gives its vote to nobody, not even to itself.
+            // For ten seconds after a boot, a node does not vote, not even for itself.
             trio.wait_status(owner, "it has been up for eleven seconds", |status| {
                 status["uptime_s"].as_u64().filter(|seconds| *seconds >= 11)
             });

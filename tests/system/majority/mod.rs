@@ -1,7 +1,7 @@
 //! Rule `majority`: three voters with the real daemon, in network namespaces; needs root.
 //!
-//! However they are struck and whichever cables are cut: whoever asks the address never gets an
-//! answer of the old owner after one of the new.
+//! Whichever daemons fail and whichever cables are cut, no client gets an answer from the old owner
+//! after one from the new owner.
 mod cuts;
 mod figures;
 mod scene;
@@ -11,8 +11,7 @@ mod strikes;
 use crate::world::long;
 use rustix::process::Signal;
 
-/// How all of a node's daemons are struck in the run of this number: each of the two nodes in
-/// each way.
+/// The signal for this run. The owner alternates, so each node gets each signal.
 fn signal(run: u64) -> Signal {
     if run % 4 < 2 { Signal::STOP } else { Signal::KILL }
 }

@@ -8,8 +8,8 @@
 //!       └───────────────────eth1───────────────────┘
 //! ```
 //!
-//! A cable has the same name at both ends: links are told apart by their place in the
-//! configuration, which is the same on all three.
+//! Both ends of a cable have the same interface name, because all three voters share one
+//! configuration.
 use crate::world::safety::Overlap;
 use crate::world::stalls::Stalls;
 use crate::world::verdict::one_owner;
@@ -25,11 +25,11 @@ use rustix::process::{Pid, Signal};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
-/// The third vote.
+/// The host name of the third voter.
 pub(crate) const WITNESS: &str = "witness";
 pub(crate) const CLIENTS: [&str; 2] = ["west", "east"];
 
-/// Who has the third vote.
+/// The kind of the third voter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Third {
     /// A node like the others, which no group prefers.
@@ -46,21 +46,22 @@ pub(crate) struct Timing {
     pub(crate) stop: Duration,
 }
 
-/// What a packet, a wake-up and the address itself may take on top of the bound.
+/// The margin on top of the bound, for latency, scheduling and adding the address.
 const ALLOWANCE: Duration = ms(20);
 
-/// The shortest that are promised.
+/// The shortest supported times.
 pub(crate) const FAST: Timing = Timing { interval: ms(10), dead: ms(30), stop: ms(10) };
 
-/// Three voters at work, and the clients that ask.
+/// Three running voters and their clients.
 pub(crate) struct Trio {
-    // Dropped first: they ask nodes that are about to go.
+    // Declared first, so that requests stop before the nodes are removed.
     clients: Vec<LabClient>,
     scene: Scene,
     stalls: Stalls,
     third: Third,
     pub(crate) timing: Timing,
-    /// From an owner's last sign of life until another node starts the group, as `check` says.
+    /// The longest time from the owner's last heartbeat to the takeover, according to
+    /// `latido check`.
     pub(crate) bound: Duration,
 }
 
@@ -120,7 +121,7 @@ pub(crate) fn wires() -> Vec<SwitchCable> {
 }
 
 impl Trio {
-    /// All of them on, one of the two owning the group, and both clients asking at this interval.
+    /// Starts all voters, waits for an owner, and starts both clients with this request interval.
     pub(crate) fn running(third: Third, timing: Timing, asking: Duration) -> Trio {
         let scene = machines();
         scene.safety.set(Overlap::Silent);
@@ -129,7 +130,7 @@ impl Trio {
         let bound = takeover_bound(&scene.summary());
         let stalls = Stalls::start();
         let mut trio = Trio { clients: Vec::new(), scene, stalls, third, timing, bound };
-        // From now on cables are cut at once.
+        // The first call for a cable is slow, so make it before anything is timed.
         trio.set_cut(&wires(), false);
         trio.start_third();
         NODES.iter().for_each(|node| trio.start(node));
@@ -137,7 +138,7 @@ impl Trio {
         for name in CLIENTS {
             trio.clients.push(trio.udp_client(name, asking));
         }
-        // Whoever starts has no vote for a while; it takes its own to own anything.
+        // A node cannot vote right after its start, and needs its own vote to own a group.
         let first = trio.settle();
         trio.bring_to(Trio::peer_of(first));
         for node in NODES {
@@ -147,7 +148,6 @@ impl Trio {
         trio
     }
 
-    /// The client of this name.
     pub(crate) fn client(&self, name: &str) -> &LabClient {
         let index = CLIENTS.iter().position(|known| *known == name).expect("a client");
         &self.clients[index]
@@ -161,9 +161,8 @@ impl Trio {
         self.spawn_witness(WITNESS, LINKS.map(|name| ["--udp", name]).as_flattened());
     }
 
-    /// Waits until all voters hear each other on every link, agree on an owner, and both clients
-    /// were answered by it, asked from now on. It may move meanwhile: on a machine that stands
-    /// still for a moment that is as it should be.
+    /// Waits until all links are up, the voters agree on an owner, and it has answered both clients
+    /// again. Returns the owner, which may change meanwhile if the host stalls.
     pub(crate) fn settle(&self) -> &'static str {
         let since = Instant::now();
         let answered = |owner: &str| {
@@ -187,7 +186,7 @@ impl Trio {
         })
     }
 
-    /// Lets a node own the group, and settles.
+    /// Moves the group to `node`, and waits until the cluster has settled.
     pub(crate) fn bring_to(&self, node: &str) {
         self.wait(format!("{node} to own the group"), || {
             let there = self.settle() == node;
@@ -198,7 +197,7 @@ impl Trio {
         });
     }
 
-    /// Who owns the group: the one of the two that says so of itself.
+    /// Waits until exactly one node reports that it runs the group, and returns it.
     pub(crate) fn owner(&self) -> &'static str {
         self.wait("one owner", || {
             let owns = |node: &&str| {
@@ -213,7 +212,7 @@ impl Trio {
         })
     }
 
-    /// Cuts or mends both directions of these cables.
+    /// Cuts or restores both directions of these cables.
     pub(crate) fn set_cut(&self, wires: &[SwitchCable], cut: bool) {
         for wire in wires {
             for way in CableDirection::BOTH {
@@ -233,7 +232,7 @@ impl Trio {
         at
     }
 
-    /// Takes the lease gate off all interfaces of a node, as nobody should.
+    /// Detaches the lease gate from all interfaces of a node.
     pub(crate) fn strip(&self, node: &str) {
         let taken = self.node(node).inside(|| {
             let links = NetlinkSocket::open().expect("netlink").links().expect("a list");
@@ -274,22 +273,21 @@ impl Trio {
         NODES[usize::from(NODES[0] == node)]
     }
 
-    /// Never two owners, from `from` until `to`.
+    /// Asserts that the clients never saw two owners in this period.
     pub(crate) fn never_two(&self, what: &str, from: Instant, to: Instant) {
         if let Err(why) = self.judge(from, to) {
             panic!("{what}: {why}");
         }
     }
 
-    /// Whoever answered, the answers changed hands no more often than the address was put
-    /// somewhere; else what was seen instead.
+    /// Fails if the answering node changed more often than the address moved.
     pub(crate) fn judge(&self, from: Instant, to: Instant) -> Result<(), String> {
         let moves = self.lab.ownership().held(VIRTUAL, from, to).arrivals;
         let heard = |(name, client): (&&'static str, &LabClient)| (*name, client.answers(from, to));
         one_owner(CLIENTS.iter().zip(&self.clients).map(heard), moves, from)
     }
 
-    /// Waits until a client was answered by `node`, asked after `since`; when it was, for the first
+    /// Waits for the first answer from `node` to a request sent after `since`, and returns its
     /// time.
     pub(crate) fn first_answer(&self, node: &str, since: Instant) -> Instant {
         self.wait(format!("an answer of {node}"), || {
@@ -306,14 +304,14 @@ impl Trio {
         answers.filter(|one| one.server == node).map(|one| one.at).max().unwrap_or(since)
     }
 
-    /// The longest time for which this machine stood still in a period.
+    /// The host's longest stall in this period.
     pub(crate) fn stalled(&self, from: Instant, to: Instant) -> Duration {
         self.stalls.worst(from, to)
     }
 
-    /// Within microseconds no frame leaves or reaches a node, and all its daemons are killed. Its
-    /// interfaces are taken down later, in [`Trio::reboot`]: that holds a lock of the kernel which
-    /// the other nodes need to set the address, and which no other machine would wait for.
+    /// Cuts a node's cables and kills its daemons within microseconds. Its interfaces are removed
+    /// only in [`Trio::reboot`], because that holds a kernel lock which the other nodes need to add
+    /// the address. Real machines do not share that lock.
     pub(crate) fn power_cut(&self, node: &str) -> Instant {
         let ours = |wire: &SwitchCable| match wire {
             SwitchCable::Port { machine, network } => machine == node || network.contains(node),
@@ -325,16 +323,16 @@ impl Trio {
         at
     }
 
-    /// Switches a node on again whose power was cut.
+    /// Boots a node after [`Trio::power_cut`].
     pub(crate) fn reboot(&self, node: &str) {
         self.node(node).power_cut().unwrap();
         self.boot(node);
-        // Of the others' cables to it; its own are new.
+        // Restore the other nodes' ends of the cables. Its own ends are new.
         self.set_cut(&wires(), false);
     }
 
-    /// Makes sure that what began at `since` took no longer than `check` says. What this machine
-    /// stood still meanwhile is not the daemons' doing: it is added, once for each side.
+    /// Asserts that a takeover stayed within the bound from `latido check`, allowing for stalls of
+    /// the host.
     pub(crate) fn within_bound(&self, what: &str, took: Duration, since: Instant) {
         self.stalls.assert_within(what, since, since + took, self.bound + ALLOWANCE);
     }
@@ -345,7 +343,7 @@ fn in_order(status: &Value) -> Option<&'static str> {
     let up = |link: &Value| link["state"] == "up";
     let fine = |voter: &Value| {
         let links = voter["links"].as_array().map_or(&[][..], Vec::as_slice);
-        // The LAN, and a cable to it; that of the other two is not theirs.
+        // Each peer is reached over the LAN and one direct cable.
         let heard = voter["state"] == "alive" && links.iter().filter(|link| up(link)).count() == 2;
         voter["me"] == true || heard && voter["config_differs"] == false
     };

@@ -1,5 +1,4 @@
-//! Established TCP connections through the address: when it has moved, nothing more comes out of
-//! those to the old owner, whatever its kernel and its services still want to send.
+//! Established TCP connections to the old owner, which must deliver nothing after a takeover.
 use super::scene::{FAST, Third, Trio, WITNESS};
 use super::strikes::revive;
 use super::{long, signal};
@@ -17,14 +16,14 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Instant;
 
-/// Where the streams are served.
+/// The TCP port of the streaming server.
 const STREAMS: u16 = 9000;
-/// Connections that the caller keeps open.
+/// The number of connections that the client keeps open.
 const OPEN: usize = 6;
-/// Below the daemons': they must not wait for their measurement.
+/// A low real-time priority, so that the measurement does not delay the daemons.
 const PRIORITY: u8 = 1;
 
-/// A thread that ends with this.
+/// A thread that stops when this is dropped.
 struct Worker {
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
@@ -35,7 +34,7 @@ impl Worker {
         let stop = Arc::new(AtomicBool::new(false));
         let told = Arc::clone(&stop);
         let thread = std::thread::spawn(move || {
-            // Where it is not permitted the worker is slower, and sees less.
+            // Without real-time priority the worker only samples less often.
             let _ = sched::realtime(PRIORITY);
             work(&told);
         });
@@ -52,8 +51,8 @@ impl Drop for Worker {
     }
 }
 
-/// A service on a node that talks without being asked: its name, on every connection, each
-/// millisecond. It lives on when the node's daemons are struck.
+/// A server that sends its node's name on every connection each millisecond. It keeps running when
+/// the node's daemons fail.
 fn talker(trio: &Trio, node: &'static str) -> Worker {
     let listener = trio
         .node(node)
@@ -80,8 +79,7 @@ fn talker(trio: &Trio, node: &'static str) -> Worker {
     })
 }
 
-/// Who was heard, in the order in which the caller received, and on how many connections that had
-/// been established before.
+/// The senders of the received data, in order of arrival.
 #[derive(Default)]
 struct Heard {
     servers: Vec<(Instant, &'static str)>,
@@ -89,9 +87,8 @@ struct Heard {
     ended: usize,
 }
 
-/// One client machine with connections that stay open, and a datagram each millisecond that tells
-/// who has the address. All in one thread, which looks at everything in every turn: what was heard
-/// first is first in the list.
+/// A client with open connections, which also sends a datagram each millisecond to find the owner.
+/// One thread polls all sockets, so the record keeps the order of arrival.
 struct Caller {
     heard: Arc<Mutex<Heard>>,
     _worker: Worker,
@@ -101,7 +98,7 @@ impl Caller {
     fn start(namespace: &Namespace) -> Caller {
         let heard = Arc::new(Mutex::new(Heard::default()));
         let list = Arc::clone(&heard);
-        // A thread starts in the namespace of the one that starts it.
+        // A thread inherits the network namespace of its creator.
         let _worker = namespace.run(move || {
             Worker::start(move |stop| {
                 let mut calls = Calls::new(list);
@@ -113,7 +110,7 @@ impl Caller {
         Caller { heard, _worker }
     }
 
-    /// What was heard since, in order.
+    /// The senders after `from`, in order.
     fn since(&self, from: Instant) -> Vec<&'static str> {
         let heard = self.heard.lock().unwrap();
         heard.servers.iter().filter(|(at, _)| *at >= from).map(|(_, server)| *server).collect()
@@ -123,14 +120,14 @@ impl Caller {
         self.heard.lock().unwrap().ended
     }
 
-    /// Waits until `server` talks on this many connections and answers datagrams.
+    /// Waits until `server` sends on this many connections and answers datagrams.
     fn talks(&self, server: &str, connections: usize) {
         let since = Instant::now();
         let what = format!("{server} to talk");
         wait::until(crate::world::SOON, what, || {
             let heard = self.since(since);
             let times = heard.iter().filter(|name| **name == server).count();
-            // In a few milliseconds: not one connection alone.
+            // Require several messages for each connection.
             (times > 10 * connections).then_some(())
         })
         .unwrap();
@@ -165,8 +162,8 @@ impl Calls {
             let wait = Timespec { tv_sec: 0, tv_nsec: 1_000_000 };
             let _ = poll(&mut fds, Some(&wait));
         }
-        // What has come on the old connections when a datagram of the new owner is found, had come
-        // before it, or in the same moment: it is in front of it in the list.
+        // Stream data found together with a datagram from the new owner may have arrived first, so
+        // record it first.
         let mut streamed = self.drain();
         let answered = self.answers();
         streamed.extend(self.drain());
@@ -175,8 +172,8 @@ impl Calls {
         heard.servers.extend(streamed.into_iter().chain(answered).map(|server| (now, server)));
     }
 
-    /// Sends a datagram, and a byte on each connection so that it learns of its end; opens those
-    /// that have none.
+    /// Sends a datagram, and a byte on each connection to detect a reset. Reopens closed
+    /// connections.
     fn ask(&mut self) {
         let _ = self.datagrams.send(&[0; 8]);
         for slot in &mut self.streams {
@@ -189,7 +186,7 @@ impl Calls {
         }
     }
 
-    /// The names that came on the connections; an unfinished one is not counted yet.
+    /// Reads the complete names that have arrived on the connections.
     fn drain(&mut self) -> Vec<&'static str> {
         let mut names = Vec::new();
         for slot in &mut self.streams {
@@ -247,7 +244,7 @@ fn connect() -> std::io::Result<TcpStream> {
     }
 }
 
-/// How often: half of them stopped, half of them killed.
+/// The number of runs: half with SIGSTOP, half with SIGKILL.
 fn runs() -> u64 {
     if long() { 100 } else { 8 }
 }
@@ -265,7 +262,7 @@ fn connections_to_a_struck_owner_are_silent_when_its_successor_answers() {
         let (from, ended) = (Instant::now(), caller.ended());
         trio.strike(owner, signal(run));
         caller.talks(other, 1);
-        // The old owner's kernel repeats what was never acknowledged; its service talks on.
+        // The old owner's kernel retransmits, and its server keeps sending.
         std::thread::sleep(if run % 16 == 4 { ms(1500) } else { trio.bound * 3 });
         caller.talks(other, 1);
         revive(&trio, owner, signal(run));

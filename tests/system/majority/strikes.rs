@@ -1,12 +1,12 @@
-//! All of the owner's daemons stopped or killed at once; its service, its kernel and its cables
-//! live on.
+//! An owner whose daemons are all stopped or killed, while its service, kernel and cables keep
+//! working.
 use super::scene::{FAST, Third, Trio};
 use super::{long, signal};
 use crate::world::ms;
 use rustix::process::Signal;
 use std::time::Instant;
 
-/// How often: half of them stopped, half of them killed.
+/// The number of runs: half with SIGSTOP, half with SIGKILL.
 fn runs() -> u64 {
     if long() { 100 } else { 12 }
 }
@@ -17,21 +17,21 @@ fn a_struck_owner_never_answers_after_its_successor() {
     for run in 0..runs() {
         let owner = trio.settle();
         let other = Trio::peer_of(owner);
-        // Never at the same moment between two heartbeats.
+        // Vary the phase relative to the heartbeats.
         std::thread::sleep(ms(run * 7 % 10));
         let from = Instant::now();
         let struck = trio.strike(owner, signal(run));
         let first = trio.first_answer(other, struck);
         let what = format!("run {run}, SIG{:?} of {owner}", signal(run));
         trio.within_bound(&format!("{what}: {other} answered"), first - struck, struck);
-        // Now and then until the kernel has taken the old address away, too.
+        // In some runs, wait until the old owner's address has expired.
         std::thread::sleep(if run % 16 == 8 { ms(1500) } else { trio.bound });
         revive(&trio, owner, signal(run));
         trio.settle();
         trio.never_two(&what, from, Instant::now());
         println!("{what}: {other} after {:.1?}", first - struck);
     }
-    // The plug pulled: nothing of the old owner is left that could answer.
+    // Finally a power cut, after which the old owner cannot answer at all.
     let owner = trio.settle();
     let cut = trio.power_cut(owner);
     let first = trio.first_answer(Trio::peer_of(owner), cut);
@@ -39,7 +39,7 @@ fn a_struck_owner_never_answers_after_its_successor() {
     trio.never_two("the plug pulled", cut, Instant::now());
 }
 
-/// Lets a struck node go on, or starts its daemon again.
+/// Resumes a stopped daemon, or restarts a killed one.
 pub(crate) fn revive(trio: &Trio, node: &str, signal: Signal) {
     if signal == Signal::STOP {
         trio.strike(node, Signal::CONT);

@@ -1,5 +1,5 @@
-//! Debian's mon and Latido by the same `mon.cf`, with the same failures, in virtual time: the same
-//! alerts in the same minutes, but for the faults of mon that docs/mon.md names.
+//! A comparison with Debian's mon in virtual time. The same `mon.cf` and failures must give the
+//! same alerts in the same minutes, except for the bugs of mon in docs/mon.md.
 use super::scene::Directory;
 use latido_config::monitor::{Moment, is_in_period, read_mon_cf};
 use latido_mon::Trap;
@@ -9,17 +9,17 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::Command;
 
-/// Madrid's.
+/// The time zone of Madrid.
 const ZONE: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
-/// 23:00:20 on the evenings before its clocks are changed in 2026. Monitors run in the middle of
-/// their minutes then: mon is a second late now and then.
+/// 23:00:20 before each daylight saving change of 2026. Monitors then run in mid-minute, because
+/// mon is sometimes a second late.
 const SPRING: u64 = 1_774_735_220;
 const AUTUMN: u64 = 1_792_875_620;
 
-/// A service: its name, its lines, and how it is in each minute (`?`: by chance).
+/// A service's name, its configuration, and its state in each minute (`?` for random).
 type Case = (&'static str, &'static str, &'static str);
 
-/// What counts failures and times: it is tried with long rows of them.
+/// Cases that count failures or time, tested with long random sequences.
 const COUNTS: &[Case] = &[
     ("each", "period;alert a;upalert u", "?"),
     ("every", "period;alert a;upalert u;alertevery 5m", "?"),
@@ -38,7 +38,7 @@ const COUNTS: &[Case] = &[
     ),
 ];
 
-/// What hangs on the time of the day.
+/// Cases that depend on the time of day.
 const NIGHT: &[Case] = &[
     ("midnight", "period hr {23-0};alert a;upalert u;period wd {Sun} hr {1am 3am};alert b", "?"),
     ("two", "period hr {2};alert a;upalert u;alertevery 10m;period wd {Sat};alert b", "?"),
@@ -49,7 +49,7 @@ const NIGHT: &[Case] = &[
     ),
 ];
 
-/// Dependencies, traps, and what people do.
+/// Cases with dependencies, traps and commands.
 const DAY: &[Case] = &[
     ("router", "interval 20s;period;alert a;numalerts 1", "....aaaa....bb......"),
     ("other", "interval 20s", "......aaaa.........."),
@@ -75,7 +75,7 @@ const DAY: &[Case] = &[
     ("trap", "-;period;alert a;upalert u;alertevery 1h", ""),
     ("dead", "-;traptimeout 3m;period;alert a;upalert u", ""),
 ];
-/// Minutes, and what happens in them.
+/// Commands and traps, each with its minute.
 const DEEDS: &[(u64, &str)] = &[
     (3, "ack w acked why"),
     (3, "ack w unacked why"),
@@ -90,7 +90,7 @@ const DEEDS: &[(u64, &str)] = &[
     (14, "trap w dead 0 lives"),
 ];
 
-/// Where mon 1.3.6 is not what its manual says; each with Latido's alerts as `MINUTE ARGUMENT`.
+/// Cases in which mon 1.3.6 deviates from its manual, with Latido's alerts as `MINUTE ARGUMENT`.
 const FAULTS: &[(Case, &str)] = &[
     (("router", "interval 20s", "..aa........"), ""),
     (("side_by_side", "depend w:router w:router;period;alert a", "...aa......."), "4 a"),
@@ -136,7 +136,7 @@ fn mon_cf(cases: &[Case]) -> String {
     text
 }
 
-/// Rows of the same letter, of any length; the first minutes are well.
+/// Random runs of state letters. The first two minutes are healthy.
 fn by_chance(seed: u64, minutes: usize) -> String {
     let (mut state, mut letters) = (seed, "..".to_owned());
     while letters.len() < minutes {
@@ -172,7 +172,7 @@ fn both(cases: &[Case], deeds: &[(u64, &str)], start: u64, minutes: u64) -> (Ale
         (format!("w {name}"), made)
     };
     let failures: BTreeMap<String, String> = (0..).zip(cases).map(letters).collect();
-    // Later in their minute than its monitors.
+    // Within its minute, each comes after the monitors.
     let deeds: Vec<(u64, &str)> =
         deeds.iter().map(|(minute, deed)| (minute * 60 + 15, *deed)).collect();
     let directory = Directory::new();

@@ -1,7 +1,7 @@
-//! mon's own clients, as Debian has them, against a pair.
+//! Debian's mon clients against a pair.
 use super::scene::{ADDRESS, OPEN, Site};
 
-/// `secret`, as crypt(3) makes it in two ways.
+/// The password `secret` in two crypt(3) formats.
 const USERS: &str = "ana:abNANd1rDfiNc\nluis: $6$salt$egUxKNxDs8kPfh8iPMNcosMhb2eWah6d3R44JDm5Rj/j/XWR5E33QPd0YmHXoDHOIDR6kL5D3JcQcz0O8FHE00\n";
 const AUTH: &str = "list: all\nservertime: all\nack: AUTH_ANY\ntest: AUTH_ANY\nset: ana\nget: ana\n\
     disable: AUTH_ANY, !luis\nenable: ana\nreset: ana\nstop: ana\nstart: ana\n";
@@ -34,7 +34,7 @@ fn moncmd_lists_and_commands_as_auth_cf_allows() {
     let site = site(AUTH);
     let anybody = |words: &str| site.as_client(&format!("moncmd -s {ADDRESS} {words}"));
     let login = |user: &str, password: &str, command: &str| {
-        // It swallows the line that follows the password.
+        // moncmd discards the line after the password.
         let input = format!("PASS={password}\\n\\n{command}\\n");
         site.as_client(&format!("printf '{input}' | moncmd -a -l {user} -s 10.77.0.2"))
     };
@@ -89,7 +89,7 @@ fn monshow_and_mon_cgi_show_it_and_mon_cgi_commands() {
         &["no <b>answer</b>", "The \"shop\""],
     );
 
-    // It asks the machine that it runs on. Its forms call two functions that CGI.pm has renamed.
+    // mon.cgi queries the local machine. Its forms call two functions that CGI.pm has renamed.
     let cgi = |query: &str| {
         let variables = format!(
             "REQUEST_METHOD=GET QUERY_STRING='{query}' SERVER_NAME=pi SCRIPT_NAME=/mon.cgi"
@@ -110,7 +110,7 @@ fn monshow_and_mon_cgi_show_it_and_mon_cgi_commands() {
     });
 }
 
-/// Minotaur's script runs on no Perl of today as it stands. These are its calls of mon's library.
+/// Minotaur does not run on a current Perl, so this repeats its calls to mon's library.
 #[test]
 fn what_minotaur_asks_is_answered() {
     let site = site(AUTH);

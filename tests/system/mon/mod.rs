@@ -1,5 +1,4 @@
-//! Tests that services are watched, and each failure is alerted once: beside the real mon, with its
-//! real clients, and by real daemons that watch real servers.
+//! Service monitoring and alerts: compared with mon, with mon's clients, and against real servers.
 mod beside_mon;
 mod clients;
 mod files;

@@ -1,4 +1,4 @@
-//! A pair that watches by a `mon.cf`, with monitors and alerts that a test can steer and read.
+//! A pair with a `mon.cf`, a monitor that the test controls, and an alert that records its calls.
 use crate::world::{PAIR, Scene, deref_to_scene};
 use latido_lab::CLIENT;
 use latido_testing::{TempDir, write_script};
@@ -9,20 +9,20 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
-/// Where the group answers, whoever has it.
+/// The group's address.
 pub(crate) const ADDRESS: &str = "10.77.0.100";
-/// Everybody may do everything, and send traps.
+/// An `auth.cf` that allows commands and traps from everyone.
 pub(crate) const OPEN: &str = "ack: all\ndisable: all\nenable: all\nlist: all\ntest: all\n\
     reset: all\nservertime: all\ntrap section\n* * *\n";
-/// Fails with what stands in the file of its service's name.
+/// A monitor that fails if a file named after its service exists, and prints that file.
 const MONITOR: &str = "#!/bin/sh\ncat {shared}/$MON_SERVICE 2>/dev/null && exit 1\nexit 0\n";
-/// Notes its call. With a second argument it waits first, for as long as a file of that name is
-/// there.
+/// An alert that records its call. With a second argument, it first waits until the file of that
+/// name is removed.
 const ALERT: &str = "#!/bin/sh\nread summary\nwhile [ $1 != note ]; do shift; done\n\
     while [ -n \"$2\" ] && [ -e {shared}/$2 ]; do : > {shared}/waits; sleep 0.1; done\n\
     echo \"$MON_ALERTTYPE $MON_SERVICE $summary @$(uname -n)\" >> {shared}/alerts\n";
 
-/// A directory of a test's own, which goes with it.
+/// A temporary directory for scripts and their output.
 pub(crate) struct Directory(pub(crate) TempDir);
 
 impl Directory {
@@ -30,7 +30,7 @@ impl Directory {
         Directory(TempDir::new())
     }
 
-    /// Everybody may run it.
+    /// Writes an executable file. `{shared}` is replaced by the directory.
     pub(crate) fn write(&self, name: &str, text: &str) -> PathBuf {
         let path = self.0.join(name);
         write_script(&path, &text.replace("{shared}", &self.0.to_string_lossy()));
@@ -75,7 +75,7 @@ impl Site {
         self.shared.write("mon.cf", &format!("mondir = {{shared}}\nalertdir = {{shared}}\n{text}"));
     }
 
-    /// Starts both daemons, and waits until both know that `pi` decides about the first service.
+    /// Starts both daemons, and waits until both report that `pi` monitors the first service.
     pub(crate) fn start(&self) {
         self.start_and_settle();
         for node in ["pi", "laptop"] {
@@ -83,7 +83,7 @@ impl Site {
         }
     }
 
-    /// What `latido monitor list --json` says; `null`: nothing.
+    /// The output of `latido monitor list --json`, or `null` on failure.
     pub(crate) fn list(&self, node: &str) -> Value {
         let (_, text) = self.latido(node, &["monitor", "list", "--json"]);
         serde_json::from_str(&text).unwrap_or_default()
@@ -93,7 +93,7 @@ impl Site {
         self.wait(format!("{node} to list: {what}"), || Some(self.list(node)).filter(&fine))
     }
 
-    /// Waits until a service of the first watch is as it should be on a node.
+    /// Waits until `fine` accepts a service in a node's list.
     pub(crate) fn until_service(
         &self,
         node: &str,
@@ -103,7 +103,8 @@ impl Site {
         service(&self.until(node, name, |all| fine(&service(all, name))), name)
     }
 
-    /// Waits until a node has asked a service twice more: what was due has been decided by then.
+    /// Waits until a node has checked a service twice more, so that any due alert has been
+    /// triggered.
     pub(crate) fn asked_again(&self, node: &str, name: &str) {
         for _ in 0..2 {
             let before = self.until_service(node, name, |it| it["node"] == node)["last"].clone();
@@ -111,7 +112,7 @@ impl Site {
         }
     }
 
-    /// Each as `TYPE SERVICE SUMMARY @NODE`.
+    /// The alerts so far, each as `TYPE SERVICE SUMMARY @NODE`.
     pub(crate) fn alerts(&self) -> Vec<String> {
         self.shared.read("alerts").lines().map(str::to_owned).collect()
     }
@@ -122,12 +123,12 @@ impl Site {
         });
     }
 
-    /// Runs a line of the shell on a node, which must do it; what it has printed.
+    /// Runs shell commands that must all succeed, and returns their output.
     pub(crate) fn shell(&self, node: &str, line: &str) -> String {
         self.run_ok_within(node, &["sh", "-ec", line], Duration::from_secs(60))
     }
 
-    /// The same on the machine of the clients, whatever comes of it.
+    /// Runs shell commands on the client's machine, and returns their output even on failure.
     pub(crate) fn as_client(&self, line: &str) -> String {
         let line = format!("exec 2>&1; {line}");
         let run = move || Command::new("sh").args(["-c", &line]).output().expect("a shell");

@@ -1,13 +1,13 @@
-//! Each built-in monitor beside Debian's program of its name: the same line, the same servers, the
-//! same exit code.
+//! A comparison of each built-in monitor's exit code with that of Debian's program.
 use super::scene::{Directory, OPEN, Site};
 use latido_config::monitor::{MonitorBy, read_mon_cf};
 use std::collections::BTreeMap;
 
 const MONDIR: &str = "/usr/lib/mon/mon.d:/usr/lib/mon/mon-local.d";
 
-/// The exit code, and the line without `.monitor` and `;;`. `@N` is 127.0.0.N, `~` the directory of
-/// `servers.sh`. Where two codes stand, the first is Debian's: docs/mon.md says why they differ.
+/// The exit code, and the line without `.monitor` and `;;`. `@N` is 127.0.0.N, and `~` the
+/// directory of `servers.sh`. Of two codes, the first is Debian's; docs/mon.md explains the
+/// difference.
 const BUILT_IN: &str = r"
     0 ping @1
     1 ping @1 nobody.invalid
@@ -230,7 +230,7 @@ fn each_built_in_monitor_gives_the_verdict_of_debians() {
     assert!(wrong.is_empty(), "{}\n{}", wrong.join("\n"), site.shared.read("servers.log"));
 }
 
-/// The exit code of each service that has been asked, as mon's clients get it.
+/// The exit code of each checked service, read through mon's client protocol.
 fn exits(site: &Site) -> BTreeMap<String, String> {
     use std::io::{Read, Write};
     let ask = || {

@@ -1,4 +1,4 @@
-//! Mail to several recipients, of whom Postfix refuses one and puts off another.
+//! Mail to several recipients, of which Postfix rejects one and defers another.
 use super::receivers::{certify, mail_server, mails, write};
 use super::world::SOON;
 use super::{PAIR, RECEIVER, pair, start, tested};
@@ -8,7 +8,7 @@ use latido_lab::wait;
 fn a_refused_recipient_silences_nobody_and_one_that_is_put_off_gets_it_later() {
     let scene = pair("");
     certify(&scene);
-    // No `security`: the port says it.
+    // The port implies `security`.
     scene.toml(&format!(
         "{PAIR}[[notify]]\nmail = [\"gone@example.org\", \"full@example.org\", \"ana@example.org\"]\n\
          server = \"{RECEIVER}:465\"\nca = \"{}/receivers/ca.pem\"\ngather = \"1s\"\n",

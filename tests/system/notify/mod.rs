@@ -10,10 +10,10 @@ mod webhooks;
 use crate::world;
 use world::{PAIR, Scene};
 
-/// Where the receivers are: the machine of the clients.
+/// The address of the receivers, which run on the client's machine.
 const RECEIVER: &str = "10.77.0.3";
 
-/// The pair that tells people by these tables; no daemon runs yet.
+/// A pair with these tables. No daemon runs yet.
 fn pair(tables: &str) -> Scene {
     let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{tables}"));
@@ -23,7 +23,7 @@ fn pair(tables: &str) -> Scene {
 /// Starts both daemons; `pi` serves.
 fn start(scene: &Scene) {
     scene.start_and_settle();
-    // Who tells people is settled between the desks.
+    // The web companions must be connected to agree on which one sends.
     scene.wait("the desks to know each other", || {
         let known = |node: &str, other: &str| {
             let (_, events) = scene.latido(node, &["events", "--json"]);

@@ -1,4 +1,4 @@
-//! Receivers of notifications: a web server that the test answers for, a mail server and a broker.
+//! Receivers of notifications: a mock web server, a mail server and an MQTT broker.
 use super::RECEIVER;
 use crate::world::Scene;
 use crate::world::web::{Got, Web};
@@ -6,12 +6,12 @@ use latido_lab::CLIENT;
 use serde_json::Value;
 use std::process::{Child, Command, Stdio};
 
-/// The answer of a web server that is well.
+/// An empty response with status 200.
 pub(crate) fn well(_: &Got) -> (u16, String) {
     (200, String::new())
 }
 
-/// The first lines of the messages that a web server took, at this path.
+/// The titles of the notifications that a web server accepted at this path.
 pub(crate) fn titles(web: &Web, path: &str) -> Vec<String> {
     let title = |one: Got| {
         let body: Value = serde_json::from_str(&one.body).expect("JSON");
@@ -21,10 +21,10 @@ pub(crate) fn titles(web: &Web, path: &str) -> Vec<String> {
     web.got().into_iter().filter(taken).map(title).collect()
 }
 
-/// A server of this machine's packages, in the network of the clients. It ends with the test.
+/// A server process in the client's network namespace, stopped on drop.
 pub(crate) struct Server {
     process: Child,
-    /// What ends it, if a signal to that process does not end all of it.
+    /// The stop command, if killing the process is not enough.
     stop: Option<Command>,
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn spawn(scene: &Scene, words: &[&str], output: Stdio) -> Server {
     Server { process: scene.lab.client(CLIENT).run(run), stop: None }
 }
 
-/// Writes a file of a receiver, `{dir}` being where they all are; its path.
+/// Writes a receiver's file, and returns its path. `{dir}` is replaced by its directory.
 pub(crate) fn write(scene: &Scene, name: &str, text: &str) -> String {
     let dir = scene.lab.dir().join("receivers");
     std::fs::create_dir_all(&dir).expect("a directory");
@@ -57,15 +57,14 @@ pub(crate) fn write(scene: &Scene, name: &str, text: &str) -> String {
     path.display().to_string()
 }
 
-/// Runs a program of this machine to its end.
+/// Runs a program on the host, and waits for it.
 pub(crate) fn run(program: &str, words: &[&str]) {
     let output = Command::new(program).args(words).output();
     let output = output.unwrap_or_else(|why| panic!("{program}: {why}"));
     assert!(output.status.success(), "{program} {words:?}: {output:?}");
 }
 
-/// An authority of the test's own, and a certificate for the receivers: `ca.pem`, `server.pem`,
-/// `server.key`.
+/// Creates a CA and a certificate for the receivers: `ca.pem`, `server.pem` and `server.key`.
 pub(crate) fn certify(scene: &Scene) {
     write(
         scene,
@@ -136,7 +135,7 @@ pub(crate) fn mails(scene: &Scene) -> Vec<String> {
     entries.filter_map(|entry| std::fs::read_to_string(entry.path()).ok()).collect()
 }
 
-/// Nginx with TLS, which passes everything on to port 8000.
+/// Starts nginx as a TLS proxy for port 8000.
 pub(crate) fn front(scene: &Scene) -> Server {
     let text = format!(
         "daemon off; pid {{dir}}/nginx.pid; error_log {{dir}}/nginx.log; user root;\n\
@@ -149,7 +148,7 @@ pub(crate) fn front(scene: &Scene) -> Server {
     spawn(scene, &["nginx", "-c", &config], Stdio::null())
 }
 
-/// Mosquitto, which lets nobody in without a password.
+/// Starts Mosquitto, with a password required.
 pub(crate) fn broker(scene: &Scene) -> Server {
     let users = write(scene, "users", "");
     run("mosquitto_passwd", &["-b", &users, "latido", "open sesame"]);
@@ -162,7 +161,7 @@ pub(crate) fn broker(scene: &Scene) -> Server {
     spawn(scene, &["mosquitto", "-c", &config], Stdio::null())
 }
 
-/// Everything that the broker gets, a line for each message: when, topic, text.
+/// Subscribes to all topics, and logs the time, topic and payload of each message.
 pub(crate) fn listen(scene: &Scene) -> Server {
     let path = write(scene, "heard", "");
     let file = std::fs::File::create(path).expect("a file");
@@ -170,7 +169,7 @@ pub(crate) fn listen(scene: &Scene) -> Server {
     spawn(scene, &[&["mosquitto_sub"], &words[..]].concat(), file.into())
 }
 
-/// What was heard last of a topic, and when, in seconds since 1970.
+/// The Unix time and payload of a topic's last message.
 pub(crate) fn heard(scene: &Scene, topic: &str) -> Option<(f64, String)> {
     let text = std::fs::read_to_string(scene.lab.dir().join("receivers/heard")).ok()?;
     let mut lines = text.lines().rev().filter_map(|line| {

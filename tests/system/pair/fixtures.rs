@@ -1,5 +1,5 @@
-//! Configurations that people really wrote, as pairs: copied, their times shortened, their paths
-//! mapped. Interfaces and addresses stay as they are: each laboratory has them to itself.
+//! Pairs that run real-world Heartbeat configurations, with shorter times and the laboratory's
+//! paths. Interfaces and addresses are unchanged.
 use crate::world::{Scene, SceneBuilder, fixture, node_of, run};
 use latido_lab::client::Probe;
 use latido_lab::wait;
@@ -8,13 +8,13 @@ use rustix::process::Signal;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
-/// A fixture on its stage.
+/// A fixture and the network that it expects.
 struct Cast {
     /// Its folder, for each node.
     folders: [&'static str; 2],
     /// The preferred node, then the other.
     nodes: [&'static str; 2],
-    /// Interfaces to the LAN and to the peer alone, with the nodes' addresses.
+    /// The LAN and crossover interfaces, with the nodes' addresses.
     lan: (&'static str, [[u8; 4]; 2]),
     crossover: (&'static str, [[u8; 4]; 2]),
     client: [u8; 4],
@@ -63,7 +63,7 @@ const WEB_TWO_ROUTERS: Cast = Cast {
     added: "",
 };
 
-/// With the master's haresources on both nodes: the slave's, as it stands, differs.
+/// The slave's haresources differs, so most tests use the master's on both nodes.
 const WEB_TWO_VMS: Cast = Cast {
     folders: ["web-two-vms/master", "web-two-vms/slave"],
     nodes: ["master-cluster", "slave-cluster"],
@@ -98,8 +98,8 @@ impl Cast {
         builder.build()
     }
 
-    /// Both nodes on, with the configuration (the first's haresources on both, unless each is to
-    /// have its `own`); no daemon yet. `dead` as ha.cf writes it.
+    /// Powers on and configures both nodes, without starting daemons. Both get the first node's
+    /// haresources unless `own` is set. `dead` is in ha.cf's syntax.
     fn stage(&self, dead: &str, own: bool) -> Scene {
         let scene = self.machines();
         scene.serve(self.address());
@@ -127,7 +127,7 @@ impl Cast {
         scene
     }
 
-    /// The scripts were started in order here since call number `from`, each with the address up.
+    /// Asserts that after call number `from`, the scripts started in order, after the address.
     fn started(&self, scene: &Scene, node: &str, from: usize) {
         assert_eq!(scene.acted(node, "start", from), self.calls, "{:#?}", scene.calls());
         let calls = scene.calls().into_iter().skip(from);
@@ -136,7 +136,7 @@ impl Cast {
         }
     }
 
-    /// They were stopped in the opposite order, before the address went.
+    /// Asserts that the scripts stopped in reverse order, before the address was removed.
     fn stopped(&self, scene: &Scene, node: &str, from: usize) {
         let reversed: Vec<&str> = self.calls.iter().rev().copied().collect();
         assert_eq!(scene.acted(node, "stop", from), reversed, "{:#?}", scene.calls());
@@ -168,7 +168,7 @@ fn shortened(text: &str, dead: &str) -> String {
     text
 }
 
-/// Power cut, takeover, return, failback (or not): what the client and the scripts saw.
+/// Checks the client and the script calls through a power cut, a reboot and an optional failback.
 fn power_cut_and_return(cast: &Cast, fails_back: bool) {
     let [first, second] = cast.nodes;
     let scene = cast.begin("1");
@@ -212,7 +212,7 @@ fn power_cut_and_return(cast: &Cast, fails_back: bool) {
     }
 }
 
-/// SIGTERM to `latido run`: the other node serves long before the dead time; nothing stays.
+/// After SIGTERM, the peer must serve long before the dead time, and nothing may be left running.
 fn graceful_stop(cast: &Cast) {
     let [first, second] = cast.nodes;
     let dead = Duration::from_secs(20);
@@ -229,7 +229,7 @@ fn graceful_stop(cast: &Cast) {
     assert_eq!(scene.holders(cast.address()), [second]);
     cast.stopped(&scene, first, calls);
     cast.started(&scene, second, calls);
-    // What stopped had stopped before anything started: never both.
+    // All stops come before the first start.
     let order: Vec<String> = scene.calls()[calls..]
         .iter()
         .filter(|call| call.action() != "status")
@@ -242,7 +242,7 @@ fn graceful_stop(cast: &Cast) {
     let log = scene.log(second);
     assert!(log.contains(&format!("node {first} said goodbye")), "{log}");
     assert!(!log.contains("is dead"), "a handover waits for no dead time: {log}");
-    // No process, no socket that answers, no address is left; the exit was in order.
+    // The daemon and its control socket are gone.
     assert_eq!(scene.latido(first, &["status"]).0, 3);
     assert!(scene.node(first).daemon().is_none());
 }
@@ -317,7 +317,8 @@ fn the_address_of_web_two_routers_has_its_label() {
     assert_eq!((found.label.as_deref(), found.prefix), (Some("eth0:0"), 24));
 }
 
-/// `--prefer-scripts` holds for each engine, whatever it goes by: the files, or its own copy.
+/// `--prefer-scripts` applies to every engine, whether it reads the files or the saved
+/// configuration.
 #[test]
 fn preferred_scripts_are_run_after_a_reload_and_by_an_engines_successor() {
     let scene = WEB_TWO_ROUTERS.begin("10");
@@ -389,7 +390,7 @@ fn a_migrated_node_and_one_as_it_was_are_a_pair() {
     }
 }
 
-/// The cured pair of the two virtual machines, as its builder left it.
+/// Uses the original files of both virtual machines.
 #[test]
 fn two_haresources_that_differ_are_noticed_between_the_running_nodes() {
     let cast = &WEB_TWO_VMS;
@@ -402,7 +403,7 @@ fn two_haresources_that_differ_are_noticed_between_the_running_nodes() {
         assert!(text.contains(words), "{words} is missing in {text}");
     }
     for node in cast.nodes {
-        // Each for itself is all right.
+        // Each configuration is valid by itself.
         assert_eq!(run(&["check", "--ha-dir", &dir(node)]).0, 0);
     }
 
@@ -417,11 +418,11 @@ fn two_haresources_that_differ_are_noticed_between_the_running_nodes() {
         let (_, text) = scene.latido(node, &["status"]);
         assert!(text.contains("PROBLEMS") && text.contains("latido reload"), "{text}");
     }
-    // One of them serves all the same: the first by the alphabet.
+    // The first node in alphabetical order serves anyway.
     scene.settled(&cast.group(), master);
     assert_eq!(scene.acted(slave, "start", 0), [""; 0]);
 
-    // The cure works: the same file on both, read again.
+    // The suggested fix works: copy the file and reload.
     let same = std::fs::read_to_string(fixture(cast.folders[0]).join("haresources"));
     scene.write(slave, "ha.d/haresources", &same.expect("a fixture"));
     scene.latido_ok(slave, &["reload"]);
@@ -441,7 +442,7 @@ fn differing_nodes_still_take_over_from_the_dead() {
         (node_of(status, master)?["config_differs"] == true).then_some(())
     });
     scene.wait_status(master, "it may be told", |status| (status["ready"] == true).then_some(()));
-    // "Until they agree or are told to": the operator's word is enough.
+    // An order works even while the configurations differ.
     scene.latido_ok(master, &["takeover"]);
     scene.settled(&cast.group(), master);
     scene.cut_power(master);

@@ -21,7 +21,7 @@ format = "heartbeat"
 
 const HOOK: &str = "#!/bin/sh\n{ printf '%s ' \"$HA_CURHOST\"; cat; } >> $1\n";
 
-/// Runs a link with this name to the program: its exit code and all that it wrote.
+/// Runs Latido through a symlink with this name, and returns its exit code and output.
 fn by_name(scene: &Scene, node: &str, name: &str, args: &[&str]) -> (i32, String) {
     let machine = scene.node(node);
     let link = machine.dir().join(name);
@@ -37,7 +37,7 @@ fn by_name(scene: &Scene, node: &str, name: &str, args: &[&str]) -> (i32, String
     }
 }
 
-/// Waits until exactly one such program runs, which is none of `before`; its number.
+/// Waits until exactly one such program runs and its PID is not in `before`. Returns the PID.
 fn beside(scene: &Scene, node: &str, before: &[i32]) -> i32 {
     scene.wait(format!("one program beside {node}'s daemon"), || {
         let all = scene.node(node).processes();
@@ -72,7 +72,7 @@ fn what_worked_with_heartbeat_works() {
     beside(&scene, "pi", &[first, second]);
     scene.met();
 
-    // The commands, by their names.
+    // Heartbeat's commands.
     let told = |node, words: &[&str]| by_name(&scene, node, "cl_status", words);
     assert_eq!(told("pi", &["hbstatus"]), (0, "Heartbeat is running on this machine.\n".into()));
     assert_eq!(told("pi", &["nodestatus", "laptop"]), (0, "active\n".into()));
@@ -100,7 +100,7 @@ fn what_worked_with_heartbeat_works() {
     });
     assert_eq!(events("pi"), [pair("group-running", "web"), pair("group-stopped", "web")]);
 
-    // At the end nothing is left, and the log says what Heartbeat said.
+    // A stop leaves nothing running, and logs Heartbeat's messages.
     scene.latido_ok("laptop", &["stop"]);
     scene.wait_for_end("laptop");
     let stopped = events("laptop").into_iter().filter(|(event, _)| event == "group-stopped");

@@ -19,7 +19,7 @@ fn what_only_a_start_needs_is_not_kept() {
     let status = scene.status("pi");
     assert_eq!(status["realtime"]["locked"], true, "{status}");
     let engine = scene.node("pi").engine().expect("an engine").pid;
-    // To build the engine takes more than 400 kB.
+    // Constructing the engine needs more than 400 kB.
     let kept = stack(engine);
     assert!(kept < 350, "the engine keeps {kept} kB of stack");
 }

@@ -1,4 +1,4 @@
-//! The real daemon in pairs of nodes: configurations that people really wrote, and the commands.
+//! Pairs of real daemons: real-world configurations, commands and reloads.
 mod commands;
 mod explain;
 mod files;

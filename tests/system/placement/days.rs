@@ -21,7 +21,7 @@ impl OrderDays {
         self.shop.process(node, &address(group)).is_some()
     }
 
-    /// Who has answered the group's client between then and a moment from now.
+    /// The nodes that answer the group's client between `then` and [`ANSWERED`] from now.
     fn servers_since(&self, group: &str, then: Instant) -> Vec<String> {
         let end = Instant::now() + ANSWERED;
         let answers = self.shop.wait("the client", || {
@@ -71,7 +71,7 @@ impl OrderDays {
             }
         }
         assert!(code == 0 || text.contains("refused") || text.contains("is not served"), "{text}");
-        // No order stays behind, to act later.
+        // No order may remain pending.
         self.shop.wait_status(node, "no order", |status| {
             let is_open = |group| {
                 group_of(status, group).is_some_and(|it| it["health"]["ordered"].is_string())
@@ -87,7 +87,7 @@ impl OrderDays {
         NODES.iter().for_each(|node| self.shop.until_ready(node));
     }
 
-    /// Stops a node's daemon, and starts it again. A warning has to come true, and so its absence.
+    /// Restarts a node's daemon. The stop must warn exactly if it causes an outage.
     fn restart(&self, node: &str, without_witness: bool) {
         let peer = NODES[usize::from(node == "pi")];
         if without_witness {

@@ -23,7 +23,7 @@ fn port_of(group: &str) -> u16 {
 
 /// Two nodes and a witness. Each group is an address, and tracks the server that answers there.
 struct Shop {
-    // Dropped first: they ask nodes that are about to go.
+    // Declared first, so that requests stop before the nodes are removed.
     clients: [LabClient; 2],
     scene: Scene,
 }
@@ -55,7 +55,8 @@ impl Shop {
         shop
     }
 
-    /// `initial_dead` makes a harmless difference; `more` is added to the group `dns`.
+    /// Writes the configuration. Vary `initial_dead` for a harmless change. `more` is tracked by
+    /// the group `dns`.
     fn configure(&self, initial_dead: usize, more: &str) {
         let head = Config {
             name: "shop",
@@ -116,7 +117,7 @@ impl Shop {
         self.answered_by(self.client(group), node);
     }
 
-    /// Waits until the group's client is answered again; by whom.
+    /// Waits for the next answer to the group's client, and returns the node that sent it.
     fn server(&self, group: &str) -> String {
         let since = Instant::now();
         let answer = || self.client(group).last_answer().filter(|(_, at)| *at > since);

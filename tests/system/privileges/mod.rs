@@ -8,7 +8,7 @@ use crate::world::{Config, Scene};
 const ALONE: Config =
     Config { name: "home", timing: "interval=100ms dead=2s initial_dead=2s", ..Config::PAIR };
 
-/// Runs a shell's command line in `pi`'s directory; what it printed.
+/// Runs shell commands in `pi`'s directory, and returns their output.
 fn shell(scene: &Scene, line: &str) -> String {
     let line = format!("cd {}; {line}", scene.node("pi").dir().display());
     scene.run_ok("pi", &["sh", "-ec", &line])

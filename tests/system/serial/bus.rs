@@ -23,7 +23,7 @@ resources = [{ service = "mark", script_dirs = ["{dir}/init.d"], stop_timeout = 
 
 struct Bus {
     scene: Scene,
-    // After the daemons that use it.
+    // Dropped after the daemons that use it.
     hub: Hub,
 }
 
@@ -75,7 +75,7 @@ fn three_nodes_live_on_a_bus_and_survive_the_loss_of_each() {
                 assert!(!log[from..].contains(&dead), "{node} lost {other} with {gone}:\n{log}");
             }
         }
-        // The owner was the last that was cut: another node has it, and all agree on which.
+        // The owner was cut last, so all nodes must agree on a new one.
         let owner = |node: &str| {
             let status = scene.status(node);
             let group = &status["groups"][0];
@@ -98,7 +98,7 @@ fn a_bus_that_is_left_alone_keeps_its_owner() {
     let bus = started(false);
     bus.alive(&NODES);
     bus.scene.settled("web", "pi");
-    // It is asked how it is, again and again.
+    // Ignore the periodic status calls.
     let calls = || bus.scene.calls().iter().filter(|call| call.action() != "status").count();
     let before = calls();
     let from = NODES.map(|node| bus.scene.log(node).len());

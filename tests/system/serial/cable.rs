@@ -7,13 +7,13 @@ use latido_lab::wait;
 use std::fs;
 use std::time::{Duration, Instant};
 
-/// How long a pair must hold.
+/// How long the pair must stay stable.
 fn period() -> Duration {
     let soak = std::env::var_os("LATIDO_SOAK").is_some_and(|value| value == "1");
     Duration::from_secs(if soak { 600 } else { 20 })
 }
 
-/// Two processes on each node that take all they get.
+/// Starts two busy loops on each node.
 fn load(pair: &Pair) {
     for node in ["pi", "laptop"] {
         for number in 0..2 {
@@ -23,7 +23,7 @@ fn load(pair: &Pair) {
     }
 }
 
-/// Says at the end, however it comes, how long this machine kept everybody waiting meanwhile.
+/// Prints the host's longest stall when dropped, even after a panic.
 struct Meanwhile(Stalls, Instant);
 
 impl Drop for Meanwhile {
@@ -40,7 +40,8 @@ fn counter(pair: &Pair, node: &str, name: &str) -> u64 {
 fn holds(baud: u32, interval: u64, dead: u64) {
     let (interval, dead) = (ms(interval), ms(dead));
     let setup = Setup { paths: &[Path::Serial], baud, interval, dead, ..Setup::default() };
-    // No client: its thousand questions a second would compete with the cable for this process.
+    // No client: its thousand requests a second would compete with the simulated cable for CPU
+    // time.
     let pair = Pair::powered(setup);
     pair.start_all();
     pair.settled("pi");
@@ -50,12 +51,12 @@ fn holds(baud: u32, interval: u64, dead: u64) {
     let owned = (Instant::now(), term());
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     let before = ["pi", "laptop"].map(|node| counter(&pair, node, "fresh"));
-    // Whatever happens is in the logs and in the kernel's record of the address.
+    // No polling is needed: the logs and the address history record any change.
     std::thread::sleep(period());
     let held = pair.lab.ownership().held(VIRTUAL, owned.0, Instant::now());
     assert_eq!((held.both, held.nobody, held.arrivals), (ms(0), ms(0), 0), "{held:?}");
     assert_eq!((pair.holders(), term()), (vec!["pi".to_owned()], owned.1));
-    // What `check` and docs/cables.md count with is what goes over the cable.
+    // The frame size must match what `check` and docs/cables.md assume.
     let (sent, carried) = (counter(&pair, "pi", "sent"), pair.lab.cable(0).unwrap());
     let frame = carried.carried(CableEnd::First) / sent.max(1);
     let counted = latido_config::line::frame_on_line(2, 0, 1);
@@ -107,12 +108,12 @@ fn garbage_at_full_rate_costs_no_valid_frame_and_little_processor() {
     let mut random = 1u64;
     let mut injected = 0;
     wait::never(Duration::from_secs(6), "a takeover", || {
-        // What the frames leave free of 11,520 bytes a second.
+        // Fill the part of the 11,520 bytes a second that heartbeats leave free.
         let due = begin.elapsed().as_millis() as usize * 8;
         while injected < due {
             random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
             let noise: Vec<u8> = match random >> 62 {
-                // Another speed, an open wire, a frame that was cut off, and noise.
+                // A wrong baud rate, an open wire, a truncated frame, and noise.
                 0 => (0..100).map(|n| if n % 3 == 0 { 0xf8 } else { 0x80 }).collect(),
                 1 => vec![0; 100],
                 2 => [vec![0, 9], vec![2; 98]].concat(),
@@ -129,7 +130,7 @@ fn garbage_at_full_rate_costs_no_valid_frame_and_little_processor() {
         (counter(&pair, "pi", "sent") - sent, counter(&pair, "laptop", "fresh") - fresh);
     let share = (ticks(&pair, "laptop") - used) as f64 / begin.elapsed().as_secs_f64();
     println!("{injected} bytes of garbage: {fresh} of {sent} frames, {share:.1} % of a processor");
-    // The last few are under way.
+    // The last few are still in flight.
     assert!(fresh + 5 >= sent, "{fresh} of {sent} frames came through");
     assert!(share < 25.0, "{share} % of a processor");
 }

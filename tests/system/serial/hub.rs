@@ -1,4 +1,4 @@
-//! An RS-485 bus of pseudo-terminals: one byte at a time, and who speaks together is damaged.
+//! An RS-485 bus of pseudo-terminals, on which simultaneous transmissions are corrupted.
 use latido_testing::TempDir;
 use rustix::event::{PollFd, PollFlags, Timespec};
 use rustix::fs::OFlags;
@@ -13,10 +13,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// Looked at so often; bytes of two ends within one look overlap.
+/// The polling interval. Bytes from two ends within one interval collide.
 const STEP: Duration = Duration::from_millis(1);
 
-/// What has passed.
+/// The traffic counters of the bus.
 #[derive(Debug, Default)]
 pub(crate) struct Passed {
     /// Bytes that arrived whole.
@@ -47,7 +47,7 @@ impl Hub {
         let (passed, stop) = (Arc::<Passed>::default(), Arc::<AtomicBool>::default());
         let shared = (passed.clone(), stop.clone());
         let thread = std::thread::spawn(move || {
-            // It would not share a processor with the daemons in reality.
+            // A real bus does not compete with the daemons for the CPU.
             let _ = latido_platform::sched::realtime(1);
             let speed = f64::from(baud) / 10.0;
             let mut last = Instant::now();
@@ -58,7 +58,7 @@ impl Hub {
                 credit += now.duration_since(last).as_secs_f64() * speed;
                 last = now;
                 credit -= carry(&mut ends, credit as usize, echo, &shared.0) as f64;
-                // An idle bus saves nothing up.
+                // Limit the burst after an idle period.
                 credit = credit.min(speed * 0.02);
             }
         });
@@ -75,7 +75,7 @@ impl Drop for Hub {
     }
 }
 
-/// Moves up to `room` byte times; how many were used.
+/// Transfers up to `room` bytes, and returns the number of byte times used.
 fn carry(ends: &mut [End], room: usize, echo: bool, passed: &Passed) -> usize {
     for end in ends.iter_mut() {
         let mut bytes = [0; 4096];

@@ -1,5 +1,5 @@
-//! Rule `majority` with a web server and a service that no request ends: whatever befalls the
-//! owner, the other node starts them only when nothing of them is left, and soon.
+//! Rule `majority` with a web server and a service that ignores a stop. However the owner fails,
+//! its peer starts them promptly, but only after their processes are gone.
 use super::scene::{NGINX, configure, etc};
 use crate::world::safety::TWO_OWNERS;
 use crate::world::{Config, NODES, Scene, SceneBuilder, group_of, lan_machine, takeover_bound};
@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 101));
 const WITNESS: &str = "witness";
 
-/// It ignores SIGTERM, and its stop waits for its end.
+/// A service that ignores SIGTERM, so its stop hangs.
 const STUBBORN: &str = "#!/bin/sh
 pid=$(dirname $0)/stubborn.pid
 case $1 in
@@ -23,14 +23,14 @@ status) if kill -0 $(cat $pid) 2>/dev/null; then echo running; else echo stopped
 esac
 ";
 
-/// What befalls the owner.
+/// A fault of the owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Blow {
     /// All its cables are pulled.
     CutOff,
     /// Its engine hangs; its supervisor does not.
     Frozen,
-    /// Its engine is killed: the next one goes on with what runs.
+    /// Its engine is killed, and the next one adopts the running resources.
     Killed,
     /// Its power is cut.
     PowerCut,
@@ -67,7 +67,7 @@ impl Trio {
         trio
     }
 
-    /// The number of the group's processes that live on a node.
+    /// The number of the group's processes on a node.
     fn alive(&self, node: &str) -> usize {
         let all = self.scene.node(node).processes();
         let ours = |word: &String| word == "stubborn" || word.starts_with("nginx:");
@@ -98,7 +98,7 @@ impl Trio {
         })
     }
 
-    /// One blow, and what follows: how long nobody ran the group.
+    /// Injects a fault, and returns for how long no node ran the group.
     fn strike(&self, blow: Blow) -> Duration {
         let owner = self.settled();
         let other = NODES.into_iter().find(|node| *node != owner).expect("two of them");
@@ -118,7 +118,7 @@ impl Trio {
             return Duration::ZERO;
         }
         let took = self.scene.wait(format!("{other} to run the group after {blow:?}"), || {
-            // In this order: what lives on the old owner now lived there a moment ago, too.
+            // Look at the new owner first: anything still on the old one afterwards was on both.
             let (new, old) = (self.alive(other), self.alive(owner));
             assert!(
                 new == 0 || old == 0,
@@ -153,7 +153,7 @@ fn nothing_of_a_group_runs_on_both_nodes_whatever_befalls_its_owner() {
 #[ignore = "prints figures for docs/performance.md"]
 fn figures_of_takeovers_with_services() {
     let trio = Trio::running();
-    // In turn: an engine that dies again and again is started after a pause, which is another case.
+    // Alternate the faults, because repeated engine crashes would trigger the restart back-off.
     let runs = std::env::var("LATIDO_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(50);
     let rounds: Vec<[Duration; 4]> =
         (0..runs).map(|_| BLOWS.map(|blow| trio.strike(blow))).collect();

@@ -1,4 +1,4 @@
-//! The cost of watching as many resources as fit, for docs/performance.md, by hand:
+//! The cost of monitoring the maximum number of resources, for docs/performance.md:
 //! `cargo test --test system figures_of_many -- --ignored --nocapture`.
 use super::scene::etc;
 use crate::world::{Config, Scene, group_of};
@@ -8,7 +8,7 @@ const GROUPS: usize = 32;
 const RESOURCES: usize = 8;
 const PERIOD: Duration = Duration::from_secs(60);
 
-/// As short as a script can be that is asked by its status.
+/// A minimal script with a `status` action.
 const SCRIPT: &str = "#!/bin/sh
 case $1 in
 start) touch $0.$2;;
@@ -46,7 +46,7 @@ fn measure(monitor: &str) {
     let before = ticks(engine);
     std::thread::sleep(PERIOD);
     let after = ticks(engine);
-    // 100 ticks a second, and a minute of them: ms a minute.
+    // A tick is 10 ms and the period one minute, so this gives ms per minute.
     let [own, scripts] = [0, 1].map(|which| (after[which] - before[which]) * 10);
     println!("monitor = {monitor}: Latido {own} ms a minute, the scripts {scripts}");
     let status = scene.status("laptop");

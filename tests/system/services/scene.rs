@@ -12,18 +12,18 @@ use std::time::Duration;
 /// How long an answer may take.
 const PATIENCE: Duration = Duration::from_millis(500);
 
-/// A server, as Debian has it.
+/// A server from a Debian package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Server {
     /// Its name, and that of its group.
     pub(crate) name: &'static str,
-    /// It stands in the command line of its first process.
+    /// A part of its main process's command line.
     process: &'static str,
     pub(crate) command: &'static str,
     port: u16,
-    /// The check that asks it.
+    /// The TOML keys of its check.
     check: &'static str,
-    /// Its configuration, and in which file.
+    /// The name and text of its configuration file.
     pub(crate) file: &'static str,
     config: &'static str,
 }
@@ -142,12 +142,12 @@ fn resolves(place: SocketAddr) -> std::io::Result<bool> {
     Ok(answer[..length].ends_with(&[192, 0, 2, 7]))
 }
 
-/// Where each node sees its own files, all of them by the same path.
+/// A path that is the same on all nodes, but leads to each node's own files.
 pub(crate) fn etc(scene: &Scene) -> String {
     scene.lab.dir().join("etc").display().to_string()
 }
 
-/// Writes a server's files on a node, as they should be.
+/// Writes a server's valid configuration on a node.
 pub(crate) fn configure(scene: &Scene, node: &str, server: &Server) {
     let etc = etc(scene);
     let write = |file: &str, text: &str| {
@@ -183,7 +183,7 @@ pub(crate) fn configure(scene: &Scene, node: &str, server: &Server) {
 pub(crate) struct Servers(pub(crate) Scene);
 
 impl Servers {
-    /// Runs these servers; the others are not there.
+    /// Starts a pair with these servers, and waits until their checks pass.
     pub(crate) fn running(servers: &[Server]) -> Servers {
         let scene = Servers(Scene::pair());
         scene.0.toml(&scene.text(servers));
@@ -219,7 +219,7 @@ impl Servers {
         self.0.wait(what, || client.run(move || server.answers()).then_some(()));
     }
 
-    /// A server's processes on a node: the first one, then the others.
+    /// A server's processes on a node, the main process first.
     pub(crate) fn processes(&self, node: &str, server: &Server) -> Vec<NodeProcess> {
         let all = self.0.node(node).processes();
         let engine = self.0.node(node).engine().map_or(0, |engine| engine.pid);
@@ -227,7 +227,7 @@ impl Servers {
             one.parent == engine && one.command.iter().any(|word| word.contains(server.process))
         };
         let mut family: Vec<NodeProcess> = all.iter().filter(is_first).cloned().collect();
-        // Parents stand before their children.
+        // Parents are listed before their children.
         for one in all {
             if family.iter().any(|parent| parent.pid == one.parent) {
                 family.push(one);
@@ -241,19 +241,19 @@ impl Servers {
         let family = self.processes(node, server);
         assert!(!family.is_empty(), "{} does not run on {node}", server.name);
         for one in family {
-            // It may have ended with the one before.
+            // It may already have exited with its parent.
             let _ = self.0.node(node).signal(one.pid, signal);
         }
     }
 
-    /// What a node says of the server itself, the second resource of its group.
+    /// The server's resource in a node's status.
     pub(crate) fn said(&self, node: &str, server: &Server) -> Value {
         let status = self.0.status(node);
         let group = group_of(&status, server.name).cloned().unwrap_or_default();
         group["resources"][1].clone()
     }
 
-    /// Waits until a node has started a server again so often.
+    /// Waits until a server runs with this restart count.
     pub(crate) fn restarted(&self, node: &str, server: &Server, times: u64) {
         let name = server.name;
         let done = || {

@@ -64,7 +64,7 @@ fn a_source_and_uplinks_follow_a_lease_that_changes_address_and_router() {
     office.kill_all();
     office.speaks_from("192.168.1.60");
     assert_eq!(office.defaults(), "default via 192.168.1.254 dev eth0 \n");
-    // What the dead daemon has left does not hold on to that router.
+    // The dead daemon's leftover routes must not keep using the old router.
     office.sh("pi", "ip route replace default via 192.168.1.1");
     let route = office.sh("pi", "ip route get 198.51.100.80 from 192.168.1.60");
     assert!(route.contains("via 192.168.1.1 "), "{route}");

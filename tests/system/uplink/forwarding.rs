@@ -1,4 +1,4 @@
-//! `pi` as a router: `laptop` stands behind it, and is visited from the Internet.
+//! `pi` as a router that forwards connections from the Internet to `laptop`.
 use super::scene::{Office, TWO_WAYS, said, serve_at};
 
 /// Port 81 of `pi` is forwarded to the laptop.
@@ -22,7 +22,7 @@ impl Office {
             self.sh(router, &format!("nft add rule ip nat in tcp dport 81 dnat to {pi}"));
         }
         self.sh("router-b", &format!("ip route add 10.78.0.0/24 via {pi_for_lte}"));
-        // Visitors come from afar, and only the router that they came by lets the reply pass.
+        // A reply passes only through the router on which the request arrived.
         self.sh("world", "ip route add 10.78.0.0/24 via 100.64.2.2");
         for router in ["router-a", "router-b"] {
             self.drop_at(router, "ct state invalid");

@@ -20,7 +20,7 @@ every = "1s"
 rise = 1
 "#;
 
-/// A call, over a Unix socket; the provider gives out both addresses.
+/// Dials over a Unix socket. The provider assigns both addresses.
 fn dial(scene: &Scene, number: u8) {
     let line = scene.lab.dir().join(format!("line-{number}")).display().to_string();
     let addresses = format!("10.64.0.{number}:100.70.0.{number}");
@@ -73,7 +73,7 @@ fn a_point_to_point_line_needs_no_gateway_and_is_used_after_each_call() {
         scene.sh("provider", "ip route add blackhole 192.168.1.10/32");
         leaves_from("100.70.0.1");
 
-        // An earlier release asked for a `gateway`, which the next call makes wrong.
+        // An earlier release required a `gateway`, which is outdated after the next dial.
         for (number, gateway) in [(2, ""), (3, "gateway = \"10.64.0.1\"\n")] {
             scene.toml(&(slow.clone() + WAYS + gateway));
             scene.latido_ok("pi", &["reload"]);

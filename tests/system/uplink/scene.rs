@@ -1,4 +1,4 @@
-//! An office with two routers, and what is behind them.
+//! An office with two routers, and a simulated Internet.
 //!
 //! ```text
 //!  pi, laptop ── eth0 [office]  router-a ── [line-a] ──┐
@@ -13,14 +13,14 @@ use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
 
-/// What every node's file begins with: times that suit a test.
+/// The common start of every node's configuration.
 pub(crate) const PAIR: Config = Config {
     name: "office",
     timing: "interval=50ms warn=300ms dead=1s initial_dead=2s",
     links: &[Link::Udp("eth2")],
     ..Config::PAIR
 };
-/// What both ways have in common.
+/// The probe settings of both uplinks.
 pub(crate) const ASKED: &str = r#"targets = ["198.51.100.53", "198.51.100.80"]
 dns = ["198.51.100.53"]
 dns_name = "www.example.com"
@@ -29,7 +29,7 @@ timeout = "300ms"
 rise = 2
 fall = 2
 "#;
-/// The router of the first one is that of the machine's default route.
+/// Two uplinks. The first takes its gateway from the machine's default route.
 pub(crate) const TWO_WAYS: &str = r#"[[uplink]]
 name = "fibre"
 interface = "eth0"
@@ -49,10 +49,10 @@ timeout = "1s"
 "#;
 /// The web server of the small Internet.
 const WEB: &str = "198.51.100.80:80";
-/// As which address each router is seen there.
+/// The public address of each uplink.
 const SEEN: [(&str, &str); 2] = [("fibre", "100.64.1.2"), ("lte", "100.64.2.2")];
 
-/// A router: NAT for whoever is behind it.
+/// The nftables rules of a router.
 const NAT: &str = "table ip nat {
   chain out { type nat hook postrouting priority srcnat; oifname eth1 masquerade; }
   chain in { type nat hook prerouting priority dstnat;
@@ -94,8 +94,8 @@ fn machines(mobile: (&str, [u8; 4])) -> Scene {
 }
 
 impl Office {
-    /// Everything but the daemons. Each node has the default route that its network configuration
-    /// gives it: by the office's router, without a metric.
+    /// An office without running daemons. Each node has a default route via the first router,
+    /// without a metric.
     pub(crate) fn new(uplinks: &str) -> Office {
         Self::of(machines(("mobile", [192, 168, 8, 1])), uplinks)
     }
@@ -123,8 +123,7 @@ impl Office {
         office
     }
 
-    /// What a node's network configuration does at each start; and the strictest filter that there
-    /// is.
+    /// Sets a node's default route after a boot, and enables strict reverse path filtering.
     pub(crate) fn own_routes(&self, node: &str) {
         self.sh(node, "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 1 > $it; done");
         self.sh(node, "ip route add default via 192.168.1.1");
@@ -153,7 +152,7 @@ impl Office {
         self.write("world", "zone", zone);
         let command = ["/usr/sbin/named", "-f", "-c", &format!("{dir}/named.conf")];
         world.spawn("named", command).expect("a name server");
-        // Until it has read its zones it refuses everybody.
+        // named refuses queries until it has loaded its zones.
         let ask = "dig +short +tries=1 +time=1 @198.51.100.53 www.example.com || true";
         self.wait("the name server", || {
             self.sh("world", ask).starts_with("198.51.100.80").then_some(())
@@ -161,12 +160,12 @@ impl Office {
         serve_at(world, WEB);
     }
 
-    /// A router drops what it forwards if this matches; the rule is named by its comment.
+    /// Makes a router drop the forwarded packets that match this nftables expression.
     pub(crate) fn drop_at(&self, router: &str, what: &str) {
         self.sh(router, &format!("nft add rule ip line pass {what} drop"));
     }
 
-    /// It forwards everything again.
+    /// Removes a router's drop rules.
     pub(crate) fn mend(&self, router: &str) {
         self.sh(router, "nft flush chain ip line pass");
     }
@@ -176,7 +175,7 @@ impl Office {
         self.connect_from(node, WEB)
     }
 
-    /// The same to any server.
+    /// A connection from a node to any server.
     pub(crate) fn connect_from(&self, node: &str, to: &str) -> std::io::Result<TcpStream> {
         let to: SocketAddr = to.parse().expect("an address");
         let node = self.node(node);
@@ -187,7 +186,8 @@ impl Office {
         Ok(stream)
     }
 
-    /// Who answers a visitor that comes in from the Internet by the port that a router forwards.
+    /// Sends a request from the Internet to a router's forwarded port, and returns the node that
+    /// answers.
     pub(crate) fn visited(&self, router: &str) -> Option<String> {
         let to: SocketAddr = router.parse().expect("an address");
         let limit = Duration::from_secs(1);
@@ -202,7 +202,7 @@ impl Office {
         Some(answer.lines().last()?.to_owned())
     }
 
-    /// By which way a node's packets leave, as the Internet sees it.
+    /// The uplink that a node's connections use, as seen by the web server.
     pub(crate) fn way(&self, node: &str) -> Option<&'static str> {
         let seen = said(&mut self.connect(node).ok()?).ok()?;
         SEEN.iter().find(|(_, address)| *address == seen).map(|(name, _)| *name)
@@ -220,7 +220,7 @@ impl Office {
         });
     }
 
-    /// Makes sure that Latido does not go on setting what is there, woken by its own changes.
+    /// Waits for a second without routing changes, to show that Latido does not react to its own.
     pub(crate) fn is_at_rest(&self) {
         self.wait("a second without changes of rules and routes", || {
             let heard = self.sh("pi", "timeout 1 ip monitor rule route; :");
@@ -235,7 +235,7 @@ impl Office {
         all.iter().map(|it| it.pid).collect()
     }
 
-    /// Kills them, and waits for their end.
+    /// Kills a program's processes, and waits for their exit.
     pub(crate) fn end(&self, machine: &str, program: &str) {
         self.wait(format!("the end of {program}"), || {
             let all = self.running(machine, program);
@@ -250,14 +250,15 @@ impl Office {
         node.signal_family(node.daemon().expect("it runs").pid, signal);
     }
 
-    /// `kill -9` of all of them, so that none can clear up or start another.
+    /// Kills all processes of `pi`'s daemon. They are stopped first, so that none can clean up or
+    /// restart another.
     pub(crate) fn kill_all(&self) {
         self.signal_all(Signal::STOP);
         self.signal_all(Signal::KILL);
         self.has_ended();
     }
 
-    /// The orderly end of `pi`'s daemon.
+    /// Shuts `pi`'s daemon down cleanly.
     pub(crate) fn stop(&self) {
         self.signal("pi", Signal::TERM);
         self.has_ended();
@@ -268,7 +269,7 @@ impl Office {
         self.wait("the daemon's end", || node.daemon().is_none().then_some(()));
     }
 
-    /// dnsmasq on the inside of a router, without its name server.
+    /// Starts dnsmasq on a router's LAN interface, with DNS disabled.
     pub(crate) fn dnsmasq(&self, router: &str, options: &str) {
         let always = "dnsmasq --no-daemon --conf-file=/dev/null --port=0 --leasefile-ro \
                       --interface=eth0";
@@ -283,12 +284,12 @@ impl Office {
         });
     }
 
-    /// Rules and routes of a node, as they are.
+    /// A node's IPv4 rules and routes.
     pub(crate) fn routing(&self, node: &str) -> String {
         self.sh(node, "ip -4 rule; ip -4 route show table all | sort")
     }
 
-    /// What a node's history has of its ways out, oldest first.
+    /// A node's uplink events, oldest first.
     pub(crate) fn history(&self, node: &str) -> Vec<String> {
         let state = self.path(node, "state");
         let (code, text, why) = run(&["events", "--json", "--since", "1h", "--state-dir", &state]);
@@ -298,13 +299,13 @@ impl Office {
         ours.filter_map(|event| Some(event["text"].as_str()?.to_owned())).collect()
     }
 
-    /// Waits until a node's status says this of its ways out.
+    /// Waits until `look` accepts the uplinks in a node's status.
     pub(crate) fn told<T>(&self, node: &str, what: &str, look: impl Fn(&Value) -> Option<T>) -> T {
         self.wait_status(node, what, |status| look(status.get("uplinks")?))
     }
 }
 
-/// What the server says to a line: from where it sees it.
+/// Asks the server for the connection's source address.
 pub(crate) fn said(stream: &mut TcpStream) -> std::io::Result<String> {
     stream.write_all(b"?")?;
     let mut answer = [0; 64];
@@ -312,7 +313,7 @@ pub(crate) fn said(stream: &mut TcpStream) -> std::io::Result<String> {
     Ok(String::from_utf8_lossy(&answer[..length]).into_owned())
 }
 
-/// A server that tells from where it is asked. It ends with the test.
+/// Starts a server that replies with the client's address. It runs until the test ends.
 pub(crate) fn serve_at(machine: &Node, address: &'static str) {
     let listener = machine.inside(move || TcpListener::bind(address));
     let listener = listener.expect("it is on").expect("a port");

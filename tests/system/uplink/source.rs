@@ -12,7 +12,7 @@ pub(super) fn group(resources: &str) -> String {
     )
 }
 
-/// Its status is hardly ever asked: what follows a change is not the work of that.
+/// The long `monitor` interval shows that reactions do not come from polling.
 pub(super) const SOURCE: &str = "{ source = \"192.168.1.100\", monitor = \"1h\" }";
 
 impl Office {
@@ -28,7 +28,7 @@ impl Office {
         self.sh("pi", "ip route show default")
     }
 
-    /// Waits until the address has gone from `pi`, and makes sure that no route names it.
+    /// Waits until `pi` has lost the address, and asserts that no route uses it.
     fn has_lost_the_address(&self) {
         self.wait("the address to end", || {
             (!self.sh("pi", "ip address").contains(ADDRESS)).then_some(())

@@ -1,4 +1,4 @@
-//! The figures, as Prometheus' own program reads them.
+//! The metrics, checked with Prometheus's `promtool`.
 use super::scene::{ADDRESS, curl, pair, until};
 use crate::world::{PAIR, Scene};
 use latido_testing::TempDir;
@@ -11,7 +11,7 @@ const MANUAL: &str = include_str!("../../../docs/metrics.md");
 const DASHBOARD: &str = include_str!("../../../packaging/grafana/latido.json");
 const ALERTS: &str = "packaging/prometheus/latido-alerts.yml";
 
-/// Runs `promtool`, and fails with what it finds.
+/// Runs `promtool`, which must succeed.
 pub(crate) fn promtool(args: &[&str], text: &str) {
     let mut command = Command::new("promtool");
     command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -32,14 +32,14 @@ fn names(text: &str) -> BTreeSet<String> {
 fn prometheus_reads_every_figure_and_the_manual_names_it() {
     let scene = pair("[metrics]\nlisten = \"0.0.0.0:7694\"\n");
     let url = format!("{ADDRESS}/metrics");
-    // The page answers sooner than the group has its owner.
+    // The endpoint may answer before the group has an owner.
     let owner = "latido_group_owner{group=\"web\",node=\"pi\"} 1\n";
     let whole = |reply: &super::scene::Reply| {
         reply.body.contains("latido_desk_up{node=") && reply.body.contains(owner)
     };
     let reply = until(&scene, &[&url], "figures", whole);
     promtool(&["check", "metrics"], &reply.body);
-    // Or `increase` misses their first step.
+    // Counters must exist from the start, or `increase` misses their first step.
     for series in [
         "latido_outage_seconds_total{group=\"web\"} ",
         "latido_events_total{event=\"takeover\",group=\"web\"} 0\n",
@@ -57,10 +57,10 @@ fn prometheus_reads_every_figure_and_the_manual_names_it() {
     let reply = curl(&scene, &open);
     assert!(reply.head.contains("application/openmetrics-text"), "{}", reply.head);
     assert!(reply.body.ends_with("# EOF\n"), "{}", reply.body);
-    // Only the figures were asked for.
+    // Only the metrics are enabled, not the page.
     assert_eq!(curl(&scene, &[ADDRESS]).status, 404);
 
-    // What is made for others uses what there is.
+    // The shipped Prometheus files must use existing metrics.
     let alerts = Path::new(env!("CARGO_MANIFEST_DIR")).join(ALERTS);
     promtool(&["check", "rules", &alerts.display().to_string()], "");
     let alerts = std::fs::read_to_string(alerts).expect("the rules");
@@ -75,7 +75,7 @@ fn the_rules_fire_when_they_should() {
     promtool(&["test", "rules", &scenes.display().to_string()], "");
 }
 
-/// The value of the first series that begins so.
+/// The value of the first series with this prefix.
 fn value(body: &str, series: &str) -> Option<f64> {
     body.lines().find(|line| line.starts_with(series))?.rsplit_once(' ')?.1.parse().ok()
 }

@@ -4,10 +4,10 @@ use latido_lab::CLIENT;
 use std::io::Write;
 use std::process::{Command, Stdio};
 
-/// Where the group's address answers, whoever has it.
+/// The page's URL at the group's address.
 pub(crate) const ADDRESS: &str = "http://10.77.0.100:7694";
 
-/// The pair, its group at `pi`, with these tables besides.
+/// A running pair with these additional tables. `pi` owns the group.
 pub(crate) fn pair(tables: &str) -> Scene {
     let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{tables}"));
@@ -15,16 +15,16 @@ pub(crate) fn pair(tables: &str) -> Scene {
     scene
 }
 
-/// What came of a request.
+/// An HTTP response.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reply {
-    /// 0: there was none.
+    /// 0 if there was no response.
     pub(crate) status: u16,
     pub(crate) head: String,
     pub(crate) body: String,
 }
 
-/// Asks as a client on the LAN; `words` are curl's own.
+/// Runs `curl` with these arguments on the client's machine.
 pub(crate) fn curl(scene: &Scene, words: &[&str]) -> Reply {
     let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
     let output = scene.lab.client(CLIENT).run(move || {
@@ -48,7 +48,7 @@ pub(crate) fn curl(scene: &Scene, words: &[&str]) -> Reply {
     Reply { status, head: head.to_owned(), body: body.to_owned() }
 }
 
-/// Asks until the answer is as it should be.
+/// Repeats a request until `fine` accepts the response.
 pub(crate) fn until(
     scene: &Scene,
     words: &[&str],
@@ -58,7 +58,7 @@ pub(crate) fn until(
     scene.wait(format!("{what} at {words:?}"), || Some(curl(scene, words)).filter(&fine))
 }
 
-/// Somebody who may log in, on both nodes: by the same file.
+/// Adds a user of the page on both nodes.
 pub(crate) fn add_user(scene: &Scene, name: &str, password: &str) {
     let [path, other] = ["pi", "laptop"].map(|node| scene.node(node).dir().join("users"));
     let mut child = Command::new(PROGRAM)

@@ -1,4 +1,4 @@
-//! Tests that untrusted clients can do nothing that the pair would notice.
+//! Tests that untrusted clients cannot disturb the pair.
 use super::scene::{ADDRESS, add_user, curl, pair, until};
 use crate::world::Scene;
 use chacha20poly1305::aead::AeadInOut;
@@ -11,17 +11,17 @@ use std::time::{Duration, Instant};
 
 const PAGE: &str = "[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\n[metrics]\n";
 const HERE: ([u8; 4], u16) = ([10, 77, 0, 100], 7694);
-/// Bytes of the desk's own memory that are enough for whatever comes.
+/// The limit for the web companion's anonymous memory, in bytes.
 const MEMORY_MAX: u64 = 96 << 20;
 
-/// The desk's process on a node.
+/// The PID of a node's web companion.
 fn desk(scene: &Scene, node: &str) -> Option<i32> {
     let all = scene.node(node).processes();
     let ours = |word: &String| word == "desk";
     all.into_iter().find(|one| one.state != 'Z' && one.command.iter().any(ours)).map(|one| one.pid)
 }
 
-/// What a process has in memory that is its own, in bytes: `RssAnon` of proc(5).
+/// A process's anonymous memory in bytes: `RssAnon` in proc(5).
 fn memory(pid: i32) -> u64 {
     let text = std::fs::read_to_string(format!("/proc/{pid}/status")).expect("it lives");
     let line = text.lines().find_map(|line| line.strip_prefix("RssAnon:")).expect("a figure");
@@ -51,12 +51,12 @@ fn a_crowd_of_strangers_costs_no_heartbeat_and_little_memory() {
         assert_eq!(scene.node("pi").engine().map(|engine| engine.pid), Some(engine));
     };
 
-    // Ten thousand connections that say nothing; whoever has a seat is still served.
+    // Ten thousand idle connections. Those that were admitted are still served.
     let mut open = Vec::new();
     let before = Instant::now();
     while open.len() < 10_000 && before.elapsed() < Duration::from_secs(60) {
         open.extend(connect(&scene, 500));
-        // Those that were refused are of no use any more.
+        // Close the surplus connections.
         open.truncate(10_000);
     }
     assert!(open.len() >= 10_000, "{} connections", open.len());
@@ -74,7 +74,7 @@ fn a_crowd_of_strangers_costs_no_heartbeat_and_little_memory() {
         stream.write_all(head.as_bytes()).expect("written");
         stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a limit");
         let piece = [b'x'; 65536];
-        // It is broken off, or answered, long before all of it was sent.
+        // The server closes or responds long before the whole request is sent.
         let sent = (0..16_384).take_while(|_| stream.write_all(&piece).is_ok()).count();
         assert!(sent < 16_384, "a gigabyte was taken");
         let _ = stream.read(&mut [0; 100]);
@@ -117,7 +117,7 @@ fn whoever_has_a_key_that_was_retired_is_a_stranger() {
     let scene = pair(PAGE);
     let engine = Client::connect(&scene.node("pi").runtime_dir());
     let (number, key) = engine.and_then(|mut it| it.desk()).expect("root may ask").keys[0];
-    // As a desk seals it: the key's number, the nonce, the tag, the question.
+    // The companions' message format: key number, nonce, tag and request.
     let (nonce, mut question) = ([0; 24], *b"{}");
     let tag = XChaCha20Poly1305::new(&key.into())
         .encrypt_inout_detached(&nonce.into(), b"question", question.as_mut_slice().into())

@@ -45,7 +45,7 @@ fn one_witness_serves_two_clusters() {
             (scene.holders(address(index)) == [nodes[0]]).then_some(())
         });
     }
-    // Both owners at once: each cluster is saved by the same vote.
+    // Both owners fail at once, and both takeovers need the same witness.
     for (_, nodes) in CLUSTERS {
         scene.cut_power(nodes[0]);
     }

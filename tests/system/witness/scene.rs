@@ -1,4 +1,4 @@
-//! Two nodes that may own an address, and a witness that has no network but a way to each of them.
+//! Two nodes, and a witness that has only a direct link to each of them.
 //!
 //! ```text
 //!   client ──[lan]──┬───────────────┐
@@ -18,7 +18,7 @@ use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 pub(crate) const WITNESS: &str = "pico";
-/// A packet, a wake-up, the address itself, and the looking for it.
+/// The margin on top of the bound, for latency, scheduling, adding the address and polling.
 const ALLOWANCE: Duration = Duration::from_millis(100);
 
 /// How the witness is reached.
@@ -28,7 +28,7 @@ pub(crate) enum Way {
     Serial,
 }
 
-/// A client on the LAN, which asks for the address all the time.
+/// A client on the LAN that sends a request every 2 ms.
 pub(crate) struct Caller {
     client: LabClient,
     since: Instant,
@@ -41,10 +41,10 @@ impl Caller {
         Caller { client, since: Instant::now() }
     }
 
-    /// Never did two nodes answer in turn.
+    /// Asserts that the client's answers never showed two owners.
     pub(crate) fn never_two(&self, scene: &Scene) {
         let (from, to) = (self.since, Instant::now());
-        // It began to ask before anybody had the address: the first arrival is no move.
+        // The client started before any node had the address, so the first arrival is not a move.
         let moves = scene.lab.ownership().held(VIRTUAL, from, to).arrivals - 1;
         let answers = self.client.answers(from, to);
         assert!(!answers.is_empty(), "the client was never answered");
@@ -52,9 +52,9 @@ impl Caller {
     }
 }
 
-/// All three at work.
+/// Two running nodes and their witness.
 pub(crate) struct Trio {
-    // Dropped first: it asks nodes that are about to go.
+    // Declared first, so that requests stop before the nodes are removed.
     caller: Caller,
     scene: Scene,
     stalls: Stalls,
@@ -93,7 +93,7 @@ fn machines(way: Way) -> Scene {
         .build()
 }
 
-/// A cluster of two nodes and the witness.
+/// The configuration of two nodes and the witness.
 pub(crate) fn text(
     cluster: &str,
     nodes: [&str; 2],
@@ -118,7 +118,7 @@ pub(crate) fn text(
 }
 
 impl Trio {
-    /// All of them on, `pi` owning the group, and the witness's vote given to it.
+    /// Starts all three, and waits until `pi` owns the group and has the witness's vote.
     pub(crate) fn running(way: Way) -> Trio {
         let scene = machines(way);
         scene.serve(VIRTUAL);
@@ -140,7 +140,7 @@ impl Trio {
         trio
     }
 
-    /// Starts the witness program; `false` in its log is what it wrote before.
+    /// Starts `latido witness` on its links to both nodes.
     pub(crate) fn start_witness(&self) {
         let device = |cable| self.lab.serial_device(cable).display().to_string();
         let (kind, [one, two]) = match self.way {
@@ -151,7 +151,7 @@ impl Trio {
         self.spawn_witness(WITNESS, &["-v", "--runtime-dir", &runtime, kind, &one, kind, &two]);
     }
 
-    /// Ends the witness program, killed.
+    /// Kills the witness, and waits for its exit.
     pub(crate) fn kill_witness(&self) {
         let node = self.node(WITNESS);
         let ours = |command: &[String]| command.iter().any(|word| word == "witness");
@@ -162,18 +162,18 @@ impl Trio {
         });
     }
 
-    /// Waits until the witness gives its vote to somebody, told after `from` bytes of its log.
+    /// Waits until the witness logs a vote after byte `from` of its log.
     pub(crate) fn votes(&self, from: usize) {
         self.logged(WITNESS, from, &["has the vote for group"]);
     }
 
-    /// Makes sure that what began at `since` took no longer than `check` says. What this machine
-    /// stood still meanwhile is not the daemons' doing: it is added, once for each side.
+    /// Asserts that a takeover stayed within the bound from `latido check`, allowing for stalls of
+    /// the host.
     pub(crate) fn within_bound(&self, what: &str, since: Instant, until: Instant) {
         self.stalls.assert_within(what, since, until, self.bound + ALLOWANCE);
     }
 
-    /// Never did two nodes serve at once.
+    /// Asserts that the client's answers never showed two owners.
     pub(crate) fn never_two(&self) {
         self.caller.never_two(&self.scene);
     }
@@ -186,6 +186,6 @@ pub(crate) fn bound(scene: &Scene) -> Duration {
     takeover_bound(&summary)
 }
 
-/// Long enough for everything that could go wrong within leases and blackouts.
+/// Longer than any lease, and than a witness's wait after its start.
 pub(crate) const LONG: Duration = Duration::from_secs(15);
 const _: () = assert!(LONG.as_secs() < SOON.as_secs(), "what ends a blackout is waited for");

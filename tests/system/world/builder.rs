@@ -72,7 +72,6 @@ pub fn port(network: &str, interface: &str, address: [u8; 4]) -> MachinePort {
     MachinePort { network, interface, addresses: vec![(IpAddr::from(address), 24)] }
 }
 
-/// A machine for a plan.
 pub fn machine(name: &str, ports: Vec<MachinePort>) -> Machine {
     Machine { name: name.to_owned(), ports }
 }

@@ -48,7 +48,7 @@ impl Scene {
         self.run_ok(node, &["nft", commands]);
     }
 
-    /// Runs a latido command against a node's daemon: its exit code and all that it wrote.
+    /// Runs a `latido` command against a node's daemon, and returns its exit code and output.
     pub fn latido(&self, node: &str, args: &[&str]) -> (i32, String) {
         let mut command = vec![PROGRAM.to_owned()];
         command.extend(args.iter().map(|arg| (*arg).to_owned()));
@@ -81,7 +81,7 @@ impl Scene {
         summary.clone()
     }
 
-    /// Has all daemons accept a second key, send with it, and retire the first.
+    /// Rotates the key on all daemons: adds a second one, activates it, and retires the first.
     pub fn change_keys(&self) {
         let (old, new) = (format!("1 {}\n", "5a".repeat(32)), format!("2 {}\n", "7c".repeat(32)));
         for keys in
@@ -95,7 +95,7 @@ impl Scene {
     }
 }
 
-/// Runs the program outside of any node: exit code, standard output, standard error.
+/// Runs `latido` on the host, and returns its exit code, standard output and standard error.
 pub fn run(args: &[&str]) -> (i32, String, String) {
     let output =
         Command::new(PROGRAM).args(args).env("LC_ALL", "C").output().expect("the program runs");

@@ -37,8 +37,7 @@ use std::time::{Duration, Instant};
 /// The program under test.
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_latido");
 
-/// Two nodes with two links, and a group that is an address: for tests of what looks at a pair from
-/// outside.
+/// A pair with two links, whose group has only an address.
 pub const PAIR: Config = Config {
     name: "home",
     timing: "interval=50ms warn=300ms dead=1s initial_dead=20s",
@@ -58,20 +57,20 @@ pub const GROUP: &str = "web";
 /// That group's address.
 pub const VIRTUAL: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 77, 0, 100));
 
-/// For everything that comes sooner or later, on a busy machine too.
+/// The default time limit for waits and commands, long enough for a busy machine.
 pub const SOON: Duration = Duration::from_secs(30);
-/// Where the nodes' services answer the client.
+/// The port of the nodes' test service.
 pub const PORT: u16 = 8080;
 
 const DAEMON: &str = "daemon";
 
-/// Two nodes with configurations, and a client. Everything ends when it is dropped.
+/// The machines of a test. Dropping it checks for two owners and removes them.
 pub struct Scene {
     /// Dropped before the laboratory, which shows the nodes' logs if the check fails.
     pub safety: SafetyCheck,
     /// The laboratory: power, cables, freezing, ownership.
     pub lab: Lab,
-    /// When it was switched on.
+    /// When the nodes were powered on.
     pub begun: Instant,
     served: Mutex<Option<SocketAddr>>,
 }
@@ -130,7 +129,7 @@ impl Scene {
         fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("setting a mode");
     }
 
-    /// The same `latido.toml` for all nodes, with the key file `{dir}/keys` beside it.
+    /// Writes the same `latido.toml` and key file on all nodes.
     pub fn toml(&self, config: &(impl Display + ?Sized)) {
         for node in self.lab.nodes() {
             self.write(node.name(), "latido.toml", &config.to_string());
@@ -138,7 +137,7 @@ impl Scene {
         }
     }
 
-    /// A copy of a Heartbeat directory as a node's `ha.d`; `change` gets each file's name and text.
+    /// Copies a Heartbeat directory to a node's `ha.d`. `change` gets each file's name and text.
     pub fn ha_dir(&self, node: &str, from: &Path, change: impl Fn(&str, String) -> String) {
         for entry in fs::read_dir(from).unwrap_or_else(|why| panic!("{}: {why}", from.display())) {
             let path = entry.expect("an entry").path();
@@ -148,7 +147,7 @@ impl Scene {
         }
     }
 
-    /// The words that name a node's configuration: its `ha.d` if that has an ha.cf, else
+    /// The arguments that select a node's configuration: its `ha.d` if that has an ha.cf, else
     /// `latido.toml`.
     pub fn config_args(&self, node: &str) -> [String; 2] {
         let dir = self.lab.node(node).dir();
@@ -159,12 +158,12 @@ impl Scene {
         [option.to_owned(), path.display().to_string()]
     }
 
-    /// Starts a node's daemon. It need not answer yet.
+    /// Starts a node's daemon, without waiting for it.
     pub fn start(&self, node: &str) {
         self.start_program(node, &daemon_program());
     }
 
-    /// The same with another build.
+    /// Starts a node's daemon from another build.
     pub fn start_program(&self, node: &str, program: &str) {
         let mut command = vec![program, "run"];
         // Recording scripts replace the resources that need real disks.
@@ -225,7 +224,7 @@ impl Scene {
         machine.signal(daemon.pid, signal).unwrap_or_else(|why| panic!("{why}"));
     }
 
-    /// Waits until no process of the daemon is left, and no other except the client's service.
+    /// Waits until the test service is the only process left on a node.
     pub fn wait_for_end(&self, node: &str) {
         self.wait(format!("the end of {node}'s daemon and all its children"), || {
             let ours = |command: &[String]| command.iter().any(|word| word == "lab-serve");
@@ -234,12 +233,11 @@ impl Scene {
         });
     }
 
-    /// A node of the laboratory.
     pub fn node(&self, name: &str) -> &Node {
         self.lab.node(name)
     }
 
-    /// Cuts a node's power; when.
+    /// Cuts a node's power, and returns the time.
     pub fn cut_power(&self, node: &str) -> Instant {
         self.node(node).power_cut().unwrap()
     }
@@ -272,7 +270,6 @@ pub fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures").join(name)
 }
 
-/// A time in milliseconds.
 pub const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
 }

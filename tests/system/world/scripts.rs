@@ -3,8 +3,8 @@ use super::Scene;
 use std::fs;
 use std::path::PathBuf;
 
-/// A script that notes each call (with the number of served addresses that the node has) and
-/// remembers, until the power goes, whether it was started.
+/// An init script that records each call, and whether the node had the served address. Its state
+/// lasts until the next boot.
 const RECORDER: &str = "#!/bin/sh
 for action; do :; done
 held=$(grep -c '|-- {address}$' /proc/net/fib_trie)
@@ -22,7 +22,6 @@ esac
 pub struct Call {
     /// The node had the address of [`Scene::serve`].
     pub had_address: bool,
-    /// The node.
     pub node: String,
     /// The script's name.
     pub script: String,
@@ -38,8 +37,8 @@ impl Call {
 }
 
 impl Scene {
-    /// A recording script of this name in every node's `dir` (such as `ha.d/resource.d`). Call
-    /// [`Scene::serve`] first, if at all.
+    /// Installs a recording script in every node's `dir`, such as `ha.d/resource.d`.
+    /// [`Call::had_address`] needs an earlier call of [`Scene::serve`].
     pub fn recorder(&self, dir: &str, name: &str) {
         let served = self.served.lock().expect("no panic while it is held");
         let address = served.map_or("none".to_owned(), |address| address.ip().to_string());

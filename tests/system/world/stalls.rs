@@ -1,19 +1,18 @@
-//! Measurement of how long this machine stalled: a thread on each processor that does nothing but
-//! look.
+//! Measurement of the host's stalls, by a thread on each CPU that notes when it wakes late.
 use latido_platform::sched;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// Between two looks.
+/// The sampling interval.
 const PAUSE: Duration = Duration::from_millis(1);
-/// Less than this is no stall.
+/// The shortest gap that counts as a stall.
 const LEAST: Duration = Duration::from_millis(2);
-/// As the daemons': what keeps these from running, keeps those.
+/// A real-time priority, so that these threads stall when the daemons do.
 const PRIORITY: u8 = 1;
 
-/// Every stall since it was started. It stops when dropped.
+/// A recorder of stalls, which stops when dropped.
 pub(crate) struct Stalls {
     found: Arc<Mutex<Vec<(Instant, Duration)>>>,
     stop: Arc<AtomicBool>,
@@ -30,7 +29,7 @@ impl Stalls {
             std::thread::spawn(move || {
                 let mut set = rustix::thread::CpuSet::new();
                 set.set(cpu);
-                // Where either is refused it sees what an ordinary thread sees.
+                // If either call fails, this measures the stalls of an ordinary thread.
                 let _ = rustix::thread::sched_setaffinity(None, &set);
                 let _ = sched::realtime(PRIORITY);
                 let mut last = Instant::now();
@@ -48,7 +47,7 @@ impl Stalls {
         Stalls { found, stop, threads }
     }
 
-    /// The longest that reached into this period.
+    /// The longest stall that overlaps this period.
     pub(crate) fn worst(&self, from: Instant, to: Instant) -> Duration {
         let found = self.found.lock().expect("no panic while it is held");
         let within = found.iter().filter(|(end, length)| *end >= from && *end - *length <= to);

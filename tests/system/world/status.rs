@@ -7,7 +7,7 @@ use std::fs;
 use std::time::Duration;
 
 impl Scene {
-    /// Waits for anything; panics with `what` and every node's status after [`SOON`].
+    /// Polls until `look` returns a value. After [`SOON`], prints every node's status and panics.
     pub fn wait<T>(&self, what: impl Display, look: impl FnMut() -> Option<T>) -> T {
         wait::until(SOON, what, look).unwrap_or_else(|why| {
             // The panic's own message follows hundreds of lines, which a CI log may cut.
@@ -19,12 +19,12 @@ impl Scene {
         })
     }
 
-    /// What a node's daemon says; `null` without one.
+    /// A node's status, or `null` if its daemon does not answer.
     pub fn status(&self, node: &str) -> Value {
         self.node(node).status().unwrap_or(Value::Null)
     }
 
-    /// Waits until a node's status is as `look` wants it.
+    /// Polls a node's status until `look` returns a value.
     pub fn wait_status<T>(
         &self,
         node: &str,
@@ -41,7 +41,7 @@ impl Scene {
         })
     }
 
-    /// Waits until every daemon that runs says that `owner` runs the group.
+    /// Waits until every running daemon reports that `owner` runs the group.
     pub fn settled(&self, group: &str, owner: &str) {
         let on = self.lab.nodes().iter().filter(|node| node.is_on() && node.daemon().is_some());
         for node in on {
@@ -52,7 +52,7 @@ impl Scene {
         }
     }
 
-    /// Waits until both daemons see each other alive.
+    /// Waits until all daemons are ready, and see each other alive with the same configuration.
     pub fn met(&self) {
         for node in self.lab.nodes() {
             self.wait_status(node.name(), "all nodes are alive", |status| {
@@ -96,7 +96,7 @@ impl Scene {
         })
     }
 
-    /// What a node's daemon wrote so far, over all its starts.
+    /// The log of a node's daemon, across restarts.
     pub fn log(&self, node: &str) -> String {
         let bytes = fs::read(self.node(node).log(DAEMON)).unwrap_or_default();
         String::from_utf8_lossy(&bytes).into_owned()

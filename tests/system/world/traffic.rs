@@ -25,7 +25,7 @@ impl Scene {
         node.spawn("service", command).unwrap_or_else(|why| panic!("{why}"));
     }
 
-    /// A client that asks `address` every millisecond through its own stack.
+    /// A client that sends a request to `address` every millisecond.
     pub fn client(&self, probe: Probe, address: IpAddr) -> LabClient {
         let question = ClientPlan::every_millisecond(probe, SocketAddr::from((address, PORT)));
         self.client_on(CLIENT, question)
@@ -51,7 +51,7 @@ impl Scene {
         client
     }
 
-    /// Waits until the client is answered by `node`, asked after this call; when it was.
+    /// Waits for the client's next answer from `node`, and returns its time.
     pub fn answered_by(&self, client: &LabClient, node: &str) -> Instant {
         let since = Instant::now();
         self.wait(format!("the client to be answered by {node}"), || {
@@ -59,13 +59,13 @@ impl Scene {
         })
     }
 
-    /// The nodes that have an address now, as their kernels say.
+    /// The nodes whose kernels have the address now.
     pub fn holders(&self, address: IpAddr) -> Vec<String> {
         self.lab.ownership().holders(address)
     }
 
-    /// Waits until only `node` has the address; since when. The laboratory has noted that: the test
-    /// may look much later, as a power cut ends only when the kernel has removed all of the node.
+    /// Waits until only `node` has the address, and returns since when. That time comes from the
+    /// address history, because a power cut can block the test until long after the takeover.
     pub fn held_alone(&self, address: IpAddr, node: &str) -> Instant {
         self.wait(format!("{node} to have the address"), || {
             (self.holders(address) == [node]).then_some(())?;
@@ -74,12 +74,12 @@ impl Scene {
         })
     }
 
-    /// Waits until only `node` has [`VIRTUAL`]; since when.
+    /// Waits until only `node` has [`VIRTUAL`], and returns since when.
     pub fn taken_by(&self, node: &str) -> Instant {
         self.held_alone(VIRTUAL, node)
     }
 
-    /// Makes sure that for a while nobody but `owner` has [`VIRTUAL`].
+    /// Asserts that exactly `owner`, or no node, has [`VIRTUAL`] throughout `period`.
     pub fn stays(&self, owner: Option<&str>, period: Duration) {
         wait::never(period, "the address has moved", || {
             let holders = self.holders(VIRTUAL);
@@ -102,7 +102,7 @@ impl Scene {
     }
 }
 
-/// A gratuitous ARP request (RFC 5227) for the virtual address from a node.
+/// Sends a gratuitous ARP request (RFC 5227) for [`VIRTUAL`] from a node.
 pub fn announce(lab: &Lab, node: &str) {
     lab.node(node)
         .inside(|| {

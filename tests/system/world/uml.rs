@@ -1,8 +1,8 @@
-//! User-mode Linux: a kernel of its own, for tests that need modules which this machine may lack.
+//! User-mode Linux, for tests that need kernel modules which the host may lack.
 //!
-//! Debian's `user-mode-linux` runs as a process and starts in about two seconds. It sees this
-//! machine's files, but what it changes in them stays in its memory, and it has no way to this
-//! machine's network. It has one processor and slow system calls, so use generous times.
+//! Debian's `user-mode-linux` runs as a process and boots in about two seconds. It sees the host's
+//! files, but keeps its changes in memory, and cannot reach the host's network. It has one CPU and
+//! slow system calls, so use generous time limits.
 //!
 //! Its modules are in /usr/lib/uml/modules. There is no WireGuard among them (wg-quick then runs
 //! `wireguard-go`), and nftables has only the family `bridge`.
@@ -16,23 +16,23 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// Set for the test program that runs in there.
+/// Set for the test program in the guest.
 const INSIDE: &str = "LATIDO_IN_UML";
-/// What a laboratory and the daemon need.
+/// The modules that the laboratory and the daemon need.
 const MODULES: &str = "ipv6 veth bridge macvlan tun af_packet unix sch_ingress cls_bpf";
 /// [`Kernel::shared`], as the kernel sees it.
 pub const SHARED: &str = "/run/shared";
-/// The longest that a test may take in there; less than cargo-nextest allows.
+/// The time limit for a test in the guest, below that of cargo-nextest.
 const LIMIT: Duration = Duration::from_secs(280);
-/// Gives the kernel its memory and its sockets in a file system that ends with it. The shell stays
-/// as the first process of the namespace, whose end is that of all the kernel's processes.
+/// Puts the kernel's memory and sockets on a private tmpfs. The shell remains PID 1 of the
+/// namespace, so its exit kills all of the kernel's processes.
 const LAUNCH: &str = r#"mount -t tmpfs tmpfs "$TMPDIR" && setsid -w linux.uml "$@"; exit"#;
 
 /// Runs the calling test in user-mode Linux, with these modules loaded:
 /// `#[test] fn name() { uml::inside(&["ppp_async"], || { … }) }`.
 ///
-/// The test program is started again in there, as root and for this test alone; only there is
-/// `test` called. It may build a [`Scene`](super::Scene), and write to /etc and /var.
+/// The test program runs again in the guest, as root and for this test alone, and calls `test`
+/// there. It may build a [`Scene`](super::Scene), and write to /etc and /var.
 pub fn inside(modules: &[&str], test: impl FnOnce()) {
     if std::env::var_os(INSIDE).is_some() {
         test();
@@ -60,8 +60,8 @@ pub fn inside(modules: &[&str], test: impl FnOnce()) {
     print!("{}", kernel.output());
 }
 
-/// The CPU for the next kernel. On two, each of its system calls would wait for the other CPU to
-/// wake up. Kernels of one test, and tests that cargo-nextest runs together, take turns.
+/// The CPU to pin the next kernel to. Unpinned, each system call would wait for another CPU to wake
+/// up. Kernels and parallel tests are spread round robin.
 fn next_cpu() -> usize {
     static STARTED: AtomicUsize = AtomicUsize::new(0);
     let slot = std::env::var("NEXTEST_TEST_GLOBAL_SLOT").map_or(0, |slot| slot.parse().unwrap());
@@ -70,13 +70,13 @@ fn next_cpu() -> usize {
     cpus[(slot + STARTED.fetch_add(1, Ordering::Relaxed)) % cpus.len()]
 }
 
-/// A word for the shell.
+/// Quotes a word for the shell.
 pub fn quoted(word: &str) -> String {
     format!("'{}'", word.replace('\'', r"'\''"))
 }
 
-/// One kernel. It ends when it is dropped, or with the thread that has switched it on. If that
-/// panics, all that the kernel and its script have said is shown.
+/// A user-mode kernel. It is killed on drop, or when the thread that booted it exits. A panic
+/// prints the output of the kernel and its script.
 pub struct Kernel {
     process: Option<Child>,
     dir: TempDir,
@@ -134,7 +134,7 @@ impl Kernel {
         keys.write_all(format!("{line}\n").as_bytes()).expect("it is on");
     }
 
-    /// Pulls its plug: nothing more is sent or written.
+    /// Cuts the power: nothing more is sent or written.
     pub fn cut(&mut self) {
         if let Some(mut process) = self.process.take() {
             let _ = process.kill();
@@ -142,12 +142,11 @@ impl Kernel {
         }
     }
 
-    /// Whether it has ended.
     pub fn is_off(&mut self) -> bool {
         self.process.as_mut().is_none_or(|process| process.try_wait().expect("a child").is_some())
     }
 
-    /// What its script has printed, over all starts.
+    /// The script's output, across reboots.
     pub fn output(&self) -> String {
         text(self.shared().join("output"))
     }

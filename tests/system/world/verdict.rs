@@ -1,20 +1,20 @@
-//! The verdict from clients' answers: how often the address has changed hands.
+//! The detection of two owners from the clients' answers.
 use super::safety::TWO_OWNERS;
 use latido_lab::record::AnsweredRequest;
 use std::time::Instant;
 
-/// How often the server changed in the order in which one client received.
+/// How often the server changed, in the order in which one client received its answers.
 ///
-/// This is what a client sees. A datagram that is overtaken on its way would count, too.
+/// A reordered datagram counts as a change too.
 pub(crate) fn changes_received<'a>(servers: impl IntoIterator<Item = &'a str>) -> usize {
     let mut servers: Vec<&str> = servers.into_iter().collect();
     servers.dedup();
     servers.len().saturating_sub(1)
 }
 
-/// How often the server certainly changed, whoever asked. A request that was sent before somebody
-/// had an answer of the present server may have been answered by the one before it; one that was
-/// sent after that may not. So two servers at a time show as more changes than there were.
+/// How often the server provably changed, over all clients. The previous server may still answer a
+/// request sent before the current server's first answer, but no later one. So two simultaneous
+/// servers show as extra changes.
 pub(crate) fn changes_certain(mut answers: Vec<AnsweredRequest>) -> usize {
     answers.sort_by_key(|answer| answer.at);
     let mut present: Option<(String, Instant)> = None;
@@ -32,11 +32,11 @@ pub(crate) fn changes_certain(mut answers: Vec<AnsweredRequest>) -> usize {
     changes
 }
 
-/// Never two owners: whoever asked, the answers changed hands no more often than the address was
-/// put somewhere, `moves` times since `from`; else what was seen instead.
+/// Fails if the server changed more often than the address moved, which was `moves` times after
+/// `from`.
 ///
-/// Which kernel has the address says less: where a gate ends the lease, it is removed later. So
-/// does the order of arrival: on a loaded machine an answer given before the move may come 8 ms
+/// The kernels' addresses are weaker evidence, because the gate silences an address before it is
+/// removed. So is the order of arrival: under load, an answer sent before the move can arrive 8 ms
 /// late.
 pub(crate) fn one_owner<'a>(
     clients: impl IntoIterator<Item = (&'a str, Vec<AnsweredRequest>)>,
@@ -61,7 +61,7 @@ pub(crate) fn one_owner<'a>(
     verdict("all clients together", changes_certain(all.clone()), &all)
 }
 
-/// Who answered from when to when, in milliseconds, in the order given; the first of it.
+/// The first 20 runs of answers from one server, with their times in milliseconds.
 fn story(from: Instant, answers: &[AnsweredRequest]) -> String {
     let mut runs: Vec<(&str, Instant, Instant)> = Vec::new();
     for answer in answers {

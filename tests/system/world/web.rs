@@ -1,4 +1,4 @@
-//! A web server on the clients' machine that the test answers for.
+//! A mock web server on the client's machine.
 use super::Scene;
 use latido_lab::CLIENT;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -6,41 +6,41 @@ use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// The pause that the status 429 asks for.
+/// The `Retry-After` of a response with status 429.
 pub const RETRY_AFTER: Duration = Duration::from_secs(12);
 
-/// A request that it got.
+/// A received request.
 #[derive(Clone, Debug, Default)]
 pub struct Got {
     /// `GET /path?query`.
     pub line: String,
-    /// The lines of its head, in small letters up to the colon.
+    /// The headers, with lower-case names.
     pub head: Vec<(String, String)>,
     pub body: String,
-    /// The address from which it came.
+    /// The client's address.
     pub from: String,
-    /// What it was answered with.
+    /// The status of the response.
     pub status: u16,
 }
 
 impl Got {
-    /// What was asked for.
+    /// The path and query.
     pub fn path(&self) -> &str {
         self.line.split(' ').nth(1).unwrap_or_default()
     }
 
-    /// A line of its head; empty: there is none.
+    /// A header's value, or an empty string.
     pub fn head(&self, name: &str) -> &str {
         self.head.iter().find(|(known, _)| known == name).map_or("", |(_, value)| value)
     }
 }
 
-/// Its thread ends with the test.
+/// The server, which runs until the test ends.
 #[derive(Clone)]
 pub struct Web(Arc<Mutex<Vec<Got>>>);
 
 impl Web {
-    /// Answers each request with the status and the text that `answer` says; 0 closes the
+    /// Responds to each request with the status and body from `answer`. Status 0 closes the
     /// connection.
     pub fn start(
         scene: &Scene,
@@ -61,7 +61,7 @@ impl Web {
                 let pause = if status == 429 { &*pause } else { "" };
                 let head =
                     format!("HTTP/1.1 {status} it\r\n{pause}Content-Length: {length}\r\n\r\n");
-                // Noted first: whoever has the answer may look at once.
+                // Record it before responding, because the test may look right after the response.
                 got.lock().expect("no panic").push(request);
                 if status > 0 {
                     let _ = (&stream).write_all((head + &text).as_bytes());
@@ -77,7 +77,7 @@ impl Web {
     }
 }
 
-/// `None`: it was broken off.
+/// Reads a request. Returns `None` if it is incomplete.
 fn read(stream: &TcpStream) -> Option<Got> {
     let from = stream.peer_addr().ok()?.ip().to_string();
     let mut reader = BufReader::new(stream);

@@ -120,7 +120,7 @@ impl OldSite {
         format!("rm {path}; systemctl daemon-reload")
     }
 
-    /// What the service on a node has been told, and its process.
+    /// The calls of a node's service so far, and its process.
     pub(super) fn service(&self, node: usize) -> String {
         self.nodes[node].run("cat /run/app.log /run/app.pid; /etc/init.d/app status").text
     }

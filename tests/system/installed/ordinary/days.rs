@@ -11,14 +11,14 @@ use latido_testing::TempDir;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// What may pass on top of the computed bound: the start of nginx, ARP, and the client's timeout.
+/// The margin on top of the computed bound: the start of nginx, ARP, and the client's timeout.
 const SERVICE_START: Duration = Duration::from_secs(5);
 /// DHCP clients back off for up to a minute, and NetworkManager retries after 45 s.
 const DHCP_RETRY: Duration = Duration::from_secs(100);
 /// After this time without an answer, no node may say that all is well.
 const NOTICED: Duration = Duration::from_secs(8);
 
-/// The number is that of a node.
+/// A fault, with the index of the affected node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
     PowerCut(usize),
@@ -195,7 +195,7 @@ impl RandomDays {
 }
 
 impl Fault {
-    /// `None`: it concerns both.
+    /// The affected node, or `None` for both.
     fn node(self) -> Option<usize> {
         use Fault::*;
         match self {

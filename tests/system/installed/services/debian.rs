@@ -3,11 +3,11 @@ use super::{ADDRESS, Naming, assert_left_alone, log, machines, start, until_serv
 use crate::installed::install_package;
 
 struct Server {
-    /// As its users name it.
+    /// The service's name in a configuration.
     name: &'static str,
     /// The units that have its processes.
     units: &'static str,
-    /// Those that the host does not have.
+    /// The packages that the host lacks.
     packages: &'static [&'static str],
     set_up: &'static str,
     /// Succeeds if the server at `$a` answers.
