@@ -48,7 +48,7 @@ fn is_plain(copied: &Copied, option: &str) {
 }
 
 #[test]
-fn each_option_of_rsync() {
+fn each_rsync_option_is_converted_or_reported() {
     let help = output("rsync", &["--help"]);
     let lines: Vec<&str> = help.lines().filter(|line| line.starts_with('-')).collect();
     assert!(lines.len() > 130, "{help}");
@@ -72,7 +72,7 @@ fn each_option_of_rsync() {
 }
 
 #[test]
-fn each_option_of_scp() {
+fn each_scp_option_is_converted_or_reported() {
     let usage = output("scp", &[]);
     let mut count = 0;
     for part in usage.split("[-").skip(1).filter_map(|rest| rest.split(']').next()) {
@@ -110,7 +110,7 @@ const KEYS: &str = "
     os.exit(0)";
 
 #[test]
-fn each_key_of_lsyncd() {
+fn each_lsyncd_key_is_converted_or_reported() {
     let directory = TempDir::new();
     std::fs::write(directory.join("keys.lua"), KEYS).expect("written");
     let keys = output("lsyncd", &["-nodaemon", &directory.join("keys.lua").to_string_lossy()]);
@@ -159,7 +159,7 @@ fn each_key_of_lsyncd() {
 }
 
 #[test]
-fn each_symbol_of_incron() {
+fn each_incron_symbol_is_converted_or_reported() {
     let program = std::fs::read("/usr/sbin/incrond").expect("incron is installed");
     let texts = program.split(|byte| *byte == 0).filter_map(|it| std::str::from_utf8(it).ok());
     let is_symbol =
@@ -182,7 +182,7 @@ fn each_symbol_of_incron() {
 }
 
 #[test]
-fn migrate_prints_what_is_not_carried_over_and_no_password() {
+fn migrate_reports_unconverted_options_and_prints_no_password() {
     let directory = TempDir::new();
     let line = "/srv/www IN_MODIFY rsync -aL -e 'sshpass -p secret ssh' $@/ ana@backup:$@\n";
     std::fs::write(directory.join("root"), line).expect("written");

@@ -22,7 +22,7 @@ fn left_behind(child: u32) -> bool {
 }
 
 #[test]
-fn the_story_is_told_and_nothing_is_left_behind() {
+fn the_demo_prints_its_steps_and_cleans_up() {
     let child = Command::new(PROGRAM)
         .arg("demo")
         .stdout(std::process::Stdio::piped())
@@ -66,7 +66,7 @@ fn a_power_cut_is_measured_run_by_run() {
 }
 
 #[test]
-fn a_crossover_cable_that_goes_dark_shortens_a_power_cut() {
+fn carrier_loss_on_the_crossover_shortens_a_takeover() {
     let result = json(&["--json", "--fault", "power-cut", "--dead", "8000"]);
     let cut = &result["runs"][0]["steps"][0];
     assert_eq!(cut["owners"], serde_json::json!(["pi", "laptop"]));
@@ -84,7 +84,7 @@ fn a_switchover_does_not_wait_for_any_dead_time() {
 }
 
 #[test]
-fn interrupted_in_the_middle_it_leaves_nothing_behind() {
+fn an_interrupted_demo_cleans_up() {
     let child = Command::new(PROGRAM)
         .args(["demo", "--fault", "steady", "--seconds", "600"])
         .stdout(std::process::Stdio::null())
@@ -146,7 +146,7 @@ fn a_wrong_configuration_is_refused_before_anything_starts() {
 }
 
 #[test]
-fn on_the_only_path_the_deaf_node_takes_over() {
+fn a_node_that_receives_nothing_on_the_only_link_takes_over() {
     let result = json(&["--json", "--fault", "one-way", "--links", "lan"]);
     let steps = &result["runs"][0]["steps"];
     assert_eq!(steps[0]["owners"], serde_json::json!(["pi", "laptop"]));

@@ -70,7 +70,7 @@ fn settle() -> Instant {
 }
 
 #[test]
-fn a_power_cut_shows_as_an_outage_of_the_time_it_took() {
+fn the_outage_after_a_power_cut_is_measured() {
     let lab = pair(Switch::Bridge);
     serve(&lab);
     set_virtual(&lab, "pi", true);
@@ -181,7 +181,7 @@ fn a_split_separates_the_nodes_but_not_the_client() {
 }
 
 #[test]
-fn frozen_processes_stand_still_until_thawed() {
+fn frozen_processes_do_not_run_until_thawed() {
     let lab = pair(Switch::Bridge);
     serve(&lab);
     let question = ClientPlan::every_millisecond(Probe::Udp, target(VIRTUAL));
@@ -203,7 +203,7 @@ fn frozen_processes_stand_still_until_thawed() {
 }
 
 #[test]
-fn a_node_is_a_machine_of_its_own() {
+fn a_node_is_isolated_like_a_separate_machine() {
     let lab = pair(Switch::Bridge);
     let limit = Duration::from_secs(10);
     let boot_id = |node: &str| {
@@ -292,7 +292,7 @@ fn the_relay_loses_delays_and_records() {
 }
 
 #[test]
-fn a_share_of_frames_is_lost_each_by_itself() {
+fn frames_are_lost_independently_at_the_configured_rate() {
     let lab = pair(Switch::Relay);
     serve(&lab);
     set_virtual(&lab, "pi", true);

@@ -70,7 +70,7 @@ fn an_address_leaves_the_default_route_when_its_network_appears() {
 }
 
 #[test]
-fn a_node_that_has_never_seen_the_lan_says_so_and_leaves_the_group_to_one_that_has() {
+fn a_node_that_has_never_seen_the_lan_reports_it_and_leaves_the_group_to_its_peer() {
     let scene = configured("10.77.0.100/24");
     scene.ip("pi", "-4 address flush dev eth0");
     scene.start_all();

@@ -33,7 +33,7 @@ fn toml(scene: &Scene, links: &[&str], resource: &str) -> String {
 }
 
 #[test]
-fn what_does_not_fit_this_machine_is_named() {
+fn check_reports_settings_that_do_not_match_the_machine() {
     const UDP: &str = "udp = \"broadcast\"\ninterface = ";
     let scene = Scene::pair();
     let eth0 = format!("{UDP}\"eth0\"");
@@ -112,7 +112,7 @@ fn what_does_not_fit_this_machine_is_named() {
 }
 
 #[test]
-fn the_doctor_names_the_line_that_the_firewall_lacks() {
+fn doctor_suggests_the_missing_firewall_rule() {
     let scene = Scene::pair();
     scene.toml(&format!(
         "{HEAD}[[link]]\nudp = \"broadcast\"\ninterface = \"eth0\"\n[[link]]\nethernet = \"eth1\"\n"

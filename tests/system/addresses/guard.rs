@@ -5,7 +5,7 @@ use latido_platform::bpf::{BpfDirection, attached};
 use std::time::{Duration, Instant};
 
 #[test]
-fn an_address_that_is_deleted_five_times_a_second_is_hardly_missed() {
+fn an_address_deleted_five_times_a_second_is_restored_quickly() {
     let pair = Pair::running(Setup::default());
     let begin = Instant::now();
     let vandal = pair.vandal("pi", Duration::from_millis(200));
@@ -29,7 +29,7 @@ fn an_address_that_is_deleted_five_times_a_second_is_hardly_missed() {
 }
 
 #[test]
-fn an_address_that_is_deleted_while_it_moves_does_not_come_back_behind_it() {
+fn an_address_deleted_during_a_move_is_not_restored_on_the_old_owner() {
     let pair = Pair::running(Setup::default());
     for (from, to) in [("pi", "laptop"), ("laptop", "pi"), ("pi", "laptop")] {
         let vandal = pair.vandal(from, Duration::from_millis(1));
@@ -47,7 +47,7 @@ fn an_address_that_is_deleted_while_it_moves_does_not_come_back_behind_it() {
 }
 
 #[test]
-fn an_interface_that_is_exchanged_gets_its_address_back_behind_the_gate() {
+fn a_replaced_interface_gets_its_address_and_lease_gate_back() {
     let pair = Pair::running(Setup::default());
     let before = pair.places("pi")[0].index;
     let from = pair.end_of_log("pi");
@@ -75,7 +75,7 @@ fn an_interface_that_is_exchanged_gets_its_address_back_behind_the_gate() {
 }
 
 #[test]
-fn an_ipv6_address_is_back_at_once_and_after_its_interface_was_off() {
+fn an_ipv6_address_is_restored_after_deletion_and_after_link_down() {
     let pair = Pair::running(Setup { v6: true, ..Setup::default() });
     let from = pair.end_of_log("pi");
     let vandal = pair.vandal("pi", Duration::from_millis(200));

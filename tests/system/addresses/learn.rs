@@ -40,14 +40,14 @@ pub(crate) fn outage(keys: &'static str, patience: Duration) -> Option<Duration>
 const SOON_ENOUGH: Duration = Duration::from_secs(10);
 
 #[test]
-fn a_client_that_ignores_announcements_is_told_by_a_question() {
+fn an_arp_request_updates_a_client_that_ignores_announcements() {
     let outage = outage(", neighbours = [\"10.77.0.3\"]", SOON_ENOUGH);
     println!("announce_check: answered {outage:?} after the takeover");
     outage.expect("the client has learnt");
 }
 
 #[test]
-fn a_client_that_ignores_announcements_needs_to_learn_nothing_with_a_virtual_mac() {
+fn a_virtual_mac_serves_a_client_that_ignores_announcements() {
     let outage = outage(", virtual_mac = true, announce_check = false", SOON_ENOUGH);
     println!("virtual MAC: answered {outage:?} after the takeover");
     outage.expect("the client has nothing to learn");

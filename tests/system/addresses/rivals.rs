@@ -72,7 +72,7 @@ fn contest(pair: &Pair) -> (usize, usize) {
 }
 
 #[test]
-fn a_stranger_who_claims_the_address_is_named_and_answered_no_more_than_rfc_5227_permits() {
+fn an_address_conflict_is_reported_and_defended_within_rfc_5227_limits() {
     let pair = Pair::running(Setup::default());
     let (lines, defended) = contest(&pair);
     assert_eq!(lines, 1, "one line in ten seconds");
@@ -91,7 +91,7 @@ fn a_stranger_who_claims_the_address_is_named_and_answered_no_more_than_rfc_5227
 }
 
 #[test]
-fn a_stranger_who_advertises_an_ipv6_address_is_named_and_answered() {
+fn an_ipv6_address_conflict_is_reported_and_defended() {
     let pair = Pair::running(Setup { v6: true, ..Setup::default() });
     let (lines, defended) = contest(&pair);
     assert_eq!(lines, 1, "one line in ten seconds");
@@ -100,7 +100,7 @@ fn a_stranger_who_advertises_an_ipv6_address_is_named_and_answered() {
 }
 
 #[test]
-fn an_address_that_stays_is_announced_again_and_again() {
+fn reannounce_repeats_the_announcements() {
     let pair = Pair::running(Setup { keys: ", reannounce = \"1s\"", ..Setup::default() });
     let (listener, mac) = (pair.listen(), pair.mac("pi"));
     let mut heard = 0;

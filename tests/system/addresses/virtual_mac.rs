@@ -19,7 +19,7 @@ fn setting(pair: &Pair, node: &str, name: &'static str) -> String {
 }
 
 #[test]
-fn it_answers_alone_moves_with_the_address_and_leaves_nothing_behind() {
+fn the_virtual_mac_alone_answers_arp_and_moves_with_the_address() {
     let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
     let [link] = &made(&pair, "pi")[..] else { panic!("one interface") };
     let mac = link.mac.unwrap();
@@ -66,7 +66,7 @@ fn it_answers_alone_moves_with_the_address_and_leaves_nothing_behind() {
 }
 
 #[test]
-fn it_is_made_anew_when_somebody_deletes_it() {
+fn a_deleted_virtual_mac_is_recreated() {
     let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
     let before = made(&pair, "pi").remove(0);
     let from = pair.end_of_log("pi");
@@ -84,7 +84,7 @@ fn it_is_made_anew_when_somebody_deletes_it() {
 }
 
 #[test]
-fn a_killed_daemon_leaves_no_virtual_mac_once_another_has_looked() {
+fn the_next_daemon_removes_the_virtual_mac_of_a_killed_one() {
     let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
     pair.safety.set(Overlap::Silent);
     let daemon = pair.node("pi").daemon().unwrap();
@@ -99,7 +99,7 @@ fn a_killed_daemon_leaves_no_virtual_mac_once_another_has_looked() {
 }
 
 #[test]
-fn an_ipv6_address_has_one_as_well() {
+fn an_ipv6_address_can_have_a_virtual_mac() {
     let pair = Pair::running(Setup { keys: KEYS, v6: true });
     let mac = made(&pair, "pi")[0].mac;
     pair.latido_ok("laptop", &["takeover", "--group", "web"]);

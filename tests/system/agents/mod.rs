@@ -140,7 +140,7 @@ fn runs(scene: &Scene, node: &str, other: &str, restarts: u64) {
 }
 
 #[test]
-fn agents_start_fail_start_again_and_move() {
+fn failed_agents_are_restarted_and_their_groups_can_move() {
     let scene = Scene::pair();
     scene.toml(&CONFIG);
     for node in ["pi", "laptop"] {
@@ -195,7 +195,7 @@ fn a_replica_that_dies_while_it_connects_to_the_new_master_is_restarted() {
 
 /// An agent whose tool is missing exits with 5 without checking its resource.
 #[test]
-fn an_agent_that_cannot_tell_keeps_its_group_from_the_other_node() {
+fn an_agent_with_unknown_state_blocks_a_move_to_the_other_node() {
     let scene = Scene::pair();
     let config = CONFIG.to_string();
     let (config, _) = config.split_once("[[group]]\nname = \"Filesystem").expect("the first group");

@@ -61,7 +61,7 @@ fn works(scene: &Scene, node: &str, restarts: u64) {
 }
 
 #[test]
-fn a_server_that_hangs_is_started_again_and_one_that_fails_again_is_moved() {
+fn a_hung_server_is_restarted_and_moved_if_it_fails_again() {
     let scene = Scene::pair();
     // The same path on both nodes, because their configurations must match.
     let dir = scene.lab.dir();
@@ -131,7 +131,7 @@ fn companions_may_die(scene: &Scene) {
 }
 
 #[test]
-fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
+fn checks_run_with_only_the_privileges_that_they_need() {
     let scene = Scene::pair();
     // capabilities(7): check programs must not inherit those needed for echo requests.
     let who = "echo $(id -un) $(grep CapEff /proc/self/status)";
@@ -175,7 +175,7 @@ fn whoever_asks_has_no_rights_but_those_that_a_question_needs() {
 }
 
 #[test]
-fn a_silent_name_server_says_nothing_about_an_https_server() {
+fn a_dns_timeout_does_not_fail_an_https_check() {
     const SILENT: &str = r#"use IO::Socket::INET;
 my $silent = IO::Socket::INET->new(LocalAddr => "127.0.0.1:53", Proto => "udp") or die "$@";
 system("mount", "--bind", shift, "/etc/resolv.conf") == 0 or die;

@@ -27,7 +27,7 @@ fn until_answered(scene: &Scene, expected: &[[&str; 3]]) {
 }
 
 #[test]
-fn chrony_without_a_source_does_not_know_the_time() {
+fn chrony_without_a_source_fails_the_ntp_check() {
     let chronyd = latido_testing::repository("target/tools/chrony/usr/sbin/chronyd");
     assert!(chronyd.exists(), "./test --set-up unpacks {}", chronyd.display());
     // With -x it leaves this machine's clock alone.
@@ -47,7 +47,7 @@ fn chrony_without_a_source_does_not_know_the_time() {
 }
 
 #[test]
-fn postscreen_is_waited_for_and_named() {
+fn the_smtp_check_waits_for_postscreen_and_reports_it() {
     const POSTFIX: &str = r#"mount -t tmpfs -o mode=755 tmpfs /var/spool/postfix
         mount -t tmpfs -o mode=755 tmpfs /var/lib/postfix; chown postfix /var/lib/postfix
         cp -r /etc/postfix .; mount --bind postfix /etc/postfix

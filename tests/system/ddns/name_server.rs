@@ -75,7 +75,7 @@ pub(super) fn ask(scene: &Scene, kind: &str) -> String {
 }
 
 #[test]
-fn a_name_server_takes_what_the_right_key_has_sealed() {
+fn bind_accepts_only_updates_signed_with_the_right_key() {
     let scene = pair(TABLE);
     let (_named, key) = start(&scene);
     scene.wait("the name server", || (ask(&scene, "A") == "203.0.113.200").then_some(()));

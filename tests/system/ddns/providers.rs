@@ -30,7 +30,7 @@ fn line_of(lines: &Lines) -> impl FnMut(&Got) -> (u16, String) + Send + 'static 
 }
 
 #[test]
-fn the_owner_tells_its_address_once_and_after_a_takeover_the_next_one_does() {
+fn each_new_owner_updates_the_record_once() {
     let scene = pair(DYNDNS);
     let lines: Lines = Arc::new(Mutex::new(["203.0.113.1", "203.0.113.2"]));
     let provider = Web::start(&scene, 8000, |got| {
@@ -86,7 +86,7 @@ fn behind_the_same_router_a_takeover_changes_nothing() {
 }
 
 #[test]
-fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
+fn a_rejected_update_is_not_retried_without_an_admin_action() {
     let scene = pair(DYNDNS);
     let lines: Lines = Arc::new(Mutex::new(["203.0.113.1"; 2]));
     let provider = Web::start(&scene, 8000, |got| {
@@ -127,7 +127,7 @@ fn who_has_refused_is_not_asked_again_before_somebody_has_changed_something() {
 }
 
 #[test]
-fn each_answer_of_a_provider_is_told_in_words_and_none_is_insisted_on() {
+fn provider_errors_are_explained_and_not_retried_at_once() {
     let answers = [("same", "nochg 203.0.113.1"), ("blocked", "abuse"), ("broken", "911")];
     let scene = pair(&answers.map(|(name, _)| DYNDNS.replace("office", name)).concat());
     let provider = Web::start(&scene, 8000, move |got| {
@@ -147,7 +147,7 @@ fn each_answer_of_a_provider_is_told_in_words_and_none_is_insisted_on() {
 }
 
 #[test]
-fn one_family_that_is_missing_for_a_moment_is_not_given_up() {
+fn a_briefly_missing_address_family_keeps_its_record() {
     let scene = pair(&DYNDNS.replace("ask =", "family = \"both\"\nask ="));
     scene.ip("pi", "address add 2001:db8::7/64 dev lo nodad");
     let provider = Web::start(&scene, 8000, |_| (200, "good".to_owned()));
@@ -201,7 +201,7 @@ fn cloudflare(got: &Got, content: &mut String) -> (u16, String) {
 }
 
 #[test]
-fn at_cloudflare_a_record_is_changed_or_made() {
+fn a_cloudflare_record_is_updated_or_created() {
     let scene = pair(
         r#"
 [[ddns]]

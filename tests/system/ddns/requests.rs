@@ -18,7 +18,7 @@ fn provider(got: &Got) -> (u16, String) {
 }
 
 #[test]
-fn each_provider_gets_the_requests_that_it_takes() {
+fn requests_follow_the_rules_of_each_provider() {
     let table = |provider: &str, path: &str, names: &str| {
         let table = DYNDNS.replace("dyndns2", provider).replace("nic/update", path);
         table.replace("office.example.org", &names.replace(' ', "\", \""))

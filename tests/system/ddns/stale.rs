@@ -20,7 +20,7 @@ fn noted(scene: &Scene, node: &str, address: &str) {
 }
 
 #[test]
-fn a_node_that_returns_alone_takes_the_name_back_from_the_dead_one() {
+fn a_node_that_boots_alone_replaces_the_record_of_its_dead_peer() {
     let scene = impatient_pair(TABLE);
     let (_named, key) = start(&scene);
     // Each node has its own uplink.
@@ -40,7 +40,7 @@ fn a_node_that_returns_alone_takes_the_name_back_from_the_dead_one() {
 }
 
 #[test]
-fn a_node_without_its_peer_asks_dns_and_updates_unless_that_agrees() {
+fn a_lone_node_queries_dns_and_updates_only_a_wrong_record() {
     let scene = impatient_pair(DYNDNS);
     let (named, _) = start(&scene);
     let provider = Web::start(&scene, 8000, |_| (200, "good".to_owned()));

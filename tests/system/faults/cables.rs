@@ -8,7 +8,7 @@ use latido_lab::{CROSSOVER, LAN, Switch, wait};
 use std::time::{Duration, Instant};
 
 #[test]
-fn a_crossover_pulled_moves_nothing_and_is_told() {
+fn a_pulled_crossover_cable_is_reported_and_moves_nothing() {
     let pair = Pair::running(Setup::default());
     let still = pair.still();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
@@ -55,7 +55,7 @@ fn a_cut_serial_cable_is_an_event_and_no_takeover() {
 }
 
 #[test]
-fn the_owners_lan_cable_pulled_moves_the_group_at_once() {
+fn pulling_the_owners_lan_cable_moves_the_group_at_once() {
     // The crossover and the serial cable keep working, so the move must not wait for the long dead
     // time.
     let pair =
@@ -79,7 +79,7 @@ fn the_owners_lan_cable_pulled_moves_the_group_at_once() {
 }
 
 #[test]
-fn the_other_nodes_lan_cable_pulled_moves_nothing() {
+fn pulling_the_standbys_lan_cable_moves_nothing() {
     let pair = Pair::running(Setup::default());
     let still = pair.still();
     pair.node("laptop").set_cable(LAN, false).unwrap();
@@ -100,7 +100,7 @@ fn the_other_nodes_lan_cable_pulled_moves_nothing() {
 }
 
 #[test]
-fn one_way_on_one_of_several_links_moves_nothing_and_is_told() {
+fn a_one_way_link_among_several_is_reported_and_moves_nothing() {
     let pair = Pair::running(Setup { switch: Switch::Relay, ..Setup::default() });
     let still = pair.still();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
@@ -145,12 +145,12 @@ fn one_way_on_the_only_link(from: &str, to: &str) {
 }
 
 #[test]
-fn the_only_link_deaf_towards_the_owner_ends_with_one_owner() {
+fn losing_all_frames_to_the_owner_ends_with_one_owner() {
     one_way_on_the_only_link("laptop", "pi");
 }
 
 #[test]
-fn the_only_link_deaf_towards_the_other_ends_with_one_owner() {
+fn losing_all_frames_to_the_standby_ends_with_one_owner() {
     one_way_on_the_only_link("pi", "laptop");
 }
 
@@ -160,7 +160,7 @@ fn loss_period() -> Duration {
 }
 
 #[test]
-fn a_fifth_of_all_frames_lost_on_every_link_is_no_takeover() {
+fn twenty_percent_loss_on_every_link_causes_no_takeover() {
     // The worst case: only two links, and a dead time of ten intervals.
     let setup = Setup {
         interval: ms(100),

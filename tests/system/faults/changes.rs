@@ -91,7 +91,7 @@ fn a_service_that_prints_outlives_reload_crash_and_stop() {
 }
 
 #[test]
-fn a_second_daemon_changes_nothing_and_says_who_runs() {
+fn a_second_daemon_changes_nothing_and_names_the_running_one() {
     let scene = Scene::pair();
     scene.toml(&toml(SLOW, &address()));
     scene.start_all();
@@ -134,7 +134,7 @@ fn a_second_daemon_changes_nothing_and_says_who_runs() {
 }
 
 #[test]
-fn a_gate_whose_daemon_has_gone_silences_nobody() {
+fn a_stale_gate_does_not_block_a_new_daemon() {
     let scene = Scene::pair();
     scene.toml(&toml(SLOW, &address()));
     scene.serve(VIRTUAL);
@@ -182,7 +182,7 @@ fn a_real_server_behind_a_balancer_is_not_silenced() {
 /// However many addresses there are, a reload, crash, start or stop of the owner's engine must not
 /// take so long that its peer declares it dead.
 #[test]
-fn many_addresses_make_no_failover_of_a_reload() {
+fn many_addresses_cause_no_failover_during_a_reload() {
     const COUNT: u32 = 256;
     let scene = Scene::pair();
     let mut resources = String::new();

@@ -4,7 +4,7 @@ use crate::world::{PROGRAM, ms};
 
 /// The nodes' `CLOCK_BOOTTIME` differs by ten days.
 #[test]
-fn nodes_that_were_switched_on_days_apart_work_together() {
+fn nodes_booted_days_apart_work_together() {
     let mut pair = Pair::powered(Setup::default());
     // A time namespace (time_namespaces(7)) shifts that clock.
     let command =

@@ -51,17 +51,17 @@ fn strike(signal: Signal) {
 }
 
 #[test]
-fn a_stopped_owner_is_silent_when_its_word_is_over() {
+fn a_stopped_owner_is_silent_after_its_deadline() {
     strike(Signal::STOP);
 }
 
 #[test]
-fn a_killed_owner_is_silent_when_its_word_is_over() {
+fn a_killed_owner_is_silent_after_its_deadline() {
     strike(Signal::KILL);
 }
 
 #[test]
-fn without_a_successor_it_is_silent_just_as_soon() {
+fn the_gate_closes_on_time_without_a_successor() {
     // No peer redirects the client, so only the gate can stop the answers before the address
     // expires.
     for signal in [Signal::STOP, Signal::KILL] {

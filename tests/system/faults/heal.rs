@@ -15,7 +15,7 @@ fn split(pair: &Pair, split: bool) {
 }
 
 #[test]
-fn when_a_partition_heals_one_lets_go_at_once_and_nobody_restarts() {
+fn after_a_partition_one_owner_releases_at_once_and_the_other_keeps_running() {
     let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.clear_record();
@@ -50,7 +50,7 @@ fn when_a_partition_heals_one_lets_go_at_once_and_nobody_restarts() {
 }
 
 #[test]
-fn a_client_misled_during_a_partition_is_led_back_when_it_heals() {
+fn after_a_partition_a_client_is_redirected_to_the_remaining_owner() {
     let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
     split(&pair, true);
     pair.wait("both nodes to own the group", || (pair.holders().len() == 2).then_some(()));
@@ -72,7 +72,7 @@ fn a_client_misled_during_a_partition_is_led_back_when_it_heals() {
 }
 
 #[test]
-fn a_loser_that_is_slow_to_let_go_is_not_reported_as_another_machine() {
+fn a_slow_release_after_a_partition_is_not_reported_as_an_address_conflict() {
     let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
     pair.trouble("pi", "slow-stop", true);
     split(&pair, true);

@@ -72,7 +72,7 @@ fn an_engine_killed_five_times_keeps_its_group() {
 }
 
 #[test]
-fn an_engine_killed_while_its_successor_looks_around_keeps_its_group() {
+fn a_second_engine_crash_during_probing_keeps_the_group() {
     let pair = Pair::running(Setup { dead: ms(2000), ..Setup::default() });
     // The successor's probe takes longer than the kernel keeps the address.
     pair.trouble("pi", "slow-status", true);
@@ -92,7 +92,7 @@ fn an_engine_killed_while_its_successor_looks_around_keeps_its_group() {
 }
 
 #[test]
-fn the_engine_goes_on_without_its_supervisor_and_says_so() {
+fn the_engine_reports_a_dead_supervisor_and_keeps_running() {
     let pair = Pair::running(Setup::default());
     let still = pair.still();
     let ours = pair.mark("pi");
@@ -126,7 +126,7 @@ fn a_node_without_daemons_loses_its_address_by_itself() {
 }
 
 #[test]
-fn a_frozen_node_finds_itself_dead_and_lets_go_at_once() {
+fn a_thawed_owner_notices_its_stall_and_releases_at_once() {
     let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.clear_record();

@@ -58,7 +58,7 @@ fn a_group_whose_start_fails_goes_to_the_other_node() {
 }
 
 #[test]
-fn a_group_whose_start_hangs_is_released_when_its_time_is_over() {
+fn a_group_whose_start_hangs_is_released_after_the_timeout() {
     let pair = start_trouble("hang-start");
     let log = pair.log("pi");
     assert!(log.contains("timed out and was killed"), "{log}");
@@ -102,18 +102,18 @@ fn stop_trouble(kind: &str) -> Pair {
 }
 
 #[test]
-fn a_group_whose_stop_fails_is_released_and_said_to_run_twice() {
+fn a_group_whose_stop_fails_is_released_with_a_warning() {
     stop_trouble("fail-stop");
 }
 
 #[test]
-fn a_group_whose_stop_hangs_is_released_when_its_time_is_over() {
+fn a_group_whose_stop_hangs_is_released_after_the_timeout() {
     let pair = stop_trouble("hang-stop");
     assert_no_sleeper(&pair, "pi");
 }
 
 #[test]
-fn a_group_that_cannot_be_stopped_stays_blocked_if_so_wanted() {
+fn a_failed_stop_blocks_the_group_if_configured() {
     let setup = Setup { stop_timeout: ms(1500), block_on_stop_failure: true, ..Setup::default() };
     let pair = Pair::running(setup);
     pair.trouble("pi", "fail-stop", true);
@@ -140,7 +140,7 @@ fn a_group_that_cannot_be_stopped_stays_blocked_if_so_wanted() {
 }
 
 #[test]
-fn both_nodes_failing_to_start_leave_the_group_alone_and_say_so() {
+fn a_start_failure_on_both_nodes_is_reported_without_a_retry_loop() {
     let pair = Pair::powered(Setup::default());
     for node in ["pi", "laptop"] {
         pair.trouble(node, "fail-start", true);

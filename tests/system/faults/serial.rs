@@ -5,7 +5,7 @@ use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
 #[test]
-fn an_unplugged_adapter_is_told_and_comes_back() {
+fn an_unplugged_adapter_is_reported_and_reopened() {
     let pair = Pair::running(Setup::default());
     let still = pair.still();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
@@ -60,7 +60,7 @@ fn a_device_missing_at_the_start_may_come_later() {
 }
 
 #[test]
-fn a_line_that_nobody_reads_fills_up_and_holds_up_nothing() {
+fn a_full_serial_buffer_blocks_nothing_else() {
     // The peer's end is open, but nothing reads from it, so the owner's buffers fill up. That must
     // not affect the other links or the group.
     let setup = Setup { interval: ms(20), dead: ms(1000), ..Setup::default() };

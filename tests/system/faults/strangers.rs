@@ -257,7 +257,7 @@ fn heartbeats(recorded: Vec<latido_lab::relay::CapturedFrame>) -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn a_capture_of_the_dead_peer_does_not_convince_a_fresh_node() {
+fn replayed_frames_of_a_dead_peer_do_not_fool_a_booting_node() {
     let setup = Setup {
         switch: Switch::Relay,
         initial_dead: ms(3000),

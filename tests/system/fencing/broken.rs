@@ -5,7 +5,7 @@ use latido_lab::wait;
 use std::time::Duration;
 
 #[test]
-fn a_device_that_fails_its_self_test_shows_before_it_is_needed() {
+fn a_failed_self_test_is_reported_before_the_device_is_needed() {
     let pair = Pair::running();
     let safe = |wanted: bool| {
         pair.wait_status("laptop", format!("safe: {wanted}"), |status| {
@@ -31,7 +31,7 @@ fn a_device_that_fails_its_self_test_shows_before_it_is_needed() {
 }
 
 #[test]
-fn nobody_takes_over_while_the_device_fails_until_somebody_vouches() {
+fn a_failed_device_blocks_the_takeover_until_confirm_dead() {
     let pair = Pair::running();
     pair.break_strip(true);
     pair.cut_power("pi");
@@ -58,7 +58,7 @@ fn nobody_takes_over_while_the_device_fails_until_somebody_vouches() {
 }
 
 #[test]
-fn a_device_that_works_again_is_used_without_being_asked() {
+fn a_recovered_device_is_used_automatically() {
     let pair = Pair::running();
     pair.break_strip(true);
     pair.cut_power("pi");

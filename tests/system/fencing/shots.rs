@@ -31,7 +31,7 @@ fn a_power_cut_is_confirmed_before_the_group_is_taken() {
 }
 
 #[test]
-fn a_frozen_owner_is_shot_and_comes_back_in_peace() {
+fn a_frozen_owner_is_fenced_and_rejoins() {
     let pair = Pair::running();
     pair.node("pi").freeze();
     pair.owned("laptop");
@@ -43,7 +43,7 @@ fn a_frozen_owner_is_shot_and_comes_back_in_peace() {
 }
 
 #[test]
-fn with_every_path_cut_the_owner_shoots_and_the_other_node_waits_for_it() {
+fn in_a_partition_the_owner_fences_first_and_its_peer_waits() {
     let pair = Pair::running();
     pair.cut_paths(true);
     pair.wait("laptop to be shot and switched on again", || {
@@ -64,7 +64,7 @@ fn with_every_path_cut_the_owner_shoots_and_the_other_node_waits_for_it() {
 }
 
 #[test]
-fn a_node_that_cannot_stop_its_service_is_shot_by_the_other_one() {
+fn a_node_whose_stop_fails_is_fenced_by_its_peer() {
     let pair = Pair::running();
     pair.make_stubborn("pi");
     let (code, said) = pair.latido("pi", &["standby", "--wait", "1"]);
@@ -77,7 +77,7 @@ fn a_node_that_cannot_stop_its_service_is_shot_by_the_other_one() {
 }
 
 #[test]
-fn a_node_that_cannot_stop_its_service_resets_itself_where_that_is_wanted() {
+fn a_node_whose_stop_fails_fences_itself_if_configured() {
     let pair = Pair::with("rule = \"assume-dead\"\nstop_failure = \"reset\"");
     pair.make_stubborn("pi");
     // A command-line client would be killed along with the node that it waits on.
@@ -92,7 +92,7 @@ fn a_node_that_cannot_stop_its_service_resets_itself_where_that_is_wanted() {
 }
 
 #[test]
-fn the_operator_can_shoot_and_is_asked_first() {
+fn manual_fencing_needs_confirmation() {
     let pair = Pair::running();
     let (code, said) = pair.latido("pi", &["fence", "laptop"]);
     assert_eq!(code, 1, "{said}");

@@ -3,7 +3,7 @@ use super::scene::{Board, Site};
 use crate::witness::scene::WITNESS;
 
 #[test]
-fn a_board_takes_its_keys_once() {
+fn a_board_can_be_provisioned_only_once() {
     let site = Site::new(Board::Qemu);
     let (code, said) = site.board_tool("pi", "identify", &[]);
     assert_eq!(code, 0, "{said}");

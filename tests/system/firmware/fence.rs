@@ -10,7 +10,7 @@ const HOLD: Duration = Duration::from_secs(30);
 const AT_REST: [bool; 2] = [false, false];
 
 #[test]
-fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
+fn a_hung_node_is_fenced_before_its_service_starts_elsewhere() {
     let site = Site::fencing();
     for node in NODES {
         site.wait_status(node, "the relay is tested", |status| {
@@ -50,7 +50,7 @@ fn a_node_that_hangs_is_cut_before_its_service_starts_elsewhere() {
 }
 
 #[test]
-fn the_board_obeys_the_owner_and_gives_the_power_back_when_it_is_reset() {
+fn the_board_fences_only_for_the_owner_and_restores_power_on_reset() {
     let site = Site::fencing();
     site.older_than(HOLD);
     // A request from a node without a lease is refused.

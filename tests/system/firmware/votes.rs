@@ -6,7 +6,7 @@ use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
 #[test]
-fn the_plug_of_the_owner_pulled() {
+fn a_power_cut_of_the_owner_causes_a_takeover() {
     let site = Site::running();
     let cut = site.cut_power("pi");
     let taken = site.taken_by("laptop");
@@ -29,7 +29,7 @@ fn the_plug_of_the_owner_pulled() {
 }
 
 #[test]
-fn the_memory_is_enough() {
+fn the_firmware_fits_in_the_boards_memory() {
     let site = Site::running();
     let from = site.cut_power("pi");
     site.within_bound("taken over", from, site.taken_by("laptop"));
@@ -134,7 +134,7 @@ fn a_frozen_board_moves_nothing() {
 }
 
 #[test]
-fn garbage_on_its_lines_costs_nothing() {
+fn noise_on_the_serial_lines_is_harmless() {
     let site = Site::running();
     let noise: Vec<u8> = (0..3000_u32).map(|at| (at * 197 % 251) as u8).collect();
     let mut runs = vec![noise, vec![0x55; 3000], vec![0; 500], vec![0xFF; 3000]];
@@ -155,7 +155,7 @@ fn garbage_on_its_lines_costs_nothing() {
 }
 
 #[test]
-fn a_second_witness_by_mistake_makes_no_second_owner() {
+fn a_duplicate_witness_causes_no_second_owner() {
     let site = Site::running();
     let node = site.node("twin");
     site.write("twin", "keys", &key_file());

@@ -48,7 +48,7 @@ fn two_owners(cut: Cut, guards: bool) -> (Duration, usize) {
 }
 
 #[test]
-fn for_how_long_there_are_two_owners_before_and_with_the_guards() {
+fn the_guards_limit_the_duration_of_a_split_brain() {
     let mut table = String::from("a cut of 4 s, dead 800 ms: two owners for\n");
     for cut in [Cut::Heartbeats, Cut::Peer, Cut::Owner, Cut::Between] {
         let (before, _) = two_owners(cut, false);
@@ -69,7 +69,7 @@ fn for_how_long_there_are_two_owners_before_and_with_the_guards() {
 }
 
 #[test]
-fn only_the_side_of_the_clients_serves_them() {
+fn only_the_node_on_the_clients_side_of_a_partition_serves_them() {
     let pair = Pair::running(Setup::default());
     pair.safety.set(Overlap::Silent);
     pair.isolate("pi", true);
@@ -80,7 +80,7 @@ fn only_the_side_of_the_clients_serves_them() {
 }
 
 #[test]
-fn both_sides_tell_who_held_what_for_how_long() {
+fn both_nodes_report_the_owners_and_duration_of_a_split_brain() {
     let pair = Pair::running(Setup { settle: None, ..Setup::default() });
     let from = ["pi", "laptop"].map(|node| pair.end_of_log(node));
     let begin = Instant::now();

@@ -6,7 +6,7 @@ use latido_lab::wait;
 use std::time::{Duration, Instant};
 
 #[test]
-fn heartbeats_lost_while_the_lan_is_whole_move_nothing() {
+fn lost_heartbeats_move_nothing_while_the_owner_answers_on_the_lan() {
     let pair = Pair::running(Setup { lan: false, settle: None, ..Setup::default() });
     let (begin, from) = (Instant::now(), pair.end_of_log("laptop"));
     pair.cut_crossover_and_serial(true);

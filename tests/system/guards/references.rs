@@ -32,7 +32,7 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
 }
 
 #[test]
-fn a_reference_that_comes_and_goes_moves_nothing() {
+fn a_flapping_reference_moves_nothing() {
     // Each cut must be shorter than this, even if the test is slow to end it.
     let settle = ms(5_000);
     let pair = Pair::running(Setup { settle: Some(settle), ..Setup::default() });

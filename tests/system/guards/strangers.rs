@@ -17,7 +17,7 @@ const APART: Setup = Setup {
 };
 
 #[test]
-fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
+fn a_proxy_arp_router_is_reported_and_ignored() {
     for lan in [true, false] {
         let pair = Pair::off(Setup { lan, ..APART });
         // Before the nodes' first survey: the next one is a minute later.
@@ -52,7 +52,7 @@ fn a_router_that_answers_for_everybody_is_told_of_and_not_believed() {
 }
 
 #[test]
-fn a_node_that_boots_alone_takes_over_beside_such_a_router() {
+fn a_node_that_boots_alone_takes_over_despite_proxy_arp() {
     let pair = Pair::off(APART);
     let _router = pair.proxy();
     pair.cut_power("pi");
@@ -105,7 +105,7 @@ fn a_reference_that_is_reached_through_the_silent_node_does_not_count() {
 }
 
 #[test]
-fn whatever_holds_a_takeover_back_can_be_overruled() {
+fn confirm_dead_overrides_every_guard() {
     // The owner's address still responds.
     let pair = Pair::running(APART);
     pair.cut_crossover_and_serial(true);

@@ -38,7 +38,7 @@ fn drill(scene: &Scene, node: &str, args: &[&str]) -> (i32, Value) {
 }
 
 #[test]
-fn a_sound_pair_passes_and_is_left_as_it_was() {
+fn a_healthy_pair_passes_and_is_left_unchanged() {
     let scene = pair("");
     // On the owner, and on the other node.
     for node in ["pi", "laptop"] {
@@ -63,7 +63,7 @@ fn a_sound_pair_passes_and_is_left_as_it_was() {
 }
 
 #[test]
-fn a_pair_that_is_not_in_order_is_told_and_not_touched() {
+fn an_unhealthy_pair_is_reported_and_left_unchanged() {
     let scene = pair("");
     scene.node("laptop").set_cable(CROSSOVER, false).expect("pulled");
     scene.wait_status("pi", "the crossover is down", |status| {
@@ -90,7 +90,7 @@ fn a_pair_that_is_not_in_order_is_told_and_not_touched() {
 }
 
 #[test]
-fn whoever_stands_there_is_told_what_to_pull_and_to_push() {
+fn the_manual_drill_prompts_for_cables_and_the_button() {
     let scene = pair("");
     // Only the drill reads this: the pin does not exist, and the test simulates the button.
     scene.toml(&format!("{PAIR}[panel]\nbutton = \"gpiochip9:1\"\n"));
@@ -122,7 +122,7 @@ fn whoever_stands_there_is_told_what_to_pull_and_to_push() {
 }
 
 #[test]
-fn a_pin_that_cannot_be_used_is_a_problem_and_keeps_nothing_from_running() {
+fn an_unusable_pin_is_reported_and_stops_nothing() {
     let scene = pair("[panel]\nalarm = \"gpiochip9:1\"\n");
     scene.wait_problem("pi", &["gpiochip9"]);
 }

@@ -23,7 +23,7 @@ fn standby(status: &Value) -> bool {
 }
 
 #[test]
-fn a_disk_that_turns_read_only_costs_the_groups_until_it_is_mended() {
+fn a_node_with_a_read_only_disk_releases_its_groups_until_it_is_fixed() {
     let scene = Scene::pair();
     scene.toml(&format!("{PAIR}{HEALTH}"));
     let card = scene.path("pi", "card");
@@ -57,7 +57,7 @@ fn alone(options: &str) -> (Scene, String) {
 }
 
 #[test]
-fn a_node_that_starts_sick_serves_where_nobody_else_can() {
+fn a_node_that_starts_unhealthy_serves_if_it_is_alone() {
     let (scene, _) = alone("ro");
     scene.settled("web", "pi");
     scene.logged("pi", 0, &["unhealthy", "mounted read-only"]);
@@ -67,7 +67,7 @@ fn a_node_that_starts_sick_serves_where_nobody_else_can() {
 }
 
 #[test]
-fn where_nobody_else_can_a_sick_node_goes_on() {
+fn a_node_that_turns_unhealthy_serves_until_its_peer_starts() {
     let (scene, card) = alone("rw");
     scene.settled("web", "pi");
     on_pi(&scene, &["mount", "-o", "remount,ro", &card]);

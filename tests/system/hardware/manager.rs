@@ -24,7 +24,7 @@ fn vouched(manager: &UnixDatagram, end: Instant) -> (u32, Duration) {
 }
 
 #[test]
-fn a_slow_heartbeat_is_no_reason_to_be_killed_and_a_stopped_engine_is() {
+fn the_systemd_watchdog_is_fed_between_slow_heartbeats_but_not_by_a_stopped_engine() {
     let scene = Scene::pair();
     // An interval longer than the service manager's watchdog timeout.
     let slow = PAIR

@@ -66,7 +66,7 @@ impl Quiet {
 }
 
 #[test]
-fn a_quiet_pair_writes_nothing() {
+fn an_idle_pair_writes_nothing_to_disk() {
     let quiet = Quiet::start();
     quiet.scene.wait("a quiet pair", || {
         let status = quiet.status("pi")?;

@@ -12,7 +12,7 @@ fn stop(scene: &Scene, node: &str) {
 }
 
 #[test]
-fn a_failing_check_is_shown_by_every_view_of_both_nodes_and_only_reported_if_wanted() {
+fn a_report_only_check_failure_is_shown_in_every_view_of_both_nodes() {
     let (scene, site) = Site::pair(&format!("on_failure = \"report\", {CHECK}"), "");
     let (observer, begun) = (Observer::start(&scene), now());
     site.set(&scene, "pi", Flaw::Wrong, true);
@@ -57,7 +57,7 @@ fn a_dead_service_on_the_last_node_is_notified_and_counted() {
 }
 
 #[test]
-fn what_starts_nowhere_is_tried_in_turns_and_the_all_clear_is_good_news() {
+fn a_group_that_starts_nowhere_is_retried_in_turn_and_its_recovery_is_notified() {
     let (scene, site) = Site::pair("", "");
     NODES.iter().for_each(|node| site.set(&scene, node, Flaw::Broken, true));
     assert!(site.signal(&scene, "pi", Signal::KILL));
@@ -75,7 +75,7 @@ fn what_starts_nowhere_is_tried_in_turns_and_the_all_clear_is_good_news() {
 }
 
 #[test]
-fn a_blackout_is_notified_when_the_nodes_return_and_so_are_two_owners_each_time() {
+fn a_blackout_and_every_split_brain_are_notified() {
     let (scene, site) = Site::pair("", "");
     let count = |words: &str| {
         site.alerts().iter().filter(|it| (it.title.clone() + &it.text).contains(words)).count()
@@ -108,7 +108,7 @@ fn a_blackout_is_notified_when_the_nodes_return_and_so_are_two_owners_each_time(
 }
 
 #[test]
-fn a_node_that_is_cut_off_says_so_and_claims_nothing() {
+fn an_isolated_node_reports_its_isolation_and_unknown_health() {
     let (scene, _site) = Site::pair("", "");
     let begun = now();
     let plug =

@@ -52,7 +52,7 @@ fn a_check_that_fails_everywhere_does_not_move_the_group_again_and_again() {
 }
 
 #[test]
-fn a_restart_by_hand_is_no_failure_and_a_crash_after_it_is_noticed_at_once() {
+fn a_manual_restart_is_no_failure_and_a_later_crash_is_noticed_at_once() {
     let (scene, site) = Site::pair(&format!("monitor = \"1h\", {CHECK}"), "");
     site.set(&scene, "pi", Flaw::Slow, true);
     for _ in 0..4 {
@@ -88,7 +88,7 @@ fn a_maintenance_can_cover_all_nodes_and_one_that_boots_meanwhile() {
 }
 
 #[test]
-fn a_script_that_does_not_know_status_is_called_only_when_its_group_comes_or_goes() {
+fn a_script_without_status_is_called_only_to_start_or_stop_its_group() {
     let scene = Scene::pair();
     let script = scene.lab.dir().join("resource.d/killnfsd").display().to_string();
     let resources = format!("\"eth0\" }}, {{ script = \"{script}\", monitor = \"100ms\" }}]");
@@ -114,7 +114,7 @@ fn a_script_that_does_not_know_status_is_called_only_when_its_group_comes_or_goe
 }
 
 #[test]
-fn a_restart_that_hangs_keeps_the_group_from_a_healthy_peer_for_less_than_a_minute() {
+fn a_hung_restart_delays_the_move_by_less_than_a_minute() {
     let (scene, site) = Site::pair("", "");
     site.set(&scene, "pi", Flaw::Stuck, true);
     assert!(site.signal(&scene, "pi", Signal::KILL));
@@ -126,7 +126,7 @@ fn a_restart_that_hangs_keeps_the_group_from_a_healthy_peer_for_less_than_a_minu
 }
 
 #[test]
-fn what_was_restarted_by_hand_and_freezes_is_restarted_where_it_is() {
+fn a_service_that_hangs_after_a_manual_restart_is_restarted_in_place() {
     let (scene, site) = Site::pair(CHECK, "");
     let run = web(&scene, "pi")["resources"][1]["run"].clone();
     assert!(site.by_hand(&scene, "pi", "restart"));

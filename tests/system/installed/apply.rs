@@ -83,7 +83,7 @@ fn a_bad_file_is_refused_or_rolled_back_on_all_nodes() {
 }
 
 #[test]
-fn a_renamed_group_is_verified_and_a_change_on_one_node_is_not_undone_unasked() {
+fn a_renamed_group_is_verified_and_a_local_change_is_not_silently_overwritten() {
     let lan = Lan::new();
     let [laptop, pi] = serving_pair(&lan);
     let good = pi.config();

@@ -170,7 +170,7 @@ fn a_unit_that_is_killed_is_started_again_and_then_moves_with_its_disk() {
 }
 
 #[test]
-fn what_runs_outlives_the_engine_and_an_upgrade_moves_it_once() {
+fn services_survive_an_engine_restart_and_an_upgrade_moves_them_once() {
     let disk = Disk::new();
     let [pi, laptop] = pair(&disk);
     let before = processes(&pi);

@@ -152,7 +152,7 @@ fn a_program_of_another_user_is_adopted_by_a_new_engine_and_stopped() {
 }
 
 #[test]
-fn files_are_copied_with_the_lines_that_check_names_also_after_the_machines_sshd_has_stopped() {
+fn sync_works_with_the_settings_that_check_suggests_even_after_sshd_stops() {
     let [pi, laptop] = pair();
     for node in [&pi, &laptop] {
         node.does("mkdir '/srv/my files'");

@@ -81,12 +81,12 @@ fn with_all_others(node: &Machine) {
 }
 
 #[test]
-fn what_ignores_every_request_is_killed_before_its_lease_is_over() {
+fn an_unstoppable_service_is_killed_before_its_lease_expires() {
     is_killed_in_time(DATABASE);
 }
 
 #[test]
-fn so_is_the_instance_of_a_unit_without_processes() {
+fn the_instance_of_an_umbrella_unit_is_killed_before_its_lease_expires() {
     is_killed_in_time(UMBRELLA);
 }
 

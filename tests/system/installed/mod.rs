@@ -208,7 +208,7 @@ fn a_real_server_is_prepared_at_each_boot(server: &Machine) {
 }
 
 #[test]
-fn hardened_and_killed_its_addresses_are_reached_again() {
+fn addresses_are_reachable_after_a_kill_and_a_hardened_restart() {
     let [pi, laptop] = pair();
     install(&pi);
     pi.does("cp /etc/site/latido.toml /etc/site/keys /etc/latido/");
@@ -228,7 +228,7 @@ fn hardened_and_killed_its_addresses_are_reached_again() {
 }
 
 #[test]
-fn a_manager_that_reboots_for_a_hung_engine_does_not_for_a_wrong_file() {
+fn systemd_reboots_for_a_hung_engine_but_not_for_an_invalid_file() {
     let [mut pi, _laptop] = pair();
     install(&pi);
     pi.does("cp /etc/site/keys /etc/latido/ && echo nonsense > /etc/latido/latido.toml");
@@ -273,7 +273,7 @@ IPv6AcceptRA=yes
 ";
 
 #[test]
-fn what_a_machine_has_by_dhcp_and_slaac_is_its_own_and_stays() {
+fn dhcp_and_slaac_addresses_are_left_alone() {
     let [pi, laptop] = pair();
     let network = |node: &Machine, text: &str| {
         node.does("ip address flush dev eth0 scope global; mkdir -p /etc/systemd/network");
@@ -344,7 +344,7 @@ const LINKS: &str = r#"find . -name '*.md' | while read -r page; do
 done"#;
 
 #[test]
-fn companions_without_rights_keep_what_they_know_also_under_the_hardened_unit() {
+fn unprivileged_companions_keep_their_state_under_the_hardened_unit() {
     let [pi, laptop] = pair();
     let tables =
         "[page]\n[[watch]]\nname = \"nobody\"\ncheck = { tcp = \"127.0.0.1:9\", fall = 1 }\n";

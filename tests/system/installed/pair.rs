@@ -27,7 +27,7 @@ fn until_three_links_work(machine: &Machine) {
 }
 
 #[test]
-fn unlike_machines_are_paired_survive_a_power_cut_and_get_a_new_node() {
+fn different_machines_are_paired_survive_a_power_cut_and_get_a_new_node() {
     let lan = Lan::new();
     let (laptop, pi) = (lan.install(LAPTOP), lan.install(PI));
     let before = [&laptop, &pi].map(traces);

@@ -139,7 +139,7 @@ fn kube_api_moves_after_three_failures() {
 }
 
 #[test]
-fn mysql_never_runs_where_it_fails_and_is_told_its_role() {
+fn mysql_never_runs_where_it_fails_and_is_notified_of_its_role() {
     let programs = [
         ("/etc/keepalived/ask_mysql.py", "chk_mysql", CHECK),
         ("/etc/keepalived/role.py", "role", NOTIFY),

@@ -22,7 +22,7 @@ fn problems(scene: &Scene, node: &str) -> String {
 }
 
 #[test]
-fn the_same_key_under_another_name_is_named() {
+fn a_different_cluster_name_with_the_same_key_is_reported() {
     for (name, words) in [
         ("home", "laptop has the right key, but calls its cluster \"home\""),
         ("office", "laptop has the right key, but has a different cluster name"),
@@ -39,7 +39,7 @@ fn the_same_key_under_another_name_is_named() {
 }
 
 #[test]
-fn a_wrong_key_and_another_clusters_stranger_get_no_such_hint() {
+fn a_wrong_key_or_an_unrelated_cluster_gets_no_hint_about_names() {
     // Right name, wrong key: the log reports the key and does not mention names.
     let scene = at_odds(|text| text, "77");
     scene.logged("pi", 0, &["frames from node laptop", "fail authentication"]);

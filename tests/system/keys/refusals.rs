@@ -11,7 +11,7 @@ fn said(text: &str, words: &[&str]) {
 }
 
 #[test]
-fn what_would_lock_a_node_out_is_refused_with_what_comes_first() {
+fn a_key_change_that_would_lock_a_node_out_is_refused_with_a_fix() {
     let scene = pair();
     let before = keys_of(&scene, "pi");
     said(&refused(&scene, "pi", &["use", "2"]), &["no key 2", "latido key add"]);

@@ -66,7 +66,7 @@ fn tap(end: &AtomicBool) -> Vec<Instant> {
 }
 
 #[test]
-fn what_is_advised_on_a_jittery_link_is_confirmed_by_a_replay_of_its_gaps() {
+fn the_advice_for_a_jittery_link_holds_in_a_replay_of_its_gaps() {
     let scene = running(Switch::Relay, Links::Lan, INTERVAL_MS);
     let (code, text) = scene.latido("laptop", &["advise"]);
     assert!(code == 1 && text.contains("Too little data"), "{code}: {text}");
@@ -122,7 +122,7 @@ fn what_is_advised_on_a_jittery_link_is_confirmed_by_a_replay_of_its_gaps() {
 }
 
 #[test]
-fn what_was_measured_outlives_the_engine() {
+fn link_statistics_survive_an_engine_restart() {
     let scene = running(Switch::Relay, Links::Lan, INTERVAL_MS);
     let count = |answer: &Value| answer["measured"]["peers"][0]["gaps"]["count"].as_u64();
     scene.wait("some data", || (count(&advice(&scene).1)? >= 100).then_some(()));

@@ -29,7 +29,7 @@ fn scene() -> (Scene, usize) {
 }
 
 #[test]
-fn a_stopped_daemon_on_a_living_machine_hangs() {
+fn a_stopped_daemon_on_a_running_machine_is_diagnosed_as_hung() {
     let (scene, from) = scene();
     scene.node("pi").freeze();
     said(&scene, from, "hung", &["still responds", "10.77."]);
@@ -41,7 +41,7 @@ fn a_stopped_daemon_on_a_living_machine_hangs() {
 }
 
 #[test]
-fn a_firewall_is_named_before_a_hung_daemon() {
+fn a_firewall_is_suspected_before_a_hung_daemon() {
     let scene = running(Switch::Bridge, Links::Lan, 100);
     let from = scene.log("laptop").len();
     // Like a distribution's default firewall: only allowed services and replies are accepted.
@@ -64,7 +64,7 @@ fn a_machine_without_power_is_silent_on_every_path() {
 }
 
 #[test]
-fn a_pulled_cable_is_named() {
+fn a_pulled_cable_is_diagnosed() {
     let (scene, from) = scene();
     scene.lab.set_cables(CROSSOVER, false).unwrap();
     scene.logged("laptop", from, &["link eth1 broadcast is lost here"]);
@@ -75,7 +75,7 @@ fn a_pulled_cable_is_named() {
 }
 
 #[test]
-fn a_console_on_the_line_is_told() {
+fn console_output_on_the_serial_line_is_diagnosed() {
     let (scene, from) = scene();
     // It reboots, and the kernel writes to its serial port.
     scene.cut_power("pi");
@@ -101,7 +101,7 @@ fn a_console_on_the_line_is_told() {
 }
 
 #[test]
-fn who_is_cut_off_says_that_it_is_us() {
+fn an_isolated_node_diagnoses_its_own_isolation() {
     let (scene, from) = scene();
     let laptop = scene.node("laptop");
     laptop.set_cable(LAN, false).unwrap();

@@ -30,17 +30,17 @@ fn lives_and_takes_over(links: &str) {
 }
 
 #[test]
-fn on_raw_ethernet() {
+fn a_pair_fails_over_with_only_raw_ethernet() {
     lives_and_takes_over(&link("ethernet = \"eth1\""));
 }
 
 #[test]
-fn on_a_null_modem_cable() {
+fn a_pair_fails_over_with_only_a_null_modem_cable() {
     lives_and_takes_over(&link("serial = \"{serial}\"\nbaud = 115200"));
 }
 
 #[test]
-fn pairs_of_the_laboratory_have_any_one_kind_of_link() {
+fn a_lab_pair_fails_over_with_each_kind_of_link() {
     for links in
         [vec![PairLink::Ethernet(None)], vec![PairLink::Ethernet(Some(42))], vec![PairLink::Serial]]
     {

@@ -31,7 +31,7 @@ fn told(pair: &Pair, node: &str, words: &str) {
 }
 
 #[test]
-fn pulled_it_costs_nothing_and_with_the_power_cut_less_than_dead() {
+fn carrier_loss_moves_nothing_but_speeds_up_a_takeover_after_a_power_cut() {
     let (pair, owner, _safety) = start(vec![PairLink::Lan, PairLink::Crossover]);
     let other = pair.peer_of(&owner);
     let calm = Expect::Nothing(DEAD / 2);
@@ -55,7 +55,7 @@ fn pulled_it_costs_nothing_and_with_the_power_cut_less_than_dead() {
 }
 
 #[test]
-fn where_it_is_the_only_link_its_end_is_believed_after_dead() {
+fn carrier_loss_on_the_only_link_waits_for_the_dead_time() {
     let (pair, owner, _safety) = start(vec![PairLink::Ethernet(None)]);
     let other = pair.peer_of(&owner);
     // Longer than `warn`: as long as a network card may take to negotiate its speed.
@@ -73,7 +73,7 @@ fn where_it_is_the_only_link_its_end_is_believed_after_dead() {
 }
 
 #[test]
-fn an_interface_that_is_switched_off_by_hand_is_nobodys_end() {
+fn an_interface_taken_down_manually_does_not_mark_the_peer_dead() {
     let links = [link("ethernet = \"eth0\""), link("ethernet = \"eth1\"\ndirect = true")].concat();
     let bare = Bare::at_work(&links);
     for node in ["pi", "laptop"] {

@@ -3,7 +3,7 @@ use super::scene::{Bare, link};
 use crate::world::GROUP;
 
 #[test]
-fn rules_for_ip_stop_udp_and_no_raw_ethernet() {
+fn ip_firewall_rules_block_udp_but_not_raw_ethernet() {
     let links = ["udp = \"broadcast\"\ninterface = \"eth1\"", "ethernet = \"eth1\""];
     let tagged = "ethernet = \"eth1\"\nvlan = 42";
     let serial = "serial = \"{serial}\"\nbaud = 115200";

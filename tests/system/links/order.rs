@@ -5,7 +5,7 @@ use latido_lab::cable::CableEnd;
 use rustix::process::Signal;
 
 #[test]
-fn links_listed_in_another_order_are_told_with_the_cure() {
+fn a_different_link_order_is_reported_with_a_fix() {
     let (raw, serial) = (link("ethernet = \"eth1\""), link("serial = \"{serial}\"\nbaud = 115200"));
     let (here, there) = (format!("{raw}{serial}"), format!("{serial}{raw}"));
     let bare = Bare::new(&here);

@@ -70,7 +70,7 @@ fn a_tagged_link_ignores_frames_of_another_vlan() {
 }
 
 #[test]
-fn a_pair_that_names_its_machines_sends_to_nobody_else() {
+fn a_link_with_peer_mac_addresses_sends_only_to_them() {
     let bare = Bare::new(&serial());
     let macs = ["pi", "laptop"].map(|node| mac_of(&bare, node));
     let peers = macs.map(|mac| format!("\"{}\"", written(mac))).join(", ");
@@ -107,7 +107,7 @@ fn plug_in(bare: &Bare) {
 }
 
 #[test]
-fn an_interface_that_is_deleted_and_made_again_carries_on() {
+fn a_link_resumes_on_a_recreated_interface() {
     let bare = Bare::new(&(ethernet("\"eth2\"") + &serial()));
     plug_in(&bare);
     bare.start_and_settle();

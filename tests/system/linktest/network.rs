@@ -27,7 +27,7 @@ fn test(scene: &Scene, node: &str, args: &[&str]) -> (i32, Value) {
 }
 
 #[test]
-fn a_daemon_at_the_other_end_answers_and_the_one_here_is_asked() {
+fn a_remote_daemon_answers_the_test_and_a_local_one_is_queried() {
     let scene = scene();
     said(&test(&scene, "pi", &["udp", "eth0"]), 1, "silence", &["nothing received", "firewall"]);
     scene.start("laptop");

@@ -11,7 +11,7 @@ fn verdict(far: Far, args: &[&str]) -> (i32, serde_json::Value) {
 }
 
 #[test]
-fn a_good_line_works_both_ways_without_the_daemon_taking_us_for_its_peer() {
+fn a_good_line_passes_and_the_daemon_does_not_mistake_the_test_for_its_peer() {
     let found = verdict(DAEMON, &[]);
     said(&found, 0, "none", &["works both ways with laptop", "round trip"]);
     assert_eq!(found.1["heard_by"][0][0], "laptop");
@@ -22,13 +22,13 @@ fn a_good_line_works_both_ways_without_the_daemon_taking_us_for_its_peer() {
 }
 
 #[test]
-fn silence_is_told_with_where_to_look() {
+fn a_silent_line_is_reported_with_hints() {
     let found = verdict(NOBODY, &[]);
     said(&found, 1, "silence", &["nothing received", "null-modem", "pins 2 and 3"]);
 }
 
 #[test]
-fn an_echo_is_a_loopback_plug_or_a_bus_that_hears_itself() {
+fn an_echo_is_reported_as_a_loopback_plug_or_bus_echo() {
     let found = verdict(Far { echo: true, ..NOBODY }, &[]);
     said(&found, 0, "loopback", &["own echo", "loopback plug", "RS-485"]);
     let found = verdict(Far { echo: true, ..DAEMON }, &[]);
@@ -36,20 +36,20 @@ fn an_echo_is_a_loopback_plug_or_a_bus_that_hears_itself() {
 }
 
 #[test]
-fn the_wrong_speed_is_named_with_the_right_one() {
+fn a_wrong_baud_rate_is_reported_with_the_right_one() {
     let found = verdict(Far { baud: 38_400, ..DAEMON }, &["--baud", "9600"]);
     said(&found, 1, "wrong-speed", &["only noise at 9600 baud", "frames at 38400 baud"]);
     assert_eq!(found.1["works_at"], 38_400);
 }
 
 #[test]
-fn noise_at_every_speed_is_noise() {
+fn garbage_at_every_baud_rate_is_reported_as_noise() {
     let found = verdict(Far { noise: true, ..NOBODY }, &[]);
     said(&found, 1, "noise", &["no complete frame", "other speeds", "ground wire"]);
 }
 
 #[test]
-fn one_direction_is_named() {
+fn a_one_way_line_is_reported() {
     let found = verdict(Far { hears: false, ..DAEMON }, &[]);
     let expected =
         ["one direction only", "frames from laptop arrive", "ours are not received", "our TX"];
@@ -57,7 +57,7 @@ fn one_direction_is_named() {
 }
 
 #[test]
-fn wrong_keys_and_other_clusters_are_told_apart() {
+fn a_wrong_key_is_distinguished_from_another_cluster() {
     let found = verdict(Far { key: 0x77, ..DAEMON }, &[]);
     said(&found, 1, "wrong-key", &["their key 1 differs from ours", "latido key list"]);
     let found = verdict(Far { cluster: "home", ..DAEMON }, &[]);
@@ -67,7 +67,7 @@ fn wrong_keys_and_other_clusters_are_told_apart() {
 }
 
 #[test]
-fn without_a_configuration_the_port_can_be_tested_all_the_same() {
+fn a_port_can_be_tested_without_a_configuration() {
     for (far, code, fault) in [
         (Far { echo: true, ..NOBODY }, 0, "loopback"),
         (DAEMON, 1, "no-key"),
@@ -86,7 +86,7 @@ fn without_a_configuration_the_port_can_be_tested_all_the_same() {
 }
 
 #[test]
-fn who_holds_the_port_is_named() {
+fn the_process_that_holds_the_port_is_reported() {
     let line = Line::new(DAEMON);
     let place = Place::new(&line.device);
     let port = std::fs::File::open(&line.device).expect("the device");
@@ -101,7 +101,7 @@ fn who_holds_the_port_is_named() {
 }
 
 #[test]
-fn what_cannot_be_a_line_is_told() {
+fn an_unusable_device_is_reported() {
     let place = Place::new("/dev/ttyUSB99".as_ref());
     said(
         &place.test(&["serial", "/dev/ttyUSB99"]),
@@ -113,7 +113,7 @@ fn what_cannot_be_a_line_is_told() {
 }
 
 #[test]
-fn what_makes_no_sense_is_usage() {
+fn invalid_arguments_are_usage_errors() {
     let place = Place::new("/dev/ttyUSB99".as_ref());
     let config = place.dir.join("latido.toml").display().to_string();
     let named = ["--node", "pi", "--config", &config];

@@ -13,7 +13,7 @@ timeout = "20s"
 
 #[test]
 #[ignore = "emulated machines: LATIDO_MACHINES=1 ./test"]
-fn the_drill_has_its_machine_reset_and_nobody_misses_it() {
+fn the_drill_resets_its_machine_while_the_peer_serves() {
     let mut site = Site::new(&Kit {
         boards: [Board::Pc, Board::Pc],
         config: WATCHDOG,

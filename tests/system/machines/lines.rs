@@ -11,7 +11,7 @@ const HIGH: &str = "o /b 0x2fc 0x0b";
 
 #[test]
 #[ignore = "emulated machines: LATIDO_MACHINES=1 ./test"]
-fn modem_lines_that_drop_are_asked_about_and_move_nothing() {
+fn dropped_modem_lines_trigger_a_probe_and_move_nothing() {
     let mut site = Site::pair([Board::Virt, Board::Pc]);
     let down = |status: &serde_json::Value| {
         let modem = &status["links"][2]["modem"];

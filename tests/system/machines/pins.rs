@@ -80,7 +80,7 @@ fn until(site: &Site, node: usize, line: u32, high: bool) {
 
 #[test]
 #[ignore = "emulated machines: LATIDO_MACHINES=1 ./test"]
-fn a_relay_switches_a_hung_owner_off_before_it_is_taken_over_from() {
+fn a_relay_fences_a_hung_owner_before_the_takeover() {
     let mut site = pair(FENCING, "", [&[], &[]]);
     let hung = Instant::now();
     let (code, said) = site.machines[0].run("kill -STOP $(pidof latido)");
@@ -100,7 +100,7 @@ fn a_relay_switches_a_hung_owner_off_before_it_is_taken_over_from() {
 
 #[test]
 #[ignore = "emulated machines: LATIDO_MACHINES=1 ./test"]
-fn lamps_a_button_and_a_wire_that_beats() {
+fn leds_a_button_and_a_heartbeat_wire_work() {
     let folder = super::Folder::new();
     let ends = ["one", "two"].map(|end| folder.path().join(end));
     let wire = NullModem::new(ends, None).expect("a wire");

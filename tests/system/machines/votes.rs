@@ -113,7 +113,7 @@ fn the_boards_vote_decides() {
 
 #[test]
 #[ignore = "emulated machines: LATIDO_MACHINES=1 ./test"]
-fn an_owner_that_stood_still_lets_go() {
+fn a_frozen_owner_releases_its_group_when_it_resumes() {
     let mut three = three();
     let lease = three.lease();
     // Its clocks keep running while it is frozen, so its lease has expired when it resumes.

@@ -125,7 +125,7 @@ say frozen
 
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
-fn an_engine_that_hangs_costs_its_machine() {
+fn a_hung_engine_resets_the_machine() {
     let mut machine = play(&HARDWARE, PAIR, TESTED, FREEZE);
     machine.until("petted", START);
     let console = machine.console();
@@ -139,7 +139,7 @@ fn an_engine_that_hangs_costs_its_machine() {
 
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
-fn the_kernels_own_timer_does_it_where_nothing_else_is() {
+fn softdog_is_used_without_a_hardware_watchdog() {
     // The configured device does not exist: the next most trusted one is used, and status shows it.
     let config = PAIR.replace("/dev/watchdog0", "/dev/watchdog7");
     let mut machine = play(&SOFTWARE, &config, "", FREEZE);
@@ -182,7 +182,7 @@ poweroff -f
 
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
-fn a_lease_that_ends_with_a_hanging_stop_costs_the_machine() {
+fn a_lease_that_expires_during_a_hung_stop_resets_the_machine() {
     // Self-fencing hangs too, which leaves only the watchdog.
     let config =
         majority() + "[self_fence]\ncommand = [\"/bin/sleep\", \"1000\"]\ntakes = \"1s\"\n";
@@ -196,7 +196,7 @@ fn a_lease_that_ends_with_a_hanging_stop_costs_the_machine() {
 
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
-fn who_cannot_stop_something_resets_itself() {
+fn a_node_whose_stop_fails_resets_itself() {
     // The process that holds the device is named; the fallback is for the machine to reboot itself.
     let held = "exec 7>/dev/watchdog0\n(while :; do echo >&7; sleep 1; done) &\n";
     let mut machine = play(&HARDWARE, &majority(), &(held.to_owned() + VOTE), VOTE_LOST);
@@ -209,7 +209,7 @@ fn who_cannot_stop_something_resets_itself() {
 
 #[test]
 #[ignore = "an emulated machine: LATIDO_MACHINES=1 ./test"]
-fn the_command_that_proves_it_does() {
+fn the_watchdog_test_command_resets_the_machine() {
     let script = "latido watchdog test || say asked first\n\
                   (sleep 2; cat /var/lib/latido/watchdog-test-*; say noted) &\n\
                   latido watchdog test --yes-really\n";

@@ -111,7 +111,7 @@ fn cut_and_mend(trio: &Trio, cut: &[SwitchCable], what: &str) {
 }
 
 #[test]
-fn every_cable_and_every_two_cables_cut_leave_one_owner() {
+fn cutting_any_one_or_two_cables_leaves_one_owner() {
     let trio = Trio::running(Third::Witness, TIMING, ms(2));
     let all = wires();
     for (index, one) in all.iter().enumerate() {
@@ -234,7 +234,7 @@ fn strike_and_isolate(trio: &Trio, signal: Signal, gated: bool) {
 }
 
 #[test]
-fn a_struck_owner_alone_with_its_client_is_silent() {
+fn a_stopped_or_killed_owner_isolated_with_its_client_is_silent() {
     let trio = Trio::running(Third::Witness, TIMING, ms(2));
     for run in 0..if long() { 40 } else { 8 } {
         std::thread::sleep(ms(run * 3 % 10));
@@ -244,7 +244,7 @@ fn a_struck_owner_alone_with_its_client_is_silent() {
 }
 
 #[test]
-fn three_voters_without_each_other_serve_nobody_until_two_have_met() {
+fn three_isolated_voters_serve_nothing_until_two_reconnect() {
     let trio = Trio::running(Third::Witness, TIMING, ms(2));
     let all = wires();
     let (owner, from) = (trio.owner(), Instant::now());
@@ -296,7 +296,7 @@ fn lead_back(trio: &Trio, cut: impl Fn(&Trio, bool), what: &str) {
 }
 
 #[test]
-fn clients_behind_a_cut_cable_are_led_to_the_new_owner_when_it_is_mended() {
+fn clients_behind_a_restored_cable_are_redirected_to_the_new_owner() {
     // Longer times, so that no stall moves the group during the wait.
     let timing = Timing { interval: ms(50), dead: ms(500), ..TIMING };
     let trio = Trio::running(Third::Node, timing, ms(2));

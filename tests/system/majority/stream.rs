@@ -250,7 +250,7 @@ fn runs() -> u64 {
 }
 
 #[test]
-fn connections_to_a_struck_owner_are_silent_when_its_successor_answers() {
+fn connections_to_a_failed_owner_are_silent_once_its_successor_answers() {
     let trio = Trio::running(Third::Node, FAST, ms(2));
     let _talkers = ["pi", "laptop"].map(|node| talker(&trio, node));
     let caller = Caller::start(trio.lab.client("east"));

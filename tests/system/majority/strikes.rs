@@ -12,7 +12,7 @@ fn runs() -> u64 {
 }
 
 #[test]
-fn a_struck_owner_never_answers_after_its_successor() {
+fn a_stopped_or_killed_owner_never_answers_after_its_successor() {
     let trio = Trio::running(Third::Witness, FAST, ms(1));
     for run in 0..runs() {
         let owner = trio.settle();

@@ -269,8 +269,8 @@ fn is_in_zone(test: &str) -> bool {
 }
 
 #[test]
-fn the_same_alerts_in_the_night_that_loses_an_hour() {
-    if is_in_zone("the_same_alerts_in_the_night_that_loses_an_hour") {
+fn alerts_match_mon_when_daylight_saving_time_begins() {
+    if is_in_zone("alerts_match_mon_when_daylight_saving_time_begins") {
         let (theirs, ours) = both(NIGHT, &[], SPRING, 250);
         assert!(
             !ours["two"].iter().any(|line| line[4..].starts_with("a |")),
@@ -281,8 +281,8 @@ fn the_same_alerts_in_the_night_that_loses_an_hour() {
 }
 
 #[test]
-fn the_same_alerts_in_the_night_that_has_an_hour_twice() {
-    if is_in_zone("the_same_alerts_in_the_night_that_has_an_hour_twice") {
+fn alerts_match_mon_when_daylight_saving_time_ends() {
+    if is_in_zone("alerts_match_mon_when_daylight_saving_time_ends") {
         let (theirs, ours) = both(NIGHT, &[], AUTUMN, 320);
         let at_two = ours["two"].iter().filter(|line| line[4..].starts_with("a |"));
         let hours: Vec<u64> =
@@ -293,17 +293,17 @@ fn the_same_alerts_in_the_night_that_has_an_hour_twice() {
 }
 
 #[test]
-fn the_same_alerts_by_alertevery_and_alertafter_in_all_their_forms() {
+fn alerts_match_mon_for_all_forms_of_alertevery_and_alertafter() {
     assert_same(COUNTS, both(COUNTS, &[], AUTUMN, 150));
 }
 
 #[test]
-fn the_same_alerts_with_dependencies_traps_and_people() {
+fn alerts_match_mon_with_dependencies_traps_and_commands() {
     assert_same(DAY, both(DAY, DEEDS, AUTUMN, 20));
 }
 
 #[test]
-fn where_mon_departs_from_its_manual_the_manual_counts() {
+fn alerts_follow_the_manual_where_mon_deviates_from_it() {
     let cases: Vec<Case> = FAULTS.iter().map(|(case, _)| *case).collect();
     let (theirs, ours) = both(&cases, FAULT_DEEDS, AUTUMN, 12);
     let manual = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/mon.md"));
@@ -323,7 +323,7 @@ fn where_mon_departs_from_its_manual_the_manual_counts() {
 }
 
 #[test]
-fn periods_mean_what_they_mean_to_perl() {
+fn periods_are_evaluated_as_in_perl() {
     let periods = [
         "wd {Mon-Fri} hr {9am-4pm}",
         "wd{sa - mo}",

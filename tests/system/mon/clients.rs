@@ -30,7 +30,7 @@ fn has(text: &str, parts: &[&str]) {
 }
 
 #[test]
-fn moncmd_lists_and_commands_as_auth_cf_allows() {
+fn moncmd_works_within_the_limits_of_auth_cf() {
     let site = site(AUTH);
     let anybody = |words: &str| site.as_client(&format!("moncmd -s {ADDRESS} {words}"));
     let login = |user: &str, password: &str, command: &str| {
@@ -77,7 +77,7 @@ fn moncmd_lists_and_commands_as_auth_cf_allows() {
 }
 
 #[test]
-fn monshow_and_mon_cgi_show_it_and_mon_cgi_commands() {
+fn monshow_and_mon_cgi_work() {
     let site = site(OPEN);
     let text = site.as_client(&format!("monshow --full --server {ADDRESS}"));
     let row =
@@ -112,7 +112,7 @@ fn monshow_and_mon_cgi_show_it_and_mon_cgi_commands() {
 
 /// Minotaur does not run on a current Perl, so this repeats its calls to mon's library.
 #[test]
-fn what_minotaur_asks_is_answered() {
+fn minotaur_queries_are_answered() {
     let site = site(AUTH);
     let script = r#"use Mon::Client;
         $c = Mon::Client->new(host => $ARGV[0], username => "ana", password => "secret");

@@ -28,7 +28,7 @@ fn debians_own_file_works() {
 }
 
 #[test]
-fn it_is_read_however_an_editor_has_saved_it() {
+fn mon_cf_is_read_however_an_editor_has_saved_it() {
     let text = std::fs::read_to_string(fixture("web-mail-dns").join("mon.cf")).expect("a fixture");
     let text = text.replace("respuesta ping", "conexión");
     let directory = Directory::new();
@@ -44,7 +44,7 @@ fn it_is_read_however_an_editor_has_saved_it() {
 }
 
 #[test]
-fn each_mistake_is_said_with_its_line_and_the_rest_is_watched() {
+fn each_error_is_reported_with_its_line_and_the_rest_is_watched() {
     let directory = Directory::new();
     let text = "pidfile = /run/mon.pid\nmaxproc = 5\nwatch a\n service b\n  interval 90\n  monitor nothing.monitor\n  \
                 depend a:c a:d\n  period hr {25}\n   alert mail.alert \\\n    root\n   upalertafter 1m\n\n service lost\n";
@@ -77,7 +77,7 @@ fn each_mistake_is_said_with_its_line_and_the_rest_is_watched() {
 }
 
 #[test]
-fn another_file_is_not_taken_for_one_without_watches() {
+fn an_unrelated_file_is_not_accepted_as_an_empty_mon_cf() {
     let directory = Directory::new();
     let (code, said) = check(&directory.write("mon.cf", "root:x:0:0:root:/root:/bin/sh\n"));
     assert!(code == 1 && said.contains("no valid service found"), "{said}");
@@ -86,7 +86,7 @@ fn another_file_is_not_taken_for_one_without_watches() {
 }
 
 #[test]
-fn a_restart_of_a_resource_that_nobody_has_is_said() {
+fn a_restart_of_an_unknown_resource_is_reported() {
     let site = Site::new("", "", "");
     let alerts = ["10.77.0.100/24", "web/10.77.0.100/24", "htpd"];
     let alerts: String = alerts.map(|name| format!("alert restart.alert {name}\n")).concat();

@@ -122,7 +122,7 @@ fn seen(site: &Site, picture: &str) -> serde_json::Value {
 }
 
 #[test]
-fn each_server_that_stops_is_one_mail_and_its_alert_starts_it_again() {
+fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
     let page =
         "alert_user = \"root\"\n[page]\nlisten = \"0.0.0.0:7694\"\nusers = \"{dir}/users\"\n";
     let site = Site::new("", "", page);
@@ -213,7 +213,7 @@ fn look_and_acknowledge(site: &Site) {
 }
 
 #[test]
-fn the_built_in_monitors_ask_real_servers() {
+fn the_built_in_monitors_check_real_servers() {
     let one = "clusternodo1.cluster.com.ec";
     // Each monitor, and whether it should succeed.
     let monitors = [

@@ -36,7 +36,7 @@ fn says(found: &[Diagnostic], expected: &[(usize, &str)]) {
 }
 
 #[test]
-fn each_keyword_of_mon_is_used_or_named() {
+fn each_mon_keyword_is_used_or_reported() {
     let code = function("read_cf");
     let (globals, others) = (compared(&code, "$1"), compared(&code, "$var"));
     assert!(globals.len() >= 33 && others.len() >= 32, "{globals:?} {others:?}");
@@ -62,7 +62,7 @@ fn each_keyword_of_mon_is_used_or_named() {
 }
 
 #[test]
-fn a_line_or_a_word_without_effect_is_named() {
+fn a_line_or_word_without_effect_is_reported() {
     let text = "maxprocs = 500\nhistlength = 5\nhistlength = 6\nauthtype = userfile ldap\n\
         clientallow = 10.0.0.\\d+ (?!10).*\ndep_behavior = m\nhostgroup w a\nhostgroup w b\n\n\
         watch w x\nservice s\ninterval 1m\nmonitor tcp.monitor -p 80\nmonitor tcp.monitor -p 81\n\
@@ -85,7 +85,7 @@ fn a_line_or_a_word_without_effect_is_named() {
 }
 
 #[test]
-fn each_rule_of_auth_cf_counts_or_is_named() {
+fn each_auth_cf_rule_is_applied_or_reported() {
     let code = function("client_command");
     let list = code.split_once("/^(dump|").and_then(|it| it.1.split_once(')')).expect("a list").0;
     let commands: Vec<&str> = list.split('|').map(str::trim).chain(["dump"]).collect();
@@ -117,7 +117,7 @@ fn each_rule_of_auth_cf_counts_or_is_named() {
 }
 
 #[test]
-fn a_program_of_ones_own_is_run_or_named() {
+fn a_custom_program_is_run_or_reported() {
     let directory = Directory::new();
     let own = ["disk.monitor", "https.monitor", "ssh.monitor", "ntp.monitor", "ping"];
     for name in own.iter().chain(&["http.monitor", "file.alert"]) {

@@ -10,7 +10,7 @@ fn lines(name: &str, monitor: &str) -> String {
 }
 
 #[test]
-fn monitors_that_hang_fork_or_print_garbage_hold_up_nothing_and_leave_nothing() {
+fn monitors_that_hang_fork_or_print_garbage_block_nothing_and_are_cleaned_up() {
     let programs = [
         ("hangs", "trap '' TERM; sleep 987"),
         ("forks", "sleep 986 & (sleep 986 >/dev/null 2>&1 &); exit 0"),
@@ -66,7 +66,7 @@ fn monitors_that_hang_fork_or_print_garbage_hold_up_nothing_and_leave_nothing() 
 }
 
 #[test]
-fn an_alert_has_a_resource_started_anew() {
+fn an_alert_can_restart_a_resource() {
     let mon_cf = format!(
         "watch 10.77.0.1\n{}period\nalertevery 1h\nalert apache.alert\n",
         lines("http", "file.monitor")
@@ -143,7 +143,7 @@ fn waiting_for_traps() -> String {
 }
 
 #[test]
-fn a_thousand_services_are_asked_and_of_a_thousand_traps_a_second_none_is_lost() {
+fn a_thousand_services_are_checked_and_no_trap_is_lost_at_a_thousand_a_second() {
     let site = Site::new(
         &format!("randstart = 10s\n{}{}", thousand("file.monitor"), waiting_for_traps()),
         OPEN,

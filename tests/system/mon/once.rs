@@ -77,7 +77,7 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
 }
 
 #[test]
-fn handovers_reloads_and_a_killed_watcher_repeat_no_alert() {
+fn switchovers_reloads_and_a_killed_watcher_repeat_no_alert() {
     let site = Site::new(&(watch(&["down"]) + "startupalert note.alert note\n"), OPEN, "");
     site.shared.write("down", "host\n");
     site.start();
@@ -109,7 +109,7 @@ fn handovers_reloads_and_a_killed_watcher_repeat_no_alert() {
 }
 
 #[test]
-fn watches_of_latido_toml_run_where_they_should_tell_the_desk_and_move_a_group() {
+fn toml_watches_run_on_the_right_node_notify_and_move_a_group() {
     let tables = r#"
 [[notify]]
 webhook = "http://10.77.0.3:8000/told"
@@ -210,7 +210,7 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
 }
 
 #[test]
-fn an_alert_that_is_under_way_is_finished_at_a_reload_and_at_a_stop() {
+fn a_running_alert_finishes_during_a_reload_or_stop() {
     let mon_cf = watch(&["calm"]) + &service("first", "hang") + &service("second", "hang");
     let site = Site::new(&mon_cf, OPEN, "");
     site.start();
@@ -265,7 +265,7 @@ fn a_node_whose_links_come_late_alerts_nothing_by_itself() {
 }
 
 #[test]
-fn watchers_and_desks_know_each_other_after_a_change_of_keys_and_a_restart_of_one() {
+fn companions_reconnect_after_a_key_change_and_a_restart() {
     let site = Site::new(&watch(&["down"]), OPEN, "[page]\n");
     site.start();
     site.change_keys();

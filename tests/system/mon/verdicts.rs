@@ -195,7 +195,7 @@ fn whole(line: &str) -> String {
 }
 
 #[test]
-fn each_built_in_monitor_gives_the_verdict_of_debians() {
+fn each_built_in_monitor_agrees_with_debians() {
     let cases: Vec<(&str, &str)> = lines(BUILT_IN).map(split).collect();
     let site = Site::new("", OPEN, "");
     let mut mon_cf = format!("mondir = {MONDIR}\nwatch all\n");
@@ -249,7 +249,7 @@ fn exits(site: &Site) -> BTreeMap<String, String> {
 }
 
 #[test]
-fn each_option_of_debians_monitors_is_compared_or_left_to_them() {
+fn each_option_of_debians_monitors_is_compared_or_not_built_in() {
     let directory = Directory::new();
     let plan = read_mon_cf(&directory.write("mon.cf", &format!("mondir = {MONDIR}\n"))).0;
     let is_built_in = |line: &str| {

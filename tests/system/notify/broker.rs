@@ -27,7 +27,7 @@ fn retain(scene: &Scene, topic: &'static str, text: &'static str) {
 }
 
 #[test]
-fn what_is_no_longer_configured_is_deleted_and_what_was_overwritten_is_corrected() {
+fn obsolete_topics_are_deleted_and_overwritten_ones_are_corrected() {
     let scene = with_broker(&format!("mqtt = \"mqtt://{RECEIVER}/\""));
     let _broker = broker(&scene);
     let old = [

@@ -5,7 +5,7 @@ use super::{PAIR, RECEIVER, pair, start, tested};
 use latido_lab::wait;
 
 #[test]
-fn a_refused_recipient_silences_nobody_and_one_that_is_put_off_gets_it_later() {
+fn a_rejected_recipient_blocks_no_other_and_a_deferred_one_is_retried() {
     let scene = pair("");
     certify(&scene);
     // The port implies `security`.

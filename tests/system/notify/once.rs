@@ -17,7 +17,7 @@ fn hook(path: &str, more: &str) -> String {
 }
 
 #[test]
-fn a_takeover_is_one_message_though_the_way_was_cut_and_the_desk_has_died() {
+fn a_takeover_is_notified_once_despite_delivery_errors_and_a_companion_crash() {
     let scene = pair(&hook("/a", ""));
     // The server first does not respond, then returns an error, then succeeds.
     let mut answers = [0, 0, 500].into_iter();
@@ -57,7 +57,7 @@ fn a_takeover_is_one_message_though_the_way_was_cut_and_the_desk_has_died() {
 }
 
 #[test]
-fn what_the_dying_node_has_told_the_other_one_does_not_repeat() {
+fn the_peer_does_not_repeat_what_a_node_sent_before_it_died() {
     let ways = [hook("/moved", "events = [\"switchover\"]"), hook("/all", "")].concat();
     let scene = pair(&ways);
     let web = Web::start(&scene, 8000, well);
@@ -79,7 +79,7 @@ fn what_the_dying_node_has_told_the_other_one_does_not_repeat() {
 }
 
 #[test]
-fn who_does_not_get_through_is_helped_by_the_other_one() {
+fn the_peer_delivers_a_notification_if_the_sender_cannot() {
     let scene = pair(&hook("/moved", "events = [\"switchover\"]"));
     let web = Web::start(&scene, 8000, well);
     start(&scene);

@@ -52,7 +52,7 @@ fn ways(text: &str, scene: &Scene) -> String {
 }
 
 #[test]
-fn mail_a_broker_and_a_program_get_it_and_home_assistant_sees_it() {
+fn mail_mqtt_a_program_and_home_assistant_receive_a_notification() {
     let scene = pair("");
     certify(&scene);
     let told = scene.lab.dir().join("told");
@@ -155,7 +155,7 @@ fn acknowledged(scene: &Scene) {
 }
 
 #[test]
-fn what_does_not_work_says_why_and_what_to_do() {
+fn a_delivery_failure_is_reported_with_its_cause_and_a_fix() {
     let scene = pair("");
     certify(&scene);
     scene.toml(&ways(&format!("{}{BROKEN}", super::PAIR), &scene));
@@ -182,7 +182,7 @@ const OWN_MAIL: &str = "pickup unix n - n 5 1 pickup\ncleanup unix n - n - 0 cle
     proxymap unix - - n - - proxymap\npostlog unix-dgram n - n - 1 postlogd\n";
 
 #[test]
-fn this_machines_own_sendmail_takes_it_from_a_user_without_rights() {
+fn the_local_sendmail_accepts_mail_from_an_unprivileged_user() {
     let scene = pair("");
     // A reload is enough to enable notifications.
     scene.start("pi");
@@ -232,7 +232,7 @@ fn this_machines_own_sendmail_takes_it_from_a_user_without_rights() {
 }
 
 #[test]
-fn what_is_missing_is_said_before_it_is_needed() {
+fn check_reports_what_notifications_are_missing() {
     let scene = pair("");
     let tables = "[[notify]]\nwebhook = \"https://x.example\"\nsecret_file = \"{dir}/none\"\n\
         [[notify]]\nmqtt = \"broker.lan\"\nuser = \"a\"\npassword_file = \"{dir}/open\"\n\

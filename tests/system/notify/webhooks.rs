@@ -69,7 +69,7 @@ fn the_login_the_path_and_the_query_reach_the_server_in_every_format() {
 }
 
 #[test]
-fn neither_node_asks_again_before_retry_after() {
+fn both_nodes_respect_retry_after() {
     let keys = "events = [\"switchover\"]\ngather = \"1s\"";
     let scene = pair(&format!("[[notify]]\nwebhook = \"http://{RECEIVER}:8000/a\"\n{keys}\n"));
     let ((asked, times), mut first) = (channel(), Some(429));

@@ -103,7 +103,7 @@ fn running_since(scene: &Scene, node: &str) -> f64 {
 }
 
 #[test]
-fn an_open_page_follows_a_takeover_and_goes_on_without_its_node() {
+fn an_open_page_follows_a_takeover_and_survives_the_loss_of_its_node() {
     let scene = pair(PAGE);
     for address in [NODES[0], NODES[1], SHARED] {
         until(&scene, &[address], "the whole page", |reply| reply.body.contains("All is well"));
@@ -145,7 +145,7 @@ fn an_open_page_goes_to_a_nodes_own_address_when_the_groups_is_gone() {
 }
 
 #[test]
-fn a_page_whose_node_is_cut_off_says_so_and_comes_back() {
+fn a_page_reports_a_lost_connection_and_reconnects() {
     let scene = pair(PAGE);
     until(&scene, &[NODES[1]], "the whole page", |reply| reply.body.contains("All is well"));
     let pages = Pages::open(&scene, &[NODES[1]]);
@@ -208,7 +208,7 @@ fn samples() -> PathBuf {
 }
 
 #[test]
-fn nothing_keeps_anybody_from_reading_any_page() {
+fn every_page_is_accessible() {
     let pages = samples().display().to_string();
     let output = script("samples.mjs", &[&pages]).output().expect("node starts");
     let text = told(&output);

@@ -34,7 +34,7 @@ fn runs_on(node: &str) -> (String, String) {
 }
 
 #[test]
-fn status_says_everything() {
+fn status_shows_the_whole_cluster() {
     let scene = two_groups("10s");
     scene.wait_status("pi", "a round trip on every link", |status| {
         let links = node_of(status, "laptop")?["links"].as_array()?;
@@ -72,7 +72,7 @@ fn status_says_everything() {
 }
 
 #[test]
-fn without_a_daemon_commands_say_so() {
+fn commands_report_a_missing_daemon() {
     let scene = Scene::pair();
     for command in ["status", "standby", "takeover", "failback", "reload", "start --group web"] {
         let (code, text) = scene.latido("pi", &command.split(' ').collect::<Vec<_>>());
@@ -102,7 +102,7 @@ fn a_node_in_standby_takes_nothing_until_failback() {
 }
 
 #[test]
-fn one_group_moves_by_hand_and_stays() {
+fn a_manually_moved_group_stays_on_its_new_node() {
     let scene = two_groups("10s");
     done(&scene, "pi", &["standby", "--group", "web"], "web moved to laptop");
     assert_eq!(now(&scene, "laptop", "web"), runs_on("laptop"));
@@ -174,7 +174,7 @@ fn nothing_is_handed_to_a_node_that_has_just_fallen_silent() {
 }
 
 #[test]
-fn latido_run_ends_in_order_when_it_is_told_to() {
+fn latido_run_shuts_down_cleanly_on_request() {
     for signal in [Signal::TERM, Signal::INT] {
         let scene = two_groups("10s");
         done(&scene, "pi", &["stop"], "pi has stopped");
@@ -251,7 +251,7 @@ fn reboot(scene: &Scene) {
 }
 
 #[test]
-fn what_people_say_holds_until_they_say_otherwise() {
+fn admin_orders_persist_until_they_are_revoked() {
     let scene = two_groups("2s");
     // From the node that does not run it.
     done(&scene, "laptop", &["stop", "--group", "web"], "web is stopped");
@@ -299,7 +299,7 @@ fn what_people_say_holds_until_they_say_otherwise() {
 }
 
 #[test]
-fn a_stop_that_hangs_is_told_as_that() {
+fn a_hung_stop_is_reported() {
     let scene = Scene::pair();
     let hangs = "[\"{dir}/init.d\"], stop_timeout = \"1s\"";
     scene.toml(&super::config("10s").replace("[\"{dir}/init.d\"]", hangs));

@@ -248,7 +248,7 @@ fn play(kind: &Kind, from: &str, to: &str) {
 }
 
 #[test]
-fn whatever_differs_one_of_them_serves() {
+fn one_node_serves_whichever_setting_differs() {
     let all = |kind: &'static Kind| kind.changes.iter().map(move |change| (kind, change));
     let waiting = Mutex::new(KINDS.iter().flat_map(all));
     let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
@@ -264,7 +264,7 @@ fn whatever_differs_one_of_them_serves() {
 }
 
 #[test]
-fn what_differs_is_named_with_both_values() {
+fn a_differing_setting_is_reported_with_both_values() {
     let scene = Scene::pair();
     scene.toml(BASE);
     let other = BASE
@@ -298,7 +298,7 @@ fn what_differs_is_named_with_both_values() {
 
 /// The network interface has a different name on each machine, and therefore in each file.
 #[test]
-fn each_machine_calls_its_card_otherwise() {
+fn interface_names_may_differ_between_nodes() {
     let scene = Scene::pair();
     scene.toml(BASE);
     let rename = "ip link set eth0 down && ip link set eth0 name enp3s0 && \
@@ -318,7 +318,7 @@ fn each_machine_calls_its_card_otherwise() {
 /// A second cluster uses a copied file with the cluster name unchanged. The first cluster is
 /// unaffected, and each reports the other.
 #[test]
-fn a_copied_file_makes_no_peers() {
+fn a_cluster_with_a_copied_file_is_reported_and_not_joined() {
     let scene = SceneBuilder::pair().nodes([lan_machine("ufo", 4)]).build();
     let lan = BASE.replace("interface = \"eth1\"", "interface = \"eth0\"\nport = 695");
     scene.toml(&lan);
@@ -347,7 +347,7 @@ fn a_copied_file_makes_no_peers() {
 /// Both nodes boot before the switch forwards, and their files name different ports, so each
 /// presumes the other dead. Once the switch forwards, one of them yields.
 #[test]
-fn two_that_never_understood_each_other_have_one_owner_once_they_share_a_network() {
+fn nodes_with_different_ports_end_with_one_owner_on_a_shared_network() {
     let scene = Scene::pair();
     scene.toml(BASE);
     let other = BASE.replace("udp = \"broadcast\"", "udp = \"broadcast\"\nport = 695");

@@ -361,7 +361,7 @@ fn without_a_secret_status_and_log_say_unauthenticated() {
 }
 
 #[test]
-fn a_migrated_node_and_one_as_it_was_are_a_pair() {
+fn a_migrated_and_an_unmigrated_node_form_a_pair() {
     for cast in [&PI_AND_LAPTOP, &WEB_MAIL_DNS, &WEB_TWO_ROUTERS, &WEB_TWO_VMS] {
         let [first, second] = cast.nodes;
         let scene = cast.stage("1", false);
@@ -433,7 +433,7 @@ fn two_haresources_that_differ_are_noticed_between_the_running_nodes() {
 }
 
 #[test]
-fn differing_nodes_still_take_over_from_the_dead() {
+fn a_node_takes_over_from_a_dead_peer_with_a_different_configuration() {
     let cast = &WEB_TWO_VMS;
     let [master, slave] = cast.nodes;
     let scene = cast.stage("1", true);

@@ -51,7 +51,7 @@ fn beside(scene: &Scene, node: &str, before: &[i32]) -> i32 {
 }
 
 #[test]
-fn what_worked_with_heartbeat_works() {
+fn heartbeat_programs_commands_and_log_lines_work() {
     let scene = Scene::pair();
     scene.toml(&(super::config("10s") + ADDED));
     scene.recorder("init.d", "httpd");

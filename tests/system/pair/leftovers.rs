@@ -38,7 +38,7 @@ fn start_by_another_file(scene: &Scene, node: &str, text: &str) {
 }
 
 #[test]
-fn what_a_reload_has_begun_does_not_outlive_the_engine_that_died_of_it() {
+fn a_resource_started_by_a_reload_is_stopped_if_the_engine_dies_during_it() {
     let scene = two_groups("10s");
     let (since, now) = (Instant::now(), config("10s"));
     scene.write("pi", "init.d/worker", SLOW);
@@ -64,7 +64,7 @@ fn what_a_reload_has_begun_does_not_outlive_the_engine_that_died_of_it() {
 }
 
 #[test]
-fn a_reload_waits_until_a_new_engine_knows_what_it_has() {
+fn a_reload_waits_until_a_new_engine_has_probed_its_resources() {
     let scene = two_groups("10s");
     let now = config("10s");
     scene.write("pi", "init.d/worker", THOUGHTFUL);
@@ -94,7 +94,7 @@ fn a_reload_waits_until_a_new_engine_knows_what_it_has() {
 }
 
 #[test]
-fn what_the_next_file_lacks_is_stopped_when_the_whole_daemon_was_killed() {
+fn a_resource_removed_from_the_file_is_stopped_after_a_daemon_crash() {
     let scene = two_groups("10s");
     let now = config("10s");
     let runs = || scene.node("pi").runtime_dir().join("httpd.mark").exists();
@@ -107,7 +107,7 @@ fn what_the_next_file_lacks_is_stopped_when_the_whole_daemon_was_killed() {
 
 /// The next configuration changes a mount option, which `status` cannot detect.
 #[test]
-fn what_the_next_file_starts_otherwise_is_stopped_before_it_is_looked_for() {
+fn a_resource_with_changed_arguments_is_stopped_before_it_is_probed() {
     const MOUNT: &str = "#!/bin/sh\n\
         echo \"$*\" >> {dir}/acts\n\
         for action; do :; done\n\
@@ -138,7 +138,7 @@ fn what_the_next_file_starts_otherwise_is_stopped_before_it_is_looked_for() {
 /// laptop still has the group configured, and starts it once it has fully stopped and its lease has
 /// expired.
 #[test]
-fn a_group_that_the_next_file_lacks_goes_to_the_node_that_has_it() {
+fn a_group_removed_from_one_file_moves_to_the_node_that_still_has_it() {
     let scene = two_groups("5s");
     let runs = || scene.node("pi").runtime_dir().join("httpd.mark").exists();
     // The lease includes the stop timeout.

@@ -10,7 +10,7 @@ fn stack(pid: i32) -> u32 {
 }
 
 #[test]
-fn what_only_a_start_needs_is_not_kept() {
+fn stack_used_during_startup_is_released() {
     let scene = two_groups("10s");
     scene.wait_status("pi", "both groups", |status| {
         let groups = status["groups"].as_array()?;

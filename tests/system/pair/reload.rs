@@ -27,7 +27,7 @@ fn digest(scene: &Scene, node: &str) -> Value {
 }
 
 #[test]
-fn a_broken_file_changes_nothing_and_is_told() {
+fn an_invalid_file_is_reported_and_changes_nothing() {
     let scene = two_groups("10s");
     let (since, calls) = (Instant::now(), scene.calls().len());
     let (before, pid) = (digest(&scene, "pi"), scene.status("pi")["pid"].clone());
@@ -79,7 +79,7 @@ fn several_reloads_in_a_row_disturb_nothing() {
 }
 
 #[test]
-fn an_unchanged_file_is_no_restart() {
+fn an_unchanged_file_causes_no_restart() {
     let scene = two_groups("10s");
     let pid = scene.status("pi")["pid"].clone();
     let text = scene.latido_ok("pi", &["reload"]);
@@ -88,7 +88,7 @@ fn an_unchanged_file_is_no_restart() {
 }
 
 #[test]
-fn a_new_interval_and_a_new_group_come_into_force_while_everything_runs() {
+fn a_new_interval_and_a_new_group_apply_without_interruption() {
     let scene = two_groups("10s");
     let client = scene.client(latido_lab::Probe::Udp, WEB);
     scene.answered_by(&client, "pi");
@@ -120,7 +120,7 @@ fn a_new_interval_and_a_new_group_come_into_force_while_everything_runs() {
 }
 
 #[test]
-fn what_would_part_the_nodes_is_refused_with_what_comes_first() {
+fn a_reload_that_would_partition_the_nodes_is_refused_with_a_fix() {
     let scene = two_groups("10s");
     let (since, calls) = (Instant::now(), scene.calls().len());
     let now = config("10s");
@@ -139,7 +139,7 @@ fn what_would_part_the_nodes_is_refused_with_what_comes_first() {
 
 /// However the engine dies, only a reload applies an edited file.
 #[test]
-fn an_engine_that_dies_takes_no_file_that_nobody_reloaded() {
+fn an_engine_crash_does_not_apply_an_edited_file() {
     let scene = two_groups("10s");
     let (since, calls) = (Instant::now(), scene.calls().len());
     let (before, pid) = (digest(&scene, "pi"), scene.status("pi")["pid"].clone());
@@ -269,7 +269,7 @@ mod shipped {
 
 /// The new file is applied, but the group that it adds does not start. That must be reported.
 #[test]
-fn a_new_group_that_cannot_start_is_told() {
+fn a_new_group_that_cannot_start_is_reported() {
     let scene = two_groups("10s");
     scene.write("pi", "init.d/broken", "#!/bin/sh\n[ $1 = stop ] || exit 3\n");
     let broken = "{ service = \"broken\", script_dirs = [\"{dir}/init.d\"] }";
@@ -326,7 +326,7 @@ fn two_groups_become_one() {
 
 /// The script has started a server, but has not finished the rest of its start.
 #[test]
-fn a_start_that_was_cut_short_is_done_again() {
+fn an_interrupted_start_is_repeated() {
     const SCRIPT: &str = "#!/bin/sh\n\
         case $1 in\n\
         start) touch {dir}/server; sleep 1; touch {dir}/helper;;\n\

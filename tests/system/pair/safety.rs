@@ -73,7 +73,7 @@ fn three_nodes_are_safe_until_one_is_not_heard() {
 }
 
 #[test]
-fn services_and_another_configuration_are_named() {
+fn services_and_a_differing_configuration_cause_safety_warnings() {
     let service = MAJORITY.replace(
         "interface = \"eth0\" }]",
         "interface = \"eth0\" }, { service = \"httpd\", script_dirs = [\"{dir}/init.d\"], \
@@ -117,7 +117,7 @@ fn without_the_gate_the_lease_waits_until_the_kernel_has_dropped_the_address() {
 
 /// With the gate the address stops responding earlier, but the kernel still removes it.
 #[test]
-fn the_address_of_a_killed_daemon_goes_with_the_gate_and_without() {
+fn the_address_of_a_killed_daemon_expires_with_and_without_the_gate() {
     for gated in [true, false] {
         let scene = powered(&MAJORITY.to_string());
         if gated {

@@ -41,7 +41,7 @@ fn assert_said(complaints: &[Complaint], text: &str) {
 }
 
 #[test]
-fn each_mistake_is_named_once_with_its_cure() {
+fn each_error_is_reported_once_with_its_fix() {
     let scene = Scene::pair();
     for (folder, complaints) in [
         ("pi-and-laptop-mistyped", MISTYPED),
@@ -95,7 +95,7 @@ fn silently_strict_and_silently_lax_lines_are_understood_or_refused() {
 }
 
 #[test]
-fn what_is_not_there_is_said() {
+fn a_missing_configuration_or_node_is_reported() {
     let scene = Scene::pair();
     let dir = scene.path("pi", "nothing");
     for args in [["run", "--ha-dir"], ["run", "--config"]] {
@@ -114,7 +114,7 @@ fn what_is_not_there_is_said() {
 }
 
 #[test]
-fn a_machines_own_address_is_no_groups_address() {
+fn a_machines_own_address_is_refused_as_a_group_address() {
     let scene = Scene::pair();
     scene.toml(&config("10s").replace("10.77.0.100", "10.77.0.1"));
     let [option, path] = scene.config_args("pi");

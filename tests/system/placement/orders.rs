@@ -23,7 +23,7 @@ fn a_switchover_is_shown_can_be_repeated_and_disarms_no_failover() {
 }
 
 #[test]
-fn a_move_to_a_node_that_does_not_serve_has_failed() {
+fn a_move_to_a_node_that_cannot_serve_fails() {
     let shop = Shop::open();
     for node in ["laptop", "pi"] {
         shop.set_server(node, "dns", false);

@@ -91,7 +91,7 @@ fn probed(scene: &Scene, role: &str) -> u32 {
 }
 
 #[test]
-fn each_companion_has_a_user_of_its_own_and_other_peoples_programs_have_none_of_them() {
+fn each_companion_has_its_own_user_which_external_programs_never_get() {
     let scene = started(EVERYTHING);
     let programs = User::unprivileged().expect("nobody").uid;
     let mut users = BTreeSet::from([0, 65534, programs]);
@@ -125,7 +125,7 @@ fn each_companion_has_a_user_of_its_own_and_other_peoples_programs_have_none_of_
 }
 
 #[test]
-fn checks_go_on_after_the_launcher_was_killed_and_nothing_outlives_the_daemon() {
+fn checks_continue_after_the_launcher_is_killed_and_nothing_outlives_the_daemon() {
     let scene = started(
         r#"[[group]]
 name = "web"
@@ -146,7 +146,7 @@ check = { exec = ["{dir}/init.d/probe", "check"], every = "500ms", fall = 3 }
 }
 
 #[test]
-fn a_check_program_that_hangs_is_killed_with_its_children_although_it_is_another_users() {
+fn a_hung_check_program_of_another_user_is_killed_with_its_children() {
     let scene = started(
         r#"[[group]]
 name = "web"
@@ -161,7 +161,7 @@ check = { exec = ["/bin/sh", "-c", "tail -f /dev/null; true"], every = "2s", tim
 }
 
 #[test]
-fn what_an_earlier_version_has_stored_as_nobody_is_still_used() {
+fn state_that_an_earlier_version_stored_as_user_nobody_is_still_used() {
     let scene = started(
         r#"[[group]]
 name = "web"

@@ -55,7 +55,7 @@ impl Bus {
 }
 
 #[test]
-fn three_nodes_live_on_a_bus_and_survive_the_loss_of_each() {
+fn three_nodes_on_a_bus_survive_the_loss_of_each() {
     for echo in [false, true] {
         let bus = started(echo);
         let scene = &bus.scene;

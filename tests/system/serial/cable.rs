@@ -98,7 +98,7 @@ fn ticks(pair: &Pair, node: &str) -> u64 {
 }
 
 #[test]
-fn garbage_at_full_rate_costs_no_valid_frame_and_little_processor() {
+fn garbage_at_full_rate_costs_no_valid_frame_and_little_cpu_time() {
     let setup = Setup { paths: &[Path::Serial], dead: ms(2000), ..Setup::default() };
     let pair = Pair::running(setup);
     let still = pair.still();

@@ -29,7 +29,7 @@ fn check(nodes: &[&str], dead: &str, link: &str) -> (i32, String) {
 }
 
 #[test]
-fn a_bus_says_how_often_everybody_has_a_turn() {
+fn check_prints_the_cycle_time_of_a_bus() {
     let nodes = ["pi", "laptop", "shed"];
     let (code, said) = check(&nodes, "2s", "baud = 115200\nmode = \"rs485\"");
     assert_eq!(code, 0, "{said}");
@@ -38,7 +38,7 @@ fn a_bus_says_how_often_everybody_has_a_turn() {
 }
 
 #[test]
-fn a_bus_that_cannot_work_is_refused_with_the_cure() {
+fn a_bus_that_cannot_work_is_refused_with_a_fix() {
     let nodes = ["pi", "laptop", "shed"];
     let (code, said) = check(&nodes, "2s", "baud = 9600\nmode = \"rs485\"");
     assert_eq!(code, 1, "{said}");
@@ -52,7 +52,7 @@ fn a_bus_that_cannot_work_is_refused_with_the_cure() {
 }
 
 #[test]
-fn a_slow_cable_says_what_it_carries() {
+fn check_prints_the_capacity_of_a_slow_cable() {
     let (code, said) = check(&["pi", "laptop"], "2s", "baud = 9600");
     assert_eq!(code, 0, "{said}");
     assert!(said.contains("9600 baud is too slow for a heartbeat every 100ms"), "{said}");
@@ -63,7 +63,7 @@ fn a_slow_cable_says_what_it_carries() {
 }
 
 #[test]
-fn what_is_written_wrong_is_named() {
+fn invalid_serial_settings_are_reported() {
     let pair = ["pi", "laptop"];
     for (link, says) in [
         ("flow = \"xonxoff\"", "`flow` cannot be \"xonxoff\""),

@@ -136,7 +136,7 @@ fn terminal(path: &Path) -> OwnedFd {
 }
 
 #[test]
-fn whoever_speaks_alone_is_heard_and_two_together_are_not() {
+fn a_single_sender_is_received_and_two_senders_collide() {
     let dir = TempDir::new();
     let paths = ["a", "b", "c"].map(|name| dir.join(name));
     let hub = Hub::new(&paths, 9600, false);

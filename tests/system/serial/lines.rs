@@ -40,7 +40,7 @@ fn set(pair: &Pair, node: &str, lines: &str) {
 }
 
 #[test]
-fn each_line_marks_the_link_down_at_once_and_is_no_death() {
+fn a_dropped_modem_line_marks_the_link_down_but_not_the_peer_dead() {
     let pair = running(&[Path::Lan, Path::Crossover, Path::Serial]);
     let still = pair.still();
     for gone in ["DSR", "DCD", "CTS"] {
@@ -66,7 +66,7 @@ fn each_line_marks_the_link_down_at_once_and_is_no_death() {
 }
 
 #[test]
-fn a_broken_wire_of_a_cable_that_works_costs_nothing() {
+fn a_broken_modem_line_on_a_working_cable_is_harmless() {
     let pair = running(&[Path::Serial]);
     let still = pair.still();
     let mark = pair.mark("laptop");
@@ -78,7 +78,7 @@ fn a_broken_wire_of_a_cable_that_works_costs_nothing() {
 }
 
 #[test]
-fn with_the_peers_power_its_lines_go_and_nobody_waits_for_dead() {
+fn dropped_modem_lines_speed_up_the_takeover_after_a_power_cut() {
     let pair = running(&[Path::Crossover, Path::Serial]);
     let mark = pair.mark("laptop");
     let begin = Instant::now();
@@ -97,7 +97,7 @@ fn with_the_peers_power_its_lines_go_and_nobody_waits_for_dead() {
 }
 
 #[test]
-fn three_wires_have_no_lines_and_need_none() {
+fn a_three_wire_cable_needs_no_modem_lines() {
     let pair = Pair::running(Setup::default());
     let status = pair.status("pi");
     let links = status["links"].as_array().unwrap();

@@ -3,7 +3,7 @@ use super::scene::{NGINX, SERVERS, Servers};
 use rustix::process::Signal;
 
 #[test]
-fn whatever_befalls_a_server_it_is_restarted_and_then_moved() {
+fn a_server_is_restarted_and_then_moved_for_each_kind_of_failure() {
     let all = Servers::running(&SERVERS);
     for server in &SERVERS {
         all.signal("pi", server, Signal::KILL);

@@ -141,7 +141,7 @@ impl Trio {
 }
 
 #[test]
-fn nothing_of_a_group_runs_on_both_nodes_whatever_befalls_its_owner() {
+fn no_service_runs_on_both_nodes_however_the_owner_fails() {
     let trio = Trio::running();
     assert!(trio.bound <= Duration::from_secs(4), "default times: {:?}", trio.bound);
     for blow in BLOWS {

@@ -22,7 +22,7 @@ const SCRIPTS: [(&str, &str, &[&str]); 6] = [
 ];
 
 #[test]
-fn each_mistake_of_a_script_is_told_in_one_line() {
+fn each_script_error_is_logged_in_one_line() {
     let scene = Scene::pair();
     let group = |(name, ..): &(&str, &str, &[&str])| {
         // Only one of them should time out, however slow this machine is.

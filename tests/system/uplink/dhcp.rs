@@ -71,7 +71,7 @@ fn a_source_and_uplinks_follow_a_lease_that_changes_address_and_router() {
 }
 
 #[test]
-fn a_route_that_is_there_before_the_lease_leaves_room_for_that_of_dhclient() {
+fn a_route_added_before_the_lease_does_not_block_that_of_dhclient() {
     let office = Office::new(&group("{ route = \"default via 192.168.1.1\" }"));
     office.sh("pi", "ip -4 address flush dev eth0");
     office.start("pi");

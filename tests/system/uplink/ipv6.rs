@@ -69,7 +69,7 @@ impl Office {
 }
 
 #[test]
-fn a_groups_default_route_and_source_count_before_an_advertised_route() {
+fn a_groups_default_route_and_source_override_an_advertised_route() {
     let resources = "{ address = \"2001:db8:1::100/64\", interface = \"eth0\" }, \
                      { route = \"default via 2001:db8:1::1 dev eth0 metric 100\" }, \
                      { source = \"2001:db8:1::100\" }";
@@ -140,7 +140,7 @@ fn replies_of_forwarded_ipv6_connections_leave_by_the_uplink_that_they_came_in_o
 }
 
 #[test]
-fn two_routers_on_one_interface_are_told_apart_by_gateway6() {
+fn two_routers_on_one_interface_are_distinguished_by_gateway6() {
     let way = |name: &str, number: u8| {
         format!(
             "[[uplink]]\nname = \"{name}\"\ninterface = \"eth0\"\nhold = \"1s\"\n\

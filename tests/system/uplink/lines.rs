@@ -20,7 +20,7 @@ fn running(hold: &str) -> Office {
 }
 
 #[test]
-fn packets_leave_by_the_other_way_when_a_line_dies() {
+fn traffic_moves_to_the_other_uplink_when_one_fails() {
     let office = Office::new(&ways("1s"));
     let before = office.routing("pi");
     assert_eq!(office.way("pi"), Some("fibre"), "by the machine's own default route");
@@ -64,7 +64,7 @@ fn packets_leave_by_the_other_way_when_a_line_dies() {
 }
 
 #[test]
-fn a_way_without_names_is_left_and_one_that_flaps_is_not_used_again_and_again() {
+fn an_uplink_without_dns_is_abandoned_and_a_flapping_one_is_held_down() {
     let office = running("1s");
     // All other traffic passes.
     office.drop_at("router-a", "udp dport 53");
@@ -89,7 +89,7 @@ fn a_way_without_names_is_left_and_one_that_flaps_is_not_used_again_and_again() 
 }
 
 #[test]
-fn names_alone_show_a_line_only_if_it_never_let_echoes_through() {
+fn dns_replies_suffice_only_on_an_uplink_that_never_passed_pings() {
     let office = Office::new(&ways("1s"));
     office.drop_at("router-b", "ip protocol icmp");
     office.start("pi");
@@ -101,7 +101,7 @@ fn names_alone_show_a_line_only_if_it_never_let_echoes_through() {
 }
 
 #[test]
-fn a_line_that_both_nodes_share_moves_no_group() {
+fn the_failure_of_a_shared_uplink_moves_no_group() {
     let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\n\
                  resources = [{ address = \"192.168.1.100/24\", interface = \"eth0\" }]\n\
                  needs = [\"uplink\"]\n";
@@ -127,7 +127,7 @@ fn a_line_that_both_nodes_share_moves_no_group() {
 }
 
 #[test]
-fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
+fn a_manual_choice_survives_a_reboot_and_a_crash() {
     let office = running("1m");
     let latido = |args: &[&str]| office.latido("pi", args);
     assert_eq!(latido(&["uplink", "use", "lte"]), (0, "uplink use: using lte\n".to_owned()));
@@ -169,7 +169,7 @@ fn a_choice_by_hand_outlives_a_reboot_and_a_crash_changes_nothing() {
 }
 
 #[test]
-fn a_group_that_needs_a_way_out_goes_to_a_node_that_has_one() {
+fn a_group_that_needs_an_uplink_moves_to_a_node_that_has_one() {
     let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\nresources = []\n";
     // The group has an address on the second router's network, so it needs an uplink.
     let office = Office::new(&format!("{group}{}address = \"192.168.8.100/24\"\n", ways("1s")));
@@ -205,7 +205,7 @@ fn a_group_that_needs_a_way_out_goes_to_a_node_that_has_one() {
 }
 
 #[test]
-fn a_group_runs_without_the_address_of_a_way_that_is_missing() {
+fn a_group_runs_without_the_address_of_a_missing_uplink() {
     let way = |name: &str, interface: &str, network: u8| {
         let router = format!("gateway = \"192.168.{network}.1\"");
         let address = format!("address = \"192.168.{network}.100/24\"");

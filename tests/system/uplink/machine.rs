@@ -24,7 +24,7 @@ fn without_policy() -> String {
 }
 
 #[test]
-fn two_routers_on_one_interface_are_asked_and_used_one_by_one() {
+fn two_routers_on_one_interface_are_probed_and_used_separately() {
     let office = Office::with_one_network(&two_routers());
     office.start("pi");
     office.both_work("pi");
@@ -37,7 +37,7 @@ fn two_routers_on_one_interface_are_asked_and_used_one_by_one() {
 }
 
 #[test]
-fn a_way_that_only_the_machine_knows_is_used_when_all_others_are_dead() {
+fn an_unconfigured_route_is_used_when_all_uplinks_are_down() {
     let fibre = "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\ngateway = \"192.168.1.1\"\n";
     let office = Office::new(&format!("{fibre}{ASKED}"));
     office.sh("pi", "ip route replace default via 192.168.8.1");
@@ -50,7 +50,7 @@ fn a_way_that_only_the_machine_knows_is_used_when_all_others_are_dead() {
 }
 
 #[test]
-fn a_spare_way_is_asked_for_its_page_and_takes_the_routes_of_a_hosting_company() {
+fn a_spare_uplink_is_probed_by_http_and_supports_hosting_provider_routes() {
     let spare = "gateway = \"192.168.8.1\"\nhttp = \"http://www.example.com/\"\n";
     // The page's address is not among the configured targets.
     let ways = without_policy().replace(", \"198.51.100.80\"]", ", \"198.51.100.54\"]");
@@ -67,7 +67,7 @@ fn a_spare_way_is_asked_for_its_page_and_takes_the_routes_of_a_hosting_company()
 }
 
 #[test]
-fn others_may_change_routes_and_rules_and_a_vpn_comes_first() {
+fn external_route_changes_are_tolerated_and_a_vpn_takes_precedence() {
     let office = Office::new(&without_policy());
     // The route that a DHCP lease would add.
     office.sh("pi", "ip route add default via 192.168.8.1 dev eth1 metric 200");

@@ -61,7 +61,7 @@ fn office(tables: &str) -> Office {
 }
 
 #[test]
-fn whoever_looks_for_the_office_finds_it_by_the_line_that_works() {
+fn the_dns_name_follows_the_working_uplink() {
     let office = office(TABLES);
     tell_addresses(&office);
     office.write("pi", "tsig", "b3RoZXI=\n");

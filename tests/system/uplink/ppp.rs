@@ -37,7 +37,7 @@ fn dial(scene: &Scene, number: u8) {
 }
 
 #[test]
-fn a_point_to_point_line_needs_no_gateway_and_is_used_after_each_call() {
+fn a_ppp_uplink_needs_no_gateway_and_is_used_after_each_redial() {
     uml::inside(&["ppp_async"], || {
         // The hooks of Debian's packages would restart their servers.
         for hook in ["/etc/ppp/ip-up", "/etc/ppp/ip-down"] {

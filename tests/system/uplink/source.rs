@@ -92,12 +92,12 @@ fn the_default_route_survives_a_stall_a_crash_and_a_switchover() {
 }
 
 #[test]
-fn it_also_does_with_uplinks_and_without_a_metric() {
+fn the_default_route_also_survives_with_uplinks_and_without_a_metric() {
     survives_everything(0, TWO_WAYS);
 }
 
 #[test]
-fn the_source_follows_what_others_do_to_the_default_route() {
+fn the_source_follows_external_changes_of_the_default_route() {
     let office = Office::with_one_network(&group(SOURCE));
     office.start("pi");
     office.speaks_from(ADDRESS);
@@ -143,7 +143,7 @@ fn the_source_is_not_used_on_another_interface_when_its_own_has_lost_its_router(
 }
 
 #[test]
-fn what_an_earlier_release_has_left_is_put_back() {
+fn routes_changed_by_an_earlier_release_are_restored() {
     let office = Office::new(&group(SOURCE));
     let before = office.routing("pi");
     office.sh("pi", "ip route del default; ip route add default via 192.168.1.1 metric 1073741824");

@@ -43,7 +43,7 @@ impl Office {
 }
 
 #[test]
-fn wg_quick_keeps_its_packets_through_a_change_of_the_uplink_and_its_end_breaks_nothing() {
+fn wg_quick_keeps_its_traffic_across_an_uplink_change_and_can_be_stopped() {
     let office = Office::new(&(group(SOURCE) + TWO_WAYS));
     office.sh("pi", "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 2 > $it; done");
     let before = office.routing("pi");

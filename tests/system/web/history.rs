@@ -9,7 +9,7 @@ fn events(text: &str) -> Vec<Value> {
 }
 
 #[test]
-fn both_nodes_know_what_a_power_cut_has_cost_and_a_node_that_was_off_catches_up() {
+fn both_nodes_record_an_outage_and_a_node_that_was_off_catches_up() {
     let scene = pair("[metrics]\nlisten = \"0.0.0.0:7694\"\n");
     let served = |event: &Value| event["event"] == "group-running" && event["node"] == "pi";
     scene.wait("the other node's events", || {
@@ -64,7 +64,7 @@ fn both_nodes_know_what_a_power_cut_has_cost_and_a_node_that_was_off_catches_up(
 }
 
 #[test]
-fn status_events_and_report_speak_the_language_of_the_locale() {
+fn status_events_and_report_use_the_language_of_the_locale() {
     const ENGLISH: &str = "the is was has not and of for from with since ago here this node group \
         link running started dead alive owner term state served available safe lost up down";
     let scene = pair("[metrics]\nlisten = \"0.0.0.0:7694\"\n");

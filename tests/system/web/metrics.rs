@@ -29,7 +29,7 @@ fn names(text: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn prometheus_reads_every_figure_and_the_manual_names_it() {
+fn every_metric_is_valid_and_documented() {
     let scene = pair("[metrics]\nlisten = \"0.0.0.0:7694\"\n");
     let url = format!("{ADDRESS}/metrics");
     // The endpoint may answer before the group has an owner.
@@ -70,7 +70,7 @@ fn prometheus_reads_every_figure_and_the_manual_names_it() {
 }
 
 #[test]
-fn the_rules_fire_when_they_should() {
+fn the_alert_rules_fire_when_they_should() {
     let scenes = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/system/web/alerts.yml");
     promtool(&["test", "rules", &scenes.display().to_string()], "");
 }
@@ -81,7 +81,7 @@ fn value(body: &str, series: &str) -> Option<f64> {
 }
 
 #[test]
-fn an_outage_a_certificate_and_a_watch_are_in_the_figures() {
+fn an_outage_a_certificate_and_a_watch_appear_in_the_metrics() {
     let (scene, dir) = (Scene::pair(), TempDir::new());
     let make = "openssl req -x509 -newkey ed25519 -nodes -days 9 -subj /CN=web -keyout - >pem";
     let made = Command::new("sh").args(["-c", make]).current_dir(&dir).output().expect("a shell");

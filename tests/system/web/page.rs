@@ -11,7 +11,7 @@ pub(super) fn token(page: &str) -> Option<String> {
 }
 
 #[test]
-fn who_has_logged_in_moves_a_group_and_is_still_in_on_the_other_node() {
+fn a_user_moves_a_group_and_stays_logged_in_on_the_other_node() {
     let scene = pair(PAGE);
     add_user(&scene, "ana", "correct horse");
     let reply = until(&scene, &[ADDRESS], "a page", |reply| reply.status == 200);
@@ -59,7 +59,7 @@ fn who_has_logged_in_moves_a_group_and_is_still_in_on_the_other_node() {
 }
 
 #[test]
-fn who_has_logged_in_restarts_and_clears_a_resource_from_the_other_node() {
+fn a_user_restarts_and_clears_a_resource_from_the_other_node() {
     let scene = pair(PAGE);
     add_user(&scene, "ana", "correct horse");
     let (page, jar) = ("http://10.77.0.2:7694", scene.lab.dir().join("cookies"));
@@ -85,7 +85,7 @@ fn who_has_logged_in_restarts_and_clears_a_resource_from_the_other_node() {
 }
 
 #[test]
-fn with_a_certificate_of_its_own_and_a_login_nothing_is_shown_to_others() {
+fn with_tls_and_a_required_login_anonymous_clients_see_nothing() {
     let scene = pair(&format!("{PAGE}tls = true\nlogin = true\n"));
     add_user(&scene, "ana", "correct horse");
     let secure = ADDRESS.replace("http:", "https:");

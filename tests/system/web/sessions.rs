@@ -21,7 +21,7 @@ fn log_in(scene: &Scene, page: &str) -> String {
 }
 
 #[test]
-fn a_logout_ends_that_session_on_all_nodes_and_for_good() {
+fn a_logout_ends_the_session_on_all_nodes_permanently() {
     let scene = pair(PAGE);
     add_user(&scene, "ana", "correct horse");
     let (ended, other) = (log_in(&scene, NODES[0]), log_in(&scene, NODES[0]));

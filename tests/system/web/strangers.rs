@@ -38,7 +38,7 @@ fn connect(scene: &Scene, count: usize) -> Vec<TcpStream> {
 }
 
 #[test]
-fn a_crowd_of_strangers_costs_no_heartbeat_and_little_memory() {
+fn many_untrusted_clients_cost_no_heartbeat_and_little_memory() {
     let scene = pair(PAGE);
     add_user(&scene, "ana", "correct horse");
     until(&scene, &[ADDRESS], "a page", |reply| reply.status == 200);
@@ -91,7 +91,7 @@ fn a_crowd_of_strangers_costs_no_heartbeat_and_little_memory() {
 }
 
 #[test]
-fn without_its_desk_a_node_misses_nothing_but_the_page() {
+fn a_failed_web_companion_affects_only_the_page() {
     use rustix::process::Signal;
     let scene = pair(PAGE);
     until(&scene, &[ADDRESS], "a page", |reply| reply.status == 200);
@@ -113,7 +113,7 @@ fn without_its_desk_a_node_misses_nothing_but_the_page() {
 }
 
 #[test]
-fn whoever_has_a_key_that_was_retired_is_a_stranger() {
+fn a_request_with_a_retired_key_is_rejected() {
     let scene = pair(PAGE);
     let engine = Client::connect(&scene.node("pi").runtime_dir());
     let (number, key) = engine.and_then(|mut it| it.desk()).expect("root may ask").keys[0];

@@ -3,7 +3,7 @@ use super::scene::{LONG, Trio, WITNESS, Way};
 use crate::world::{GROUP, NODES, VIRTUAL};
 
 #[test]
-fn the_plug_of_the_owner_pulled() {
+fn a_power_cut_of_the_owner_causes_a_takeover() {
     for way in [Way::Udp, Way::Serial] {
         let trio = Trio::running(way);
         let cut = trio.cut_power("pi");
@@ -87,7 +87,7 @@ fn nodes_that_see_only_the_witness_have_one_owner() {
 }
 
 #[test]
-fn a_stranger_is_told_about_and_gets_no_vote() {
+fn an_unknown_sender_is_reported_and_gets_no_vote() {
     let trio = Trio::running(Way::Udp);
     let from = trio.end_of_log(WITNESS);
     trio.kill_witness();

@@ -101,14 +101,14 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_was_on_its_way_is_no_second_owner_but_it_is_seen() {
+    fn a_delayed_answer_is_seen_but_is_no_second_owner() {
         let late = answers(&[(0, 1, "pi"), (50, 51, "laptop"), (10, 52, "pi"), (53, 54, "laptop")]);
         assert_eq!(changes_received(late.iter().map(|one| one.server.as_str())), 3);
         assert_eq!(changes_certain(late), 1);
     }
 
     #[test]
-    fn one_answer_of_the_old_owner_after_the_new_ones_is_found() {
+    fn an_answer_from_the_old_owner_after_the_new_one_is_detected() {
         let both = answers(&[(0, 1, "pi"), (50, 51, "laptop"), (52, 53, "pi"), (54, 55, "laptop")]);
         assert_eq!(changes_certain(both), 3);
         let last = answers(&[(0, 1, "pi"), (50, 51, "laptop"), (51, 52, "pi")]);

@@ -120,7 +120,7 @@ at_each_step!(heartbeat_without_ssh_to_the_owner, OldSite::heartbeat, 1, Mishap:
 at_each_step!(heartbeat_without_the_standbys_cable, OldSite::heartbeat, 0, Mishap::Cable(1));
 
 #[test]
-fn a_standby_that_is_left_half_way_takes_nothing_even_after_a_restart() {
+fn a_half_adopted_standby_takes_nothing_even_after_a_restart() {
     let site = keepalived(0);
     let [laptop, pi] = &site.nodes;
     site.until_in_charge("keepalived", 0);

@@ -221,7 +221,7 @@ fn live(seed: u64, days: u64) {
 }
 
 #[test]
-fn ordinary_days_end_with_whole_networks_and_a_served_client() {
+fn ordinary_days_end_with_intact_networks_and_a_served_client() {
     let number = |name, usual| std::env::var(name).map_or(usual, |it| it.parse().expect(name));
     let (days, first) = (number("LATIDO_DAYS", 3), number("LATIDO_DAYS_SEED", 0));
     std::thread::scope(|scope| {
