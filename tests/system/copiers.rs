@@ -27,14 +27,14 @@ fn read(copier: Copier, text: &str) -> Copied {
 }
 
 /// The diagnostics that refer to a specific line.
-fn said(copied: &Copied) -> Vec<&str> {
+fn line_diagnostics(copied: &Copied) -> Vec<&str> {
     copied.diagnostics.iter().filter(|it| it.line > 0).map(|it| &*it.message).collect()
 }
 
 /// Asserts that the option is named in a single warning, or changes the table without a warning.
 #[track_caller]
-fn is_named_or_carried(copied: &Copied, option: &str) {
-    let (said, tables) = (said(copied), copied.tables(None));
+fn assert_reported_or_converted(copied: &Copied, option: &str) {
+    let (said, tables) = (line_diagnostics(copied), copied.tables(None));
     match said[..] {
         [] => assert!(tables.starts_with(PLAIN) && tables != PLAIN, "{option} is dropped"),
         [one] => assert!(one.contains(&format!("`{option}")) && tables == PLAIN, "{option}: {one}"),
@@ -44,7 +44,7 @@ fn is_named_or_carried(copied: &Copied, option: &str) {
 
 #[track_caller]
 fn is_plain(copied: &Copied, option: &str) {
-    assert_eq!((said(copied), &*copied.tables(None)), (vec![], PLAIN), "{option}");
+    assert_eq!((line_diagnostics(copied), &*copied.tables(None)), (vec![], PLAIN), "{option}");
 }
 
 #[test]
@@ -64,7 +64,7 @@ fn each_rsync_option_is_converted_or_reported() {
                 let line = format!("/srv/www IN_MODIFY rsync --delete {form} $@/ b:{target}\n");
                 match is_done(option) || is_relative {
                     true => is_plain(&read(Copier::Incron, &line), option),
-                    false => is_named_or_carried(&read(Copier::Incron, &line), option),
+                    false => assert_reported_or_converted(&read(Copier::Incron, &line), option),
                 }
             }
         }
@@ -84,7 +84,7 @@ fn each_scp_option_is_converted_or_reported() {
             match letter {
                 'r' | 'p' => is_plain(&copied, part),
                 'l' => assert_eq!(copied.syncs[0].bwlimit, Some(100)),
-                _ => is_named_or_carried(&copied, &format!("-{letter}")),
+                _ => assert_reported_or_converted(&copied, &format!("-{letter}")),
             }
             count += 1;
         }
@@ -134,7 +134,7 @@ fn each_lsyncd_key_is_converted_or_reported() {
             let is_plain_value = value == "true" || place == "rsync" && value.contains("64");
             match is_done && is_plain_value {
                 true => is_plain(&read(Copier::Lsyncd, &text), key),
-                false => is_named_or_carried(&read(Copier::Lsyncd, &text), name),
+                false => assert_reported_or_converted(&read(Copier::Lsyncd, &text), name),
             }
         }
     }
@@ -150,11 +150,11 @@ fn each_lsyncd_key_is_converted_or_reported() {
         ("exclude = 'a', exclude = {}", "exclude"),
         ("common", "common"),
     ] {
-        is_named_or_carried(&read(Copier::Lsyncd, &sync(fields)), name);
+        assert_reported_or_converted(&read(Copier::Lsyncd, &sync(fields)), name);
     }
     for before in ["n = 5 default.rsync.delete = false", "n = f() default.rsync.delete = false"] {
         let copied = read(Copier::Lsyncd, &format!("{before}\n{}", sync("")));
-        assert_eq!(said(&copied), ["this Lua code is not executed"], "{before}");
+        assert_eq!(line_diagnostics(&copied), ["this Lua code is not executed"], "{before}");
     }
 }
 
@@ -174,10 +174,10 @@ fn each_incron_symbol_is_converted_or_reported() {
         let copied = read(Copier::Incron, &line(&format!("IN_MODIFY,{symbol}")));
         match changes.iter().any(|change| symbol.contains(change)) || same.contains(&symbol) {
             true => is_plain(&copied, symbol),
-            false => is_named_or_carried(&copied, symbol),
+            false => assert_reported_or_converted(&copied, symbol),
         }
     }
-    is_named_or_carried(&read(Copier::Incron, &line("2147483650")), "IN_ONESHOT");
+    assert_reported_or_converted(&read(Copier::Incron, &line("2147483650")), "IN_ONESHOT");
     is_plain(&read(Copier::Incron, &line("4095")), "4095");
 }
 

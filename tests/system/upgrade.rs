@@ -90,7 +90,7 @@ fn a_mixed_pair_obeys_each_order_once_and_does_not_flap() {
         scene.latido_ok(node, &Vec::from_iter(command.split(' ')));
         scene.taken_by(owner);
         scene.settled(GROUP, owner);
-        scene.stays(Some(owner), crate::world::ms(1_000));
+        scene.assert_holder_stays(Some(owner), crate::world::ms(1_000));
     }
     let held = scene.lab.ownership().held(VIRTUAL, scene.begun, std::time::Instant::now());
     assert_eq!((held.arrivals, held.both.is_zero()), (1 + steps.len(), true), "{held:?}");

@@ -17,7 +17,7 @@ fn check(scene: &Scene, of: &str) -> String {
 }
 
 #[track_caller]
-fn says(said: &str, parts: &[&str]) {
+fn assert_contains(said: &str, parts: &[&str]) {
     for part in parts {
         assert!(said.contains(part), "`{part}` is missing:\n{said}");
     }
@@ -42,13 +42,13 @@ fn check_reports_settings_that_do_not_match_the_machine() {
 
     let said =
         toml(&scene, &[&eth0, "ethernet = \"eth1\""], &format!("{address}, interface = \"eth0\""));
-    says(&said, &["0 errors and 0 warnings"]);
+    assert_contains(&said, &["0 errors and 0 warnings"]);
     let said = toml(
         &scene,
         &[&wrong, "ethernet = \"enp4s0\""],
         &format!("{address}, interface = \"ens18\""),
     );
-    says(
+    assert_contains(
         &said,
         &[
             "interface enp3s0 does not exist on this machine",
@@ -59,21 +59,24 @@ fn check_reports_settings_that_do_not_match_the_machine() {
         ],
     );
     let said = toml(&scene, &[&eth0, "ethernet = \"eth1\""], "address = \"10.77.0.100/8\"");
-    says(&said, &["10.77.0.100/8 does not match eth0, which has 10.77.0.1/24", "10.77.0.100/24"]);
+    assert_contains(
+        &said,
+        &["10.77.0.100/8 does not match eth0, which has 10.77.0.1/24", "10.77.0.100/24"],
+    );
     let said =
         toml(&scene, &[&eth0, "ethernet = \"eth1\""], &format!("{address}, interface = \"eth1\""));
-    says(
+    assert_contains(
         &said,
         &["10.77.0.100 is configured on eth1, but its network is on eth0", "did you mean eth0?"],
     );
     let said = toml(&scene, &[&eth0, "serial = \"/dev/ttyS99\""], address);
-    says(
+    assert_contains(
         &said,
         &["serial port /dev/ttyS99 does not exist on this machine", "latido.toml:", "1 warning"],
     );
     // The client uses this address.
     let said = toml(&scene, &[&eth0, "ethernet = \"eth1\""], "address = \"10.77.0.3/24\"");
-    says(&said, &["10.77.0.3 is already in use by 02:00:4c:61:02:00", "1 warning"]);
+    assert_contains(&said, &["10.77.0.3 is already in use by 02:00:4c:61:02:00", "1 warning"]);
 
     for command in [
         "ip route add default via 10.77.0.254",
@@ -84,7 +87,7 @@ fn check_reports_settings_that_do_not_match_the_machine() {
         assert_eq!(run(&scene, command).0, Exit::Code(0), "{command}");
     }
     let said = toml(&scene, &[&eth0, &format!("{UDP}\"eth1\"")], "address = \"10.77.0.254/24\"");
-    says(
+    assert_contains(
         &said,
         &[
             "eth1 is a port of the bridge br0",
@@ -97,7 +100,7 @@ fn check_reports_settings_that_do_not_match_the_machine() {
     scene.write("pi", "ha.d/haresources", "pi 10.77.0.100/24/enp0s3\n");
     scene.write("pi", "ha.d/authkeys", "auth 1\n1 sha1 a-secret-of-some-length\n");
     let said = check(&scene, "--ha-dir {dir}/ha.d");
-    says(
+    assert_contains(
         &said,
         &[
             "interface enp0s8 does not exist",
@@ -130,9 +133,12 @@ fn doctor_suggests_the_missing_firewall_rule() {
     let nft = |rules: &str| scene.nft("pi", rules);
     nft(rules);
     let said = firewall();
-    says(&said, &["incoming heartbeats on eth0 broadcast may be dropped", "UDP port 694"]);
+    assert_contains(
+        &said,
+        &["incoming heartbeats on eth0 broadcast may be dropped", "UDP port 694"],
+    );
     // The suggested fix works.
     let line = said.split("-> `nft ").nth(1).and_then(|cure| cure.split('`').next());
     nft(line.unwrap_or_else(|| panic!("no line to add:\n{said}")));
-    says(&firewall(), &["no rule is known to drop heartbeats"]);
+    assert_contains(&firewall(), &["no rule is known to drop heartbeats"]);
 }

@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 fn an_address_deleted_five_times_a_second_is_restored_quickly() {
     let pair = Pair::running(Setup::default());
     let begin = Instant::now();
-    let vandal = pair.vandal("pi", Duration::from_millis(200));
+    let deleter = pair.start_deleting("pi", Duration::from_millis(200));
     std::thread::sleep(Duration::from_secs(10));
-    let times = vandal.end();
+    let times = deleter.end();
     let end = Instant::now();
     assert!(times >= 30, "it was deleted {times} times only");
     pair.answered_by("pi");
@@ -32,28 +32,28 @@ fn an_address_deleted_five_times_a_second_is_restored_quickly() {
 fn an_address_deleted_during_a_move_is_not_restored_on_the_old_owner() {
     let pair = Pair::running(Setup::default());
     for (from, to) in [("pi", "laptop"), ("laptop", "pi"), ("pi", "laptop")] {
-        let vandal = pair.vandal(from, Duration::from_millis(1));
+        let deleter = pair.start_deleting(from, Duration::from_millis(1));
         std::thread::sleep(Duration::from_millis(50));
         pair.latido_ok(to, &["takeover", "--group", "web"]);
         pair.settled("web", to);
         pair.answered_by(to);
         wait::never(Duration::from_millis(700), "the address on both", || {
-            let places = pair.places(from);
+            let places = pair.assignments(from);
             (!places.is_empty()).then_some(places)
         })
         .unwrap();
-        vandal.end();
+        deleter.end();
     }
 }
 
 #[test]
 fn a_replaced_interface_gets_its_address_and_lease_gate_back() {
     let pair = Pair::running(Setup::default());
-    let before = pair.places("pi")[0].index;
+    let before = pair.assignments("pi")[0].index;
     let from = pair.end_of_log("pi");
     pair.node("pi").exchange_interface(LAN).unwrap();
     pair.wait("the address on the new interface, or on the other node", || {
-        let here = pair.places("pi").first().is_some_and(|place| place.index != before);
+        let here = pair.assignments("pi").first().is_some_and(|place| place.index != before);
         (here || pair.holders(pair.address) == ["laptop"]).then_some(())
     });
     // The brief loss of carrier may have moved the group; if so, move it back.
@@ -68,7 +68,7 @@ fn a_replaced_interface_gets_its_address_and_lease_gate_back() {
         pair.logged("pi", from, &["10.77.0.100: restored: interface eth0"]);
     }
     pair.answered_by("pi");
-    let index = pair.places("pi")[0].index;
+    let index = pair.assignments("pi")[0].index;
     let gates =
         move || BpfDirection::BOTH.map(|side| attached(index, side).map_or(0, |all| all.len()));
     assert_eq!(pair.node("pi").inside(gates).unwrap(), [1, 1], "the gate stands there");
@@ -78,9 +78,9 @@ fn a_replaced_interface_gets_its_address_and_lease_gate_back() {
 fn an_ipv6_address_is_restored_after_deletion_and_after_link_down() {
     let pair = Pair::running(Setup { v6: true, ..Setup::default() });
     let from = pair.end_of_log("pi");
-    let vandal = pair.vandal("pi", Duration::from_millis(200));
+    let deleter = pair.start_deleting("pi", Duration::from_millis(200));
     pair.logged("pi", from, &["was removed from eth0", "restored"]);
-    vandal.end();
+    deleter.end();
     pair.answered_by("pi");
     let heard = pair.listen();
     // The kernel drops the IPv6 addresses of an interface that is down.

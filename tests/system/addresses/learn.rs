@@ -12,14 +12,14 @@ const DEAF: [(&str, &str); 4] = [
 ];
 /// The client's ARP entry expires after its reachable time (at least half of this value), a delay
 /// of five seconds and three probes.
-const BELIEF: (&str, &str) = ("ipv4/neigh/eth0/base_reachable_time_ms", "120000");
+const REACHABLE_TIME: (&str, &str) = ("ipv4/neigh/eth0/base_reachable_time_ms", "120000");
 
 /// After a power cut, the time from when the new owner adds the address until it answers the
 /// client.
 pub(crate) fn outage(keys: &'static str, patience: Duration) -> Option<Duration> {
     let pair = Pair::running(Setup { keys, ..Setup::default() });
     pair.set_client(&DEAF);
-    pair.set_client(&[BELIEF]);
+    pair.set_client(&[REACHABLE_TIME]);
     pair.answered_by("pi");
     pair.cut_power("pi");
     let taken = pair.wait("the other node to have the address", || {

@@ -66,8 +66,8 @@ impl Pair {
     }
 
     /// Every assignment of the address on a node.
-    pub(crate) fn places(&self, node: &str) -> Vec<IfAddress> {
-        places(self, node, self.address)
+    pub(crate) fn assignments(&self, node: &str) -> Vec<IfAddress> {
+        assignments(self, node, self.address)
     }
 
     /// The interfaces of a node now.
@@ -77,7 +77,7 @@ impl Pair {
     }
 
     /// Starts a thread that deletes the address from a node at this interval.
-    pub(crate) fn vandal(&self, node: &str, every: Duration) -> Vandal {
+    pub(crate) fn start_deleting(&self, node: &str, every: Duration) -> AddressDeleter {
         let (stop, stopped) = channel::<()>();
         let address = self.address;
         // The socket stays in the node's network namespace.
@@ -94,7 +94,7 @@ impl Pair {
             }
             times
         });
-        Vandal { stop, thread }
+        AddressDeleter { stop, thread }
     }
 
     /// Starts capturing announcements of the address on the client's machine.
@@ -137,7 +137,7 @@ fn eth0() -> u32 {
     socket.link("eth0").expect("asked").expect("there").index
 }
 
-fn places(pair: &Pair, node: &str, wanted: IpAddr) -> Vec<IfAddress> {
+fn assignments(pair: &Pair, node: &str, wanted: IpAddr) -> Vec<IfAddress> {
     let list = move || {
         let mut all = NetlinkSocket::open().expect("netlink").addresses().expect("a list");
         all.retain(|address| address.address == wanted);
@@ -147,12 +147,12 @@ fn places(pair: &Pair, node: &str, wanted: IpAddr) -> Vec<IfAddress> {
 }
 
 /// A thread that keeps deleting an address.
-pub(crate) struct Vandal {
+pub(crate) struct AddressDeleter {
     stop: Sender<()>,
     thread: JoinHandle<u32>,
 }
 
-impl Vandal {
+impl AddressDeleter {
     /// Stops the thread, and returns the number of deletions.
     pub(crate) fn end(self) -> u32 {
         drop(self.stop);

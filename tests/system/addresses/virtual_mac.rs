@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 const KEYS: &str = ", virtual_mac = true";
 
 /// The interfaces that a node created for virtual MACs.
-fn made(pair: &Pair, node: &str) -> Vec<Interface> {
+fn virtual_mac_interfaces(pair: &Pair, node: &str) -> Vec<Interface> {
     pair.links(node).into_iter().filter(is_ours).collect()
 }
 
@@ -21,10 +21,10 @@ fn setting(pair: &Pair, node: &str, name: &'static str) -> String {
 #[test]
 fn the_virtual_mac_alone_answers_arp_and_moves_with_the_address() {
     let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
-    let [link] = &made(&pair, "pi")[..] else { panic!("one interface") };
+    let [link] = &virtual_mac_interfaces(&pair, "pi")[..] else { panic!("one interface") };
     let mac = link.mac.unwrap();
     assert_eq!(mac[0], 0x02);
-    assert_eq!(pair.places("pi")[0].index, link.index);
+    assert_eq!(pair.assignments("pi")[0].index, link.index);
     let index = link.index;
     let gates =
         move || BpfDirection::BOTH.map(|side| attached(index, side).map_or(0, |all| all.len()));
@@ -52,15 +52,15 @@ fn the_virtual_mac_alone_answers_arp_and_moves_with_the_address() {
     pair.latido_ok("laptop", &["takeover", "--group", "web"]);
     pair.settled("web", "laptop");
     pair.answered_by("laptop");
-    assert_eq!(made(&pair, "laptop")[0].mac, Some(mac), "the same on both nodes");
-    assert!(made(&pair, "pi").is_empty(), "it has moved");
+    assert_eq!(virtual_mac_interfaces(&pair, "laptop")[0].mac, Some(mac), "the same on both nodes");
+    assert!(virtual_mac_interfaces(&pair, "pi").is_empty(), "it has moved");
     assert_eq!(setting(&pair, "pi", "eth0/arp_ignore"), "0", "as it was before");
     assert_eq!(setting(&pair, "pi", "eth0/arp_announce"), "0");
 
     let daemon = pair.node("laptop").daemon().unwrap();
     pair.node("laptop").signal(daemon.pid, rustix::process::Signal::TERM).unwrap();
     pair.wait_for_end("laptop");
-    assert!(made(&pair, "laptop").is_empty(), "nothing is left after a stop");
+    assert!(virtual_mac_interfaces(&pair, "laptop").is_empty(), "nothing is left after a stop");
     assert_eq!(setting(&pair, "laptop", "eth0/arp_ignore"), "0");
     pair.answered_by("pi");
 }
@@ -68,7 +68,7 @@ fn the_virtual_mac_alone_answers_arp_and_moves_with_the_address() {
 #[test]
 fn a_deleted_virtual_mac_is_recreated() {
     let pair = Pair::running(Setup { keys: KEYS, ..Setup::default() });
-    let before = made(&pair, "pi").remove(0);
+    let before = virtual_mac_interfaces(&pair, "pi").remove(0);
     let from = pair.end_of_log("pi");
     let index = before.index;
     let delete = move || {
@@ -78,7 +78,7 @@ fn a_deleted_virtual_mac_is_recreated() {
     pair.node("pi").inside(delete).unwrap();
     pair.logged("pi", from, &["restored", "virtual MAC", "has reappeared"]);
     pair.answered_by("pi");
-    let after = made(&pair, "pi").remove(0);
+    let after = virtual_mac_interfaces(&pair, "pi").remove(0);
     assert_eq!(after.mac, before.mac);
     assert_eq!(pair.holders(pair.address), ["pi"]);
 }
@@ -91,20 +91,22 @@ fn the_next_daemon_removes_the_virtual_mac_of_a_killed_one() {
     pair.node("pi").signal_family(daemon.pid, rustix::process::Signal::KILL);
     pair.wait_for_end("pi");
     pair.answered_by("laptop");
-    assert_eq!(made(&pair, "pi").len(), 1, "nobody was there to remove it");
+    assert_eq!(virtual_mac_interfaces(&pair, "pi").len(), 1, "nobody was there to remove it");
     pair.start("pi");
     pair.met();
-    pair.wait("what was left to be removed", || made(&pair, "pi").is_empty().then_some(()));
+    pair.wait("what was left to be removed", || {
+        virtual_mac_interfaces(&pair, "pi").is_empty().then_some(())
+    });
     pair.answered_by("laptop");
 }
 
 #[test]
 fn an_ipv6_address_can_have_a_virtual_mac() {
     let pair = Pair::running(Setup { keys: KEYS, v6: true });
-    let mac = made(&pair, "pi")[0].mac;
+    let mac = virtual_mac_interfaces(&pair, "pi")[0].mac;
     pair.latido_ok("laptop", &["takeover", "--group", "web"]);
     pair.answered_by("laptop");
-    let link = made(&pair, "laptop").remove(0);
+    let link = virtual_mac_interfaces(&pair, "laptop").remove(0);
     assert_eq!(link.mac, mac);
     let index = link.index;
     let list = move || {

@@ -48,7 +48,7 @@ fn service(status: &Value) -> Option<&Value> {
     group_of(status, "web")?["resources"].get(1)
 }
 
-fn works(scene: &Scene, node: &str, restarts: u64) {
+fn wait_working(scene: &Scene, node: &str, restarts: u64) {
     scene.wait_status(node, format!("the page is well after {restarts} restarts"), |status| {
         let service = service(status)?;
         let check = service["checks"].get(0)?;
@@ -79,7 +79,7 @@ fn a_hung_server_is_restarted_and_moved_if_it_fails_again() {
     let resources = resources.replace("{lab}", &dir.display().to_string());
     scene.toml(&format!("{PAIR}{resources}"));
     scene.start_and_settle();
-    works(&scene, "pi", 0);
+    wait_working(&scene, "pi", 0);
 
     let server = |node: &str| {
         let all = scene.node(node).processes();
@@ -90,7 +90,7 @@ fn a_hung_server_is_restarted_and_moved_if_it_fails_again() {
     };
     let hangs = server("pi");
     scene.node("pi").signal(hangs.pid, Signal::STOP).expect("stopped");
-    works(&scene, "pi", 1);
+    wait_working(&scene, "pi", 1);
     assert_ne!(server("pi").pid, hangs.pid);
     scene.settled("web", "pi");
 
@@ -98,13 +98,13 @@ fn a_hung_server_is_restarted_and_moved_if_it_fails_again() {
     answer("pi", "500 broken");
     scene.settled("web", "laptop");
     scene.logged("pi", seen, &["http://10.77.0.100/: 500 broken"]);
-    works(&scene, "laptop", 0);
+    wait_working(&scene, "laptop", 0);
 
-    companions_may_die(&scene);
+    check_companion_failures(&scene);
 }
 
 /// When companions die, the pair keeps running, the status reports it, and they are restarted.
-fn companions_may_die(scene: &Scene) {
+fn check_companion_failures(scene: &Scene) {
     let term = |status: &Value| group_of(status, "web").map(|group| group["term"].clone());
     let engine = || scene.node("laptop").engine().map(|engine| engine.pid);
     let before = (term(&scene.status("laptop")), engine());
@@ -124,7 +124,7 @@ fn companions_may_die(scene: &Scene) {
             (new && !problem(status, "latido watch")?).then_some(())
         });
     }
-    works(scene, "laptop", 0);
+    wait_working(scene, "laptop", 0);
     assert_eq!((term(&scene.status("laptop")), engine()), before, "the pair went on");
     scene.signal("laptop", Signal::TERM);
     scene.wait_for_end("laptop");

@@ -19,7 +19,7 @@ fn pair(tables: &str) -> Scene {
 }
 
 /// Like [`pair`], with a short `initial_dead`.
-fn impatient_pair(tables: &str) -> Scene {
+fn quick_start_pair(tables: &str) -> Scene {
     pair_of(&PAIR.replace("initial_dead = \"20s\"", "initial_dead = \"3s\""), tables)
 }
 

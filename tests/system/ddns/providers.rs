@@ -1,6 +1,6 @@
 //! Dynamic DNS providers that are updated over HTTP.
 use super::{events, pair};
-use crate::world::web::{Got, Web};
+use crate::world::web::{Request, Web};
 use latido_lab::wait;
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
@@ -21,7 +21,7 @@ every = "10s"
 type Lines = Arc<Mutex<[&'static str; 2]>>;
 
 /// A page that returns the address of the uplink that the request came from.
-fn line_of(lines: &Lines) -> impl FnMut(&Got) -> (u16, String) + Send + 'static {
+fn line_of(lines: &Lines) -> impl FnMut(&Request) -> (u16, String) + Send + 'static {
     let lines = lines.clone();
     move |got| {
         let line = usize::from(got.from == "10.77.0.2");
@@ -171,7 +171,7 @@ fn a_briefly_missing_address_family_keeps_its_record() {
 }
 
 /// Cloudflare, with the zone `example.org` and one record in it.
-fn cloudflare(got: &Got, content: &mut String) -> (u16, String) {
+fn cloudflare(got: &Request, content: &mut String) -> (u16, String) {
     if got.head("authorization") != "Bearer open sesame" {
         let error = json!({ "code": 10000, "message": "Authentication error" });
         return (403, json!({ "success": false, "errors": [error], "result": null }).to_string());
@@ -215,7 +215,7 @@ ask = ["http://{outside}:8001/broken", "http://{outside}:8001/ip"]
     let mut content = "203.0.113.200".to_owned();
     let provider = Web::start(&scene, 8000, move |got| cloudflare(got, &mut content));
     // A page with an invalid response, such as a hotel's captive portal, is ignored.
-    let page = |got: &Got| match got.line.ends_with("/ip") {
+    let page = |got: &Request| match got.line.ends_with("/ip") {
         true => (200, "203.0.113.1".to_owned()),
         false => (200, "<html>10.0.0.1</html>".to_owned()),
     };

@@ -1,12 +1,12 @@
 //! The contents of updates: provider-specific parameters, names that share a request, and the
 //! choice among a node's IPv6 addresses.
 use super::providers::DYNDNS;
-use super::{PAIR, impatient_pair, pair_of, shell};
-use crate::world::web::{Got, Web};
+use super::{PAIR, pair_of, quick_start_pair, shell};
+use crate::world::web::{Request, Web};
 
 /// OVH requires `system=dyndns`. deSEC rejects the whole request if it has names from two domains,
 /// or one unknown name.
-fn provider(got: &Got) -> (u16, String) {
+fn provider(got: &Request) -> (u16, String) {
     let has = |text: &str| got.line.contains(text);
     let (status, text) = match () {
         () if has("/ovh?") && !has("system=dyndns") => (400, "badsys"),
@@ -28,7 +28,7 @@ fn requests_follow_the_rules_of_each_provider() {
         table("dyndns2", "ovh", "wrong.example.org"),
         table("desec", "desec", "one.dedyn.io two.dedyn.io www.one.dedyn.io typo.two.dedyn.io"),
     ];
-    let scene = impatient_pair(&tables.concat());
+    let scene = quick_start_pair(&tables.concat());
     let server = Web::start(&scene, 8000, provider);
     Web::start(&scene, 8001, |_| (200, "203.0.113.1".to_owned()));
     scene.start("pi");

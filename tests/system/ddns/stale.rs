@@ -1,7 +1,7 @@
 //! Cached DNS records that are stale because the other node updated them unnoticed.
 use super::name_server::{TABLE, ask, start};
 use super::providers::DYNDNS;
-use super::{OUTSIDE, boot, events, impatient_pair, shell};
+use super::{OUTSIDE, boot, events, quick_start_pair, shell};
 use crate::world::Scene;
 use crate::world::web::Web;
 
@@ -10,7 +10,7 @@ fn points_to(scene: &Scene, address: &str) {
 }
 
 /// Waits until a node has saved the address to disk.
-fn noted(scene: &Scene, node: &str, address: &str) {
+fn wait_saved(scene: &Scene, node: &str, address: &str) {
     let file = scene.node(node).dir().join(format!("state/desk-home-{node}/names.json"));
     let entry = format!("\"addresses\":[\"{address}\"]");
     scene.wait("the note", || {
@@ -21,14 +21,14 @@ fn noted(scene: &Scene, node: &str, address: &str) {
 
 #[test]
 fn a_node_that_boots_alone_replaces_the_record_of_its_dead_peer() {
-    let scene = impatient_pair(TABLE);
+    let scene = quick_start_pair(TABLE);
     let (_named, key) = start(&scene);
     // Each node has its own uplink.
     Web::start(&scene, 8001, |got| (200, got.from.replace("10.77.0", "203.0.113")));
     ["pi", "laptop"].iter().for_each(|node| scene.write(node, "key", &key));
     points_to(&scene, "203.0.113.200");
     scene.start("pi");
-    noted(&scene, "pi", "203.0.113.1");
+    wait_saved(&scene, "pi", "203.0.113.1");
     scene.cut_power("pi");
     scene.start("laptop");
     points_to(&scene, "203.0.113.2");
@@ -41,13 +41,13 @@ fn a_node_that_boots_alone_replaces_the_record_of_its_dead_peer() {
 
 #[test]
 fn a_lone_node_queries_dns_and_updates_only_a_wrong_record() {
-    let scene = impatient_pair(DYNDNS);
+    let scene = quick_start_pair(DYNDNS);
     let (named, _) = start(&scene);
     let provider = Web::start(&scene, 8000, |_| (200, "good".to_owned()));
     Web::start(&scene, 8001, |_| (200, "203.0.113.200".to_owned()));
     points_to(&scene, "203.0.113.200");
     scene.start("pi");
-    noted(&scene, "pi", "203.0.113.200");
+    wait_saved(&scene, "pi", "203.0.113.200");
     scene.cut_power("pi");
     let log = scene.lab.dir().join("named/log");
     let lookups = || {

@@ -10,28 +10,28 @@ use std::time::{Duration, Instant};
 #[test]
 fn a_pulled_crossover_cable_is_reported_and_moves_nothing() {
     let pair = Pair::running(Setup::default());
-    let still = pair.still();
+    let baseline = pair.baseline();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.lab.set_cables(CROSSOVER, false).unwrap();
     ours.wait("link eth1 broadcast is lost here");
     theirs.wait("link eth1 broadcast is lost here");
-    still.for_as_long_as(pair.setup.dead * 3);
+    baseline.assert_unchanged_for(pair.setup.dead * 3);
     theirs.never("node pi is");
     pair.lab.set_cables(CROSSOVER, true).unwrap();
     pair.settled("pi");
-    still.check();
+    baseline.assert_unchanged();
 }
 
 #[test]
 fn one_silent_link_of_several_is_an_event_and_no_takeover() {
     // The carrier stays up, so only the missing heartbeats reveal the fault.
     let pair = Pair::running(Setup { switch: Switch::Relay, ..Setup::default() });
-    let still = pair.still();
+    let baseline = pair.baseline();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.lab.split(CROSSOVER, true).unwrap();
     ours.wait("link eth1 broadcast to laptop is silent");
     theirs.wait("link eth1 broadcast to pi is silent");
-    still.for_as_long_as(pair.setup.dead * 3);
+    baseline.assert_unchanged_for(pair.setup.dead * 3);
     theirs.never("node pi is");
     pair.lab.split(CROSSOVER, false).unwrap();
     theirs.wait("link eth1 broadcast to pi works both ways");
@@ -41,17 +41,17 @@ fn one_silent_link_of_several_is_an_event_and_no_takeover() {
 #[test]
 fn a_cut_serial_cable_is_an_event_and_no_takeover() {
     let pair = Pair::running(Setup::default());
-    let still = pair.still();
+    let baseline = pair.baseline();
     let theirs = pair.mark("laptop");
     let cable = pair.lab.cable(0).unwrap();
     cable.set(CableEnd::First, false);
     cable.set(CableEnd::Second, false);
     theirs.wait("ttyUSB0 to pi is silent");
-    still.for_as_long_as(pair.setup.dead * 2);
+    baseline.assert_unchanged_for(pair.setup.dead * 2);
     cable.set(CableEnd::First, true);
     cable.set(CableEnd::Second, true);
     pair.settled("pi");
-    still.check();
+    baseline.assert_unchanged();
 }
 
 #[test]
@@ -81,9 +81,9 @@ fn pulling_the_owners_lan_cable_moves_the_group_at_once() {
 #[test]
 fn pulling_the_standbys_lan_cable_moves_nothing() {
     let pair = Pair::running(Setup::default());
-    let still = pair.still();
+    let baseline = pair.baseline();
     pair.node("laptop").set_cable(LAN, false).unwrap();
-    still.for_as_long_as(pair.setup.dead * 2);
+    baseline.assert_unchanged_for(pair.setup.dead * 2);
     // The standby cannot serve now, so it does not take over when the owner dies.
     pair.wait_status("laptop", "not able", |status| {
         (status["groups"][0]["able"] == false).then_some(())
@@ -102,17 +102,17 @@ fn pulling_the_standbys_lan_cable_moves_nothing() {
 #[test]
 fn a_one_way_link_among_several_is_reported_and_moves_nothing() {
     let pair = Pair::running(Setup { switch: Switch::Relay, ..Setup::default() });
-    let still = pair.still();
+    let baseline = pair.baseline();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     pair.lab.relay(CROSSOVER).unwrap().set("pi", "laptop", Impairment::LOST);
     for mark in &marks {
         mark.wait("works one way only");
     }
-    still.for_as_long_as(pair.setup.dead * 3);
+    baseline.assert_unchanged_for(pair.setup.dead * 3);
     marks[1].never("node pi is");
     pair.lab.relay(CROSSOVER).unwrap().heal();
     pair.settled("pi");
-    still.check();
+    baseline.assert_unchanged();
 }
 
 /// The only link works in one direction only; in the end exactly one node owns the group.
@@ -170,7 +170,7 @@ fn twenty_percent_loss_on_every_link_causes_no_takeover() {
         ..Setup::default()
     };
     let pair = Pair::running(setup);
-    let still = pair.still();
+    let baseline = pair.baseline();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     let fate = Impairment::loss(0.2);
     for network in [LAN, CROSSOVER] {
@@ -178,7 +178,7 @@ fn twenty_percent_loss_on_every_link_causes_no_takeover() {
         pair.lab.relay(network).unwrap().set("pi", "laptop", fate);
         pair.lab.relay(network).unwrap().set("laptop", "pi", fate);
     }
-    still.for_as_long_as(loss_period());
+    baseline.assert_unchanged_for(loss_period());
     for mark in &marks {
         mark.never("is dead");
         mark.never("claimed by this node");

@@ -20,8 +20,8 @@ fn nodes_booted_days_apart_work_together() {
     assert!(apart > 863_000.0, "the clocks are {apart} s apart: no time namespace here?");
     // `start` has started the service only on `pi`.
     pair.serve_on("laptop");
-    pair.ask();
-    pair.still().for_as_long_as(ms(2000));
+    pair.start_client();
+    pair.baseline().assert_unchanged_for(ms(2000));
     pair.cut_power("pi");
     pair.wait_sole_owner("laptop");
     pair.answered_by("laptop");

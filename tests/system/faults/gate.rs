@@ -30,7 +30,7 @@ fn programs(pair: &Pair, node: &str) -> usize {
 }
 
 /// Signals the owner's daemon processes. Its service, kernel and cables keep working.
-fn strike(signal: Signal) {
+fn signal_owner(signal: Signal) {
     let pair = Pair::running(FAST);
     assert_eq!(pair.status("pi")["gate"]["active"], true, "{}", pair.status("pi")["gate"]);
     let daemon = pair.node("pi").daemon().expect("a daemon").pid;
@@ -52,12 +52,12 @@ fn strike(signal: Signal) {
 
 #[test]
 fn a_stopped_owner_is_silent_after_its_deadline() {
-    strike(Signal::STOP);
+    signal_owner(Signal::STOP);
 }
 
 #[test]
 fn a_killed_owner_is_silent_after_its_deadline() {
-    strike(Signal::KILL);
+    signal_owner(Signal::KILL);
 }
 
 #[test]

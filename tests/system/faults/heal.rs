@@ -46,7 +46,7 @@ fn after_a_partition_one_owner_releases_at_once_and_the_other_keeps_running() {
     theirs.never("stopping here");
     // The client may have cached the loser's MAC address, but must end up at the winner.
     pair.answered_by("laptop");
-    pair.still().for_as_long_as(ms(1500));
+    pair.baseline().assert_unchanged_for(ms(1500));
 }
 
 #[test]
@@ -74,7 +74,7 @@ fn after_a_partition_a_client_is_redirected_to_the_remaining_owner() {
 #[test]
 fn a_slow_release_after_a_partition_is_not_reported_as_an_address_conflict() {
     let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
-    pair.trouble("pi", "slow-stop", true);
+    pair.set_script_fault("pi", "slow-stop", true);
     split(&pair, true);
     pair.wait("both nodes to own the group", || (pair.holders().len() == 2).then_some(()));
     pair.wait_status("laptop", "it runs", |status| {
@@ -104,7 +104,7 @@ fn nodes_that_start_at_the_same_time_agree_on_one_owner() {
         let begin = Instant::now();
         pair.start_all();
         pair.settled("pi");
-        pair.ask();
+        pair.start_client();
         assert_eq!(pair.record(), ["pi start"]);
         let held = pair.lab.ownership().held(VIRTUAL, begin, Instant::now());
         assert_eq!((held.arrivals, held.both), (1, ms(0)), "{held:?}");
@@ -119,10 +119,10 @@ fn a_node_alone_waits_for_the_initial_dead_time_and_then_takes_over() {
     pair.wait_sole_owner("laptop");
     let taken = pair.lab.ownership().of(VIRTUAL).last().unwrap().from - begin;
     assert!(taken >= pair.setup.initial_dead, "{taken:?}");
-    pair.ask();
+    pair.start_client();
     // The peer starts later, and leaves the group with its owner.
-    let still = pair.still();
+    let baseline = pair.baseline();
     pair.start("pi");
     pair.settled("laptop");
-    still.check();
+    baseline.assert_unchanged();
 }

@@ -30,14 +30,14 @@ fn a_power_cut_moves_the_group_to_the_other_node() {
 #[test]
 fn a_killed_engine_is_no_failover() {
     let pair = Pair::running(Setup::default());
-    let still = pair.still();
+    let baseline = pair.baseline();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     let engine = pair.node("pi").engine().expect("an engine").pid;
     pair.kill("pi", engine);
     ours.wait("killed by signal 9");
     ours.wait("found running here and kept");
     // The new engine renews the address's lifetime in the kernel; a one-second expiry would show.
-    still.for_as_long_as(ms(3000));
+    baseline.assert_unchanged_for(ms(3000));
     pair.settled("pi");
     ours.never("stopping here");
     theirs.never("is dead");
@@ -50,33 +50,33 @@ fn a_killed_engine_is_no_failover_at_the_shortest_promised_dead_time() {
     // The guarantee holds from 200 ms, on an otherwise idle machine.
     let setup = Setup { interval: ms(20), dead: ms(200), ..Setup::default() };
     let pair = Pair::running(setup);
-    let still = pair.still();
+    let baseline = pair.baseline();
     let ours = pair.mark("pi");
     pair.kill("pi", pair.node("pi").engine().expect("an engine").pid);
     ours.wait("found running here and kept");
-    still.for_as_long_as(ms(1500));
+    baseline.assert_unchanged_for(ms(1500));
 }
 
 #[test]
 fn an_engine_killed_five_times_keeps_its_group() {
     let pair = Pair::running(Setup::default());
-    let still = pair.still();
+    let baseline = pair.baseline();
     for round in 0..5 {
         let ours = pair.mark("pi");
         pair.kill("pi", pair.node("pi").engine().expect("an engine").pid);
         ours.wait("found running here and kept");
         // Vary the delay, so that each engine is killed at a different age.
-        still.for_as_long_as(ms(300 * round));
+        baseline.assert_unchanged_for(ms(300 * round));
     }
-    still.for_as_long_as(ms(2000));
+    baseline.assert_unchanged_for(ms(2000));
 }
 
 #[test]
 fn a_second_engine_crash_during_probing_keeps_the_group() {
     let pair = Pair::running(Setup { dead: ms(2000), ..Setup::default() });
     // The successor's probe takes longer than the kernel keeps the address.
-    pair.trouble("pi", "slow-status", true);
-    let still = pair.still();
+    pair.set_script_fault("pi", "slow-status", true);
+    let baseline = pair.baseline();
     let ours = pair.mark("pi");
     let first = pair.node("pi").engine().expect("an engine").pid;
     pair.kill("pi", first);
@@ -88,18 +88,18 @@ fn a_second_engine_crash_during_probing_keeps_the_group() {
     });
     pair.kill("pi", second.unwrap().pid);
     ours.wait("found running here and kept");
-    still.for_as_long_as(ms(1500));
+    baseline.assert_unchanged_for(ms(1500));
 }
 
 #[test]
 fn the_engine_reports_a_dead_supervisor_and_keeps_running() {
     let pair = Pair::running(Setup::default());
-    let still = pair.still();
+    let baseline = pair.baseline();
     let ours = pair.mark("pi");
     let engine = pair.node("pi").engine().expect("an engine").pid;
     pair.kill("pi", pair.node("pi").daemon().expect("a supervisor").pid);
     ours.wait("the supervisor has exited");
-    still.for_as_long_as(ms(3000));
+    baseline.assert_unchanged_for(ms(3000));
     assert!(pair.node("pi").processes().iter().any(|one| one.pid == engine), "the engine ended");
     // It still shuts down cleanly.
     pair.latido_ok("pi", &["stop"]);
@@ -161,7 +161,7 @@ fn a_thawed_owner_notices_its_stall_and_releases_at_once() {
 #[test]
 fn a_standby_node_that_wakes_from_a_long_pause_does_not_take_over() {
     let pair = Pair::running(Setup { dead: ms(700), ..Setup::default() });
-    let still = pair.still();
+    let baseline = pair.baseline();
     let theirs = pair.mark("laptop");
     // It receives nothing for three dead times, but only because it is frozen.
     let frozen = pair.node("laptop").freeze();
@@ -171,7 +171,7 @@ fn a_standby_node_that_wakes_from_a_long_pause_does_not_take_over() {
     pair.node("laptop").thaw();
     theirs.wait("this node stood still");
     pair.settled("pi");
-    still.check();
+    baseline.assert_unchanged();
     theirs.never("node pi is dead");
     theirs.never("claimed by this node");
 }

@@ -103,7 +103,7 @@ impl Pair {
         let mut pair = Pair::powered(setup);
         pair.start_all();
         pair.settled("pi");
-        pair.ask();
+        pair.start_client();
         pair
     }
 
@@ -125,7 +125,7 @@ impl Pair {
     }
 
     /// Starts a client that sends a request every millisecond, and waits for the first answer.
-    pub(crate) fn ask(&mut self) {
+    pub(crate) fn start_client(&mut self) {
         self.client = Some(self.scene.client(Probe::Udp, VIRTUAL));
         wait::until(SOON, "the first answer", || self.client().last_answer()).unwrap();
     }
@@ -179,7 +179,7 @@ impl Pair {
     }
 
     /// Enables or disables a fault of a node's script, such as `fail-start` or `hang-stop`.
-    pub(crate) fn trouble(&self, node: &str, what: &str, on: bool) {
+    pub(crate) fn set_script_fault(&self, node: &str, what: &str, on: bool) {
         let path = self.node(node).runtime_dir().join(what);
         if on { fs::write(path, "").unwrap() } else { fs::remove_file(path).unwrap() }
     }
@@ -212,13 +212,13 @@ impl Pair {
     }
 
     /// Marks the current end of a node's log.
-    pub(crate) fn mark(&self, node: &str) -> Mark<'_> {
-        Mark { pair: self, node: node.to_owned(), from: self.log(node).len() }
+    pub(crate) fn mark(&self, node: &str) -> LogMark<'_> {
+        LogMark { pair: self, node: node.to_owned(), from: self.log(node).len() }
     }
 
     /// Records the owner, term and script calls, to assert later that they have not changed.
-    pub(crate) fn still(&self) -> Still<'_> {
-        Still {
+    pub(crate) fn baseline(&self) -> Baseline<'_> {
+        Baseline {
             pair: self,
             begin: Instant::now(),
             owner: self.holders(),
@@ -244,13 +244,13 @@ impl Pair {
 }
 
 /// A position in a node's log.
-pub(crate) struct Mark<'a> {
+pub(crate) struct LogMark<'a> {
     pair: &'a Pair,
     node: String,
     from: usize,
 }
 
-impl Mark<'_> {
+impl LogMark<'_> {
     /// The log after the mark.
     pub(crate) fn since(&self) -> String {
         self.pair.log_since(&self.node, self.from)
@@ -270,7 +270,7 @@ impl Mark<'_> {
 }
 
 /// The state of a pair at one moment, which must not change.
-pub(crate) struct Still<'a> {
+pub(crate) struct Baseline<'a> {
     pair: &'a Pair,
     begin: Instant,
     owner: Vec<String>,
@@ -278,10 +278,10 @@ pub(crate) struct Still<'a> {
     term: Value,
 }
 
-impl Still<'_> {
+impl Baseline<'_> {
     /// Asserts that nothing has moved, stopped or started, and that the address always had one
     /// holder.
-    pub(crate) fn check(&self) {
+    pub(crate) fn assert_unchanged(&self) {
         let held = self.pair.lab.ownership().held(VIRTUAL, self.begin, Instant::now());
         assert_eq!((held.both, held.nobody, held.arrivals), (ms(0), ms(0), 0), "{held:?}");
         assert_eq!(self.pair.holders(), self.owner);
@@ -291,12 +291,12 @@ impl Still<'_> {
     }
 
     /// Watches the owner for `period`, and then asserts that nothing has changed.
-    pub(crate) fn for_as_long_as(&self, period: Duration) {
+    pub(crate) fn assert_unchanged_for(&self, period: Duration) {
         wait::never(period, "another owner", || {
             let holders = self.pair.holders();
             (holders != self.owner).then_some(holders)
         })
         .unwrap();
-        self.check();
+        self.assert_unchanged();
     }
 }

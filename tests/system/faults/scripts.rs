@@ -21,9 +21,9 @@ impl Watched {
 }
 
 /// Starts a pair whose preferred node cannot start the group, and returns when the other runs it.
-fn start_trouble(kind: &str) -> Pair {
+fn with_start_fault(kind: &str) -> Pair {
     let pair = Pair::powered(Setup { start_timeout: ms(1500), ..Setup::default() });
-    pair.trouble("pi", kind, true);
+    pair.set_script_fault("pi", kind, true);
     let begin = Instant::now();
     pair.start_all();
     let watched = Watched { running_at_pi: Cell::new(false) };
@@ -47,24 +47,24 @@ fn start_trouble(kind: &str) -> Pair {
 
 #[test]
 fn a_group_whose_start_fails_goes_to_the_other_node() {
-    let pair = start_trouble("fail-start");
+    let pair = with_start_fault("fail-start");
     let log = pair.log("pi");
     // The log line has the script's name, exit code and last output.
     assert!(log.contains("recorder: start failed: exited with code 1: made to fail"), "{log}");
     // After the fix, fail back manually.
-    pair.trouble("pi", "fail-start", false);
+    pair.set_script_fault("pi", "fail-start", false);
     pair.latido_ok("pi", &["failback", "--group", "web"]);
     pair.settled("pi");
 }
 
 #[test]
 fn a_group_whose_start_hangs_is_released_after_the_timeout() {
-    let pair = start_trouble("hang-start");
+    let pair = with_start_fault("hang-start");
     let log = pair.log("pi");
     assert!(log.contains("timed out and was killed"), "{log}");
     assert_no_sleeper(&pair, "pi");
     // The script is fixed without the daemon's knowledge. It is retried when the other node dies.
-    pair.trouble("pi", "hang-start", false);
+    pair.set_script_fault("pi", "hang-start", false);
     pair.cut_power("laptop");
     pair.wait_sole_owner("pi");
     assert_eq!(pair.status("pi")["groups"][0]["failed_here"], false);
@@ -81,10 +81,10 @@ fn assert_no_sleeper(pair: &Pair, node: &str) {
 
 /// The owner's stop fails during a switchover. The other node still takes over, because
 /// `stop_failure = "release"`.
-fn stop_trouble(kind: &str) -> Pair {
+fn with_stop_fault(kind: &str) -> Pair {
     let setup = Setup { stop_timeout: ms(2000), ..Setup::default() };
     let pair = Pair::running(setup);
-    pair.trouble("pi", kind, true);
+    pair.set_script_fault("pi", kind, true);
     let ours = pair.mark("pi");
     pair.clear_record();
     let (_, said) = pair.latido("pi", &["standby"]);
@@ -103,12 +103,12 @@ fn stop_trouble(kind: &str) -> Pair {
 
 #[test]
 fn a_group_whose_stop_fails_is_released_with_a_warning() {
-    stop_trouble("fail-stop");
+    with_stop_fault("fail-stop");
 }
 
 #[test]
 fn a_group_whose_stop_hangs_is_released_after_the_timeout() {
-    let pair = stop_trouble("hang-stop");
+    let pair = with_stop_fault("hang-stop");
     assert_no_sleeper(&pair, "pi");
 }
 
@@ -116,7 +116,7 @@ fn a_group_whose_stop_hangs_is_released_after_the_timeout() {
 fn a_failed_stop_blocks_the_group_if_configured() {
     let setup = Setup { stop_timeout: ms(1500), block_on_stop_failure: true, ..Setup::default() };
     let pair = Pair::running(setup);
-    pair.trouble("pi", "fail-stop", true);
+    pair.set_script_fault("pi", "fail-stop", true);
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     pair.clear_record();
     let (code, said) = pair.latido("pi", &["standby"]);
@@ -134,7 +134,7 @@ fn a_failed_stop_blocks_the_group_if_configured() {
     .unwrap();
     theirs.never("claimed by this node");
     // The group moves once the administrator has stopped it manually and confirmed that.
-    pair.trouble("pi", "fail-stop", false);
+    pair.set_script_fault("pi", "fail-stop", false);
     pair.latido_ok("pi", &["failback", "--group", "web"]);
     pair.wait("the group to run somewhere", || (pair.holders().len() == 1).then_some(()));
 }
@@ -143,7 +143,7 @@ fn a_failed_stop_blocks_the_group_if_configured() {
 fn a_start_failure_on_both_nodes_is_reported_without_a_retry_loop() {
     let pair = Pair::powered(Setup::default());
     for node in ["pi", "laptop"] {
-        pair.trouble(node, "fail-start", true);
+        pair.set_script_fault(node, "fail-start", true);
     }
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     pair.start_all();
@@ -164,7 +164,7 @@ fn a_start_failure_on_both_nodes_is_reported_without_a_retry_loop() {
 #[test]
 fn an_engine_killed_in_the_middle_of_a_start_leaves_no_script_behind() {
     let pair = Pair::powered(Setup::default());
-    pair.trouble("pi", "hang-start", true);
+    pair.set_script_fault("pi", "hang-start", true);
     pair.start_all();
     pair.wait("the start to hang", || pair.record().contains(&"pi start".to_owned()).then_some(()));
     let hangs = |all: Vec<process::NodeProcess>| {
@@ -172,7 +172,7 @@ fn an_engine_killed_in_the_middle_of_a_start_leaves_no_script_behind() {
     };
     pair.wait("the script to sleep", || hangs(pair.node("pi").processes()));
     let ours = pair.mark("pi");
-    pair.trouble("pi", "hang-start", false);
+    pair.set_script_fault("pi", "hang-start", false);
     // The half-finished start is stopped first. If it continued unsupervised, it could finish after
     // that stop and leave the service running unnoticed.
     pair.kill("pi", pair.node("pi").engine().expect("an engine").pid);

@@ -7,19 +7,19 @@ use rustix::process::Signal;
 #[test]
 fn an_unplugged_adapter_is_reported_and_reopened() {
     let pair = Pair::running(Setup::default());
-    let still = pair.still();
+    let baseline = pair.baseline();
     let (ours, theirs) = (pair.mark("pi"), pair.mark("laptop"));
     let cable = pair.lab.cable(0).unwrap();
     cable.unplug(CableEnd::First);
     pair.serial_is("pi", "down");
     pair.serial_is("laptop", "down");
     ours.wait("ttyUSB0 is lost here");
-    still.for_as_long_as(pair.setup.dead);
+    baseline.assert_unchanged_for(pair.setup.dead);
     cable.plug(CableEnd::First).unwrap();
     ours.wait("ttyUSB0 is open");
     theirs.wait("ttyUSB0 to pi works both ways");
     pair.settled("pi");
-    still.check();
+    baseline.assert_unchanged();
     theirs.never("node pi is");
 }
 
@@ -51,12 +51,12 @@ fn a_device_missing_at_the_start_may_come_later() {
     ours.wait("ttyUSB0");
     pair.serial_is("pi", "down");
     drop(ours);
-    pair.ask();
-    let still = pair.still();
+    pair.start_client();
+    let baseline = pair.baseline();
     pair.lab.cable(0).unwrap().plug(CableEnd::First).unwrap();
     pair.serial_is("pi", "up");
     pair.serial_is("laptop", "up");
-    still.check();
+    baseline.assert_unchanged();
 }
 
 #[test]
@@ -69,25 +69,25 @@ fn a_full_serial_buffer_blocks_nothing_else() {
     let peer = pair.node("laptop").engine().expect("an engine").pid;
     pair.node("laptop").signal(peer, Signal::STOP).unwrap();
     ours.wait("node laptop is dead");
-    let still = pair.still();
+    let baseline = pair.baseline();
     // At 50 frames a second of 100 bytes: enough for a pseudo-terminal's 4 KiB several times.
     let sent = || pair.status("pi")["counters"]["sent"].as_u64().expect("a counter");
     let before = sent();
-    still.for_as_long_as(ms(4000));
+    baseline.assert_unchanged_for(ms(4000));
     let sent = sent() - before;
     assert!(sent > 100, "only {sent} frames in four seconds");
     pair.node("laptop").signal(peer, Signal::CONT).unwrap();
     pair.settled("pi");
-    still.check();
+    baseline.assert_unchanged();
 }
 
 #[test]
 fn a_line_too_slow_for_every_heartbeat_carries_some_of_them() {
     // A frame takes almost half a second, so only about one heartbeat in ten can be sent.
     let pair = Pair::running(Setup { baud: 2400, dead: ms(3000), ..Setup::default() });
-    let still = pair.still();
+    let baseline = pair.baseline();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
-    still.for_as_long_as(ms(6000));
+    baseline.assert_unchanged_for(ms(6000));
     for mark in &marks {
         mark.never("ttyUSB0");
     }
@@ -100,8 +100,8 @@ fn a_serial_line_alone_keeps_a_pair_together() {
     let mut setup = Setup { paths: &[Path::Serial], interval: ms(200), ..Setup::default() };
     setup.dead = ms(2000);
     let pair = Pair::running(setup);
-    let still = pair.still();
-    still.for_as_long_as(ms(1000));
+    let baseline = pair.baseline();
+    baseline.assert_unchanged_for(ms(1000));
     let theirs = pair.mark("laptop");
     pair.cut_power("pi");
     theirs.wait("node pi is dead");

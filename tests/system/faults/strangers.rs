@@ -154,7 +154,7 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
     let forger = Forger::new(heard);
     // Let the captured frames become older than the dead time.
     std::thread::sleep(pair.setup.dead);
-    let still = pair.still();
+    let baseline = pair.baseline();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     let engines = ["pi", "laptop"].map(|node| pair.node(node).engine().expect("an engine").pid);
     let cpu = |index: usize| process::usage(engines[index]).unwrap().cpu;
@@ -167,7 +167,7 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
     let cpu_before = [cpu(0), cpu(1)];
     let begin = Instant::now();
     let flood = Flood::begin(socket, forger);
-    still.for_as_long_as(ms(5000));
+    baseline.assert_unchanged_for(ms(5000));
     // On a slow machine the flood lasts longer, until each node has rejected enough of it and has
     // heard its peer through it.
     for (node, (fresh, unsealed, stale)) in ["pi", "laptop"].into_iter().zip(before) {
@@ -195,7 +195,7 @@ fn a_flood_of_forged_and_replayed_frames_changes_nothing_but_counters() {
         assert!((written as f64) < limit, "{written} bytes in {took:?}:\n{}", mark.since());
     }
     pair.settled("pi");
-    still.check();
+    baseline.assert_unchanged();
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn a_flood_does_not_keep_a_dead_node_alive() {
 #[test]
 fn noise_on_the_serial_cable_changes_nothing() {
     let pair = Pair::running(Setup::default());
-    let still = pair.still();
+    let baseline = pair.baseline();
     let marks = [pair.mark("pi"), pair.mark("laptop")];
     let cable = pair.lab.cable(0).unwrap();
     let mut random = Random(0xcab1e);
@@ -227,7 +227,7 @@ fn noise_on_the_serial_cable_changes_nothing() {
         }
         std::thread::sleep(ms(50));
     }
-    still.check();
+    baseline.assert_unchanged();
     for mark in &marks {
         mark.never("is dead");
         mark.never("claimed by this node");
@@ -237,7 +237,7 @@ fn noise_on_the_serial_cable_changes_nothing() {
     }
     // The line works again when it is quiet.
     pair.settled("pi");
-    still.check();
+    baseline.assert_unchanged();
 }
 
 /// The heartbeats (UDP over IPv4) among captured frames. Their checksum is cleared: it is
@@ -306,12 +306,12 @@ fn replayed_frames_of_a_dead_peer_do_not_fool_a_booting_node() {
     assert!(taken >= pair.setup.initial_dead, "{taken:?}");
     assert!(taken < pair.setup.initial_dead * 3, "{taken:?}");
     pair.wait_sole_owner("laptop");
-    let still = pair.still();
+    let baseline = pair.baseline();
     let begin = Instant::now();
     while begin.elapsed() < pair.setup.dead * 2 {
         replay();
     }
-    still.check();
+    baseline.assert_unchanged();
     theirs.never("node pi is alive");
     assert_eq!(pair.record(), ["laptop start"]);
     let judged = counter(&pair, "laptop", &["stale", "replaced", "own"]);

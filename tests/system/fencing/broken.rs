@@ -26,7 +26,7 @@ fn a_failed_self_test_is_reported_before_the_device_is_needed() {
     pair.break_strip(false);
     safe(true);
     pair.logged("laptop", 0, &["can fence node pi again"]);
-    assert!(pair.orders().is_empty(), "tests switch nothing");
+    assert!(pair.strip_commands().is_empty(), "tests switch nothing");
     pair.settled(GROUP, "pi");
 }
 
@@ -46,15 +46,15 @@ fn a_failed_device_blocks_the_takeover_until_confirm_dead() {
     assert!(said.contains("you are confirming that pi is off"), "{said}");
     assert!(pair.holders(VIRTUAL).is_empty(), "it only told what that means");
     pair.latido_ok("laptop", &["confirm-dead", "pi", "--yes-really"]);
-    pair.owned("laptop");
+    pair.wait_owner("laptop");
     assert_eq!(pair.fence_of("laptop", "pi")["proof"], "word");
     // The confirmation expires as soon as the node is heard again; the group does not move.
     pair.boot("pi");
     pair.met();
     pair.settled(GROUP, "laptop");
     assert!(pair.fence_of("laptop", "pi")["proof"].is_null());
-    assert!(pair.orders().is_empty());
-    pair.never_both();
+    assert!(pair.strip_commands().is_empty());
+    pair.assert_no_overlap();
 }
 
 #[test]
@@ -64,9 +64,9 @@ fn a_recovered_device_is_used_automatically() {
     pair.cut_power("pi");
     pair.wait_problem("laptop", &["pi is unreachable and could not be fenced"]);
     pair.break_strip(false);
-    pair.owned("laptop");
-    assert_eq!(pair.orders()[0], "off pi");
+    pair.wait_owner("laptop");
+    assert_eq!(pair.strip_commands()[0], "off pi");
     pair.met();
     pair.settled(GROUP, "laptop");
-    pair.never_both();
+    pair.assert_no_overlap();
 }

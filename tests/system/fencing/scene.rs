@@ -43,7 +43,7 @@ esac
 "#;
 
 /// The state shared by the power strip and the test.
-pub(crate) struct Stage {
+pub(crate) struct PowerStrip {
     scene: Scene,
     /// All links between the nodes are cut, even after a node reboots.
     cut: AtomicBool,
@@ -57,7 +57,7 @@ pub(crate) struct Pair {
     // Dropped in this order, because the client and the power strip use the nodes.
     client: Option<LabClient>,
     _outlets: Outlets,
-    stage: Arc<Stage>,
+    strip: Arc<PowerStrip>,
     pub(crate) begun: Instant,
 }
 
@@ -65,11 +65,11 @@ impl Deref for Pair {
     type Target = Scene;
 
     fn deref(&self) -> &Scene {
-        &self.stage.scene
+        &self.strip.scene
     }
 }
 
-impl Stage {
+impl PowerStrip {
     /// Executes a command of the power strip. `on` also starts the node's daemon. After `reset`,
     /// the node stays off until the test boots it.
     fn switch(&self, action: &str, name: &str) -> OutletAnswer {
@@ -126,16 +126,16 @@ impl Pair {
         for node in ["pi", "laptop"] {
             scene.write(node, "init.d/stubborn", STUBBORN);
         }
-        let stage = Arc::new(Stage {
+        let strip = Arc::new(PowerStrip {
             scene,
             cut: AtomicBool::new(false),
             broken: AtomicBool::new(false),
             orders: Mutex::default(),
         });
-        let shared = Arc::clone(&stage);
+        let shared = Arc::clone(&strip);
         let outlets = Outlets::serve(&socket, move |action, node| shared.switch(action, node));
         let outlets = outlets.unwrap();
-        let mut pair = Pair { client: None, _outlets: outlets, stage, begun: Instant::now() };
+        let mut pair = Pair { client: None, _outlets: outlets, strip, begun: Instant::now() };
         pair.start_and_settle();
         for node in ["pi", "laptop"] {
             pair.wait_status(node, "the device is tested", |status| {
@@ -154,7 +154,7 @@ impl Pair {
     }
 
     /// Waits until `owner` alone has the address and says that it runs the group.
-    pub(crate) fn owned(&self, owner: &str) {
+    pub(crate) fn wait_owner(&self, owner: &str) {
         self.wait_status(owner, format!("{owner} alone runs the group"), |status| {
             self.is_sole_owner(owner, status).then_some(())
         });
@@ -162,26 +162,26 @@ impl Pair {
     }
 
     /// The commands that the power strip has received, except self-tests.
-    pub(crate) fn orders(&self) -> Vec<String> {
-        self.stage.orders.lock().unwrap().iter().map(|(_, order)| order.clone()).collect()
+    pub(crate) fn strip_commands(&self) -> Vec<String> {
+        self.strip.orders.lock().unwrap().iter().map(|(_, order)| order.clone()).collect()
     }
 
     /// When the power strip first received this command.
-    pub(crate) fn ordered(&self, order: &str) -> Instant {
-        let orders = self.stage.orders.lock().unwrap();
+    pub(crate) fn command_time(&self, order: &str) -> Instant {
+        let orders = self.strip.orders.lock().unwrap();
         let found = orders.iter().find(|(_, one)| one == order);
         found.unwrap_or_else(|| panic!("nobody said `{order}`: {orders:?}")).0
     }
 
     /// Makes the power strip fail, or work again.
     pub(crate) fn break_strip(&self, broken: bool) {
-        self.stage.broken.store(broken, Ordering::Release);
+        self.strip.broken.store(broken, Ordering::Release);
     }
 
     /// Cuts every path between the nodes, or joins them again. Clients reach both.
     pub(crate) fn cut_paths(&self, cut: bool) {
-        self.stage.cut.store(cut, Ordering::Release);
-        self.stage.apply_cut();
+        self.strip.cut.store(cut, Ordering::Release);
+        self.strip.apply_cut();
     }
 
     /// The fencing state of `other` in the status of `node`.
@@ -190,13 +190,13 @@ impl Pair {
     }
 
     /// Asserts that the nodes never had the address at the same time.
-    pub(crate) fn never_both(&self) {
+    pub(crate) fn assert_no_overlap(&self) {
         let held = self.lab.ownership().held(VIRTUAL, self.begun, Instant::now());
         assert_eq!(held.both, Duration::ZERO, "{held:?}");
     }
 
     /// Makes the stop of a node's service fail until its next boot.
-    pub(crate) fn make_stubborn(&self, node: &str) {
+    pub(crate) fn make_stop_fail(&self, node: &str) {
         std::fs::write(self.node(node).runtime_dir().join("stubborn"), "").unwrap();
     }
 }

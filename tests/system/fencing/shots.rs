@@ -9,22 +9,22 @@ use std::time::Duration;
 fn taken_after_off(pair: &Pair, owner: &str, off: &str) {
     let taken = pair.lab.ownership().of(VIRTUAL).last().expect("it was taken").clone();
     assert_eq!(taken.node, owner);
-    assert!(taken.from > pair.ordered(off), "it was taken before {off}");
-    pair.never_both();
+    assert!(taken.from > pair.command_time(off), "it was taken before {off}");
+    pair.assert_no_overlap();
 }
 
 #[test]
 fn a_power_cut_is_confirmed_before_the_group_is_taken() {
     let pair = Pair::running();
     pair.cut_power("pi");
-    pair.owned("laptop");
+    pair.wait_owner("laptop");
     taken_after_off(&pair, "laptop", "off pi");
     // It is switched on again, hears that its peer owns the group, and leaves it there.
     pair.met();
     pair.settled(GROUP, "laptop");
-    assert_eq!(pair.orders(), ["off pi", "on pi"]);
+    assert_eq!(pair.strip_commands(), ["off pi", "on pi"]);
     assert_eq!(pair.holders(VIRTUAL), ["laptop"]);
-    pair.never_both();
+    pair.assert_no_overlap();
     let fence = pair.fence_of("laptop", "pi");
     assert_eq!(fence["last"]["confirmed"], true, "{fence}");
     assert!(fence["proof"].is_null(), "what came back is not off: {fence}");
@@ -34,12 +34,12 @@ fn a_power_cut_is_confirmed_before_the_group_is_taken() {
 fn a_frozen_owner_is_fenced_and_rejoins() {
     let pair = Pair::running();
     pair.node("pi").freeze();
-    pair.owned("laptop");
+    pair.wait_owner("laptop");
     taken_after_off(&pair, "laptop", "off pi");
     pair.met();
     pair.settled(GROUP, "laptop");
-    assert_eq!(pair.orders(), ["off pi", "on pi"]);
-    pair.never_both();
+    assert_eq!(pair.strip_commands(), ["off pi", "on pi"]);
+    pair.assert_no_overlap();
 }
 
 #[test]
@@ -47,7 +47,7 @@ fn in_a_partition_the_owner_fences_first_and_its_peer_waits() {
     let pair = Pair::running();
     pair.cut_paths(true);
     pair.wait("laptop to be shot and switched on again", || {
-        (pair.orders() == ["off laptop", "on laptop"]).then_some(())
+        (pair.strip_commands() == ["off laptop", "on laptop"]).then_some(())
     });
     // It has not seen pi since it started, so it neither fences nor takes over, and reports that.
     let text = pair.wait_problem("laptop", &["pi has not been seen since this node started"]);
@@ -58,37 +58,37 @@ fn in_a_partition_the_owner_fences_first_and_its_peer_waits() {
     pair.cut_paths(false);
     pair.met();
     pair.settled(GROUP, "pi");
-    assert_eq!(pair.orders(), ["off laptop", "on laptop"], "nobody fights");
+    assert_eq!(pair.strip_commands(), ["off laptop", "on laptop"], "nobody fights");
     assert_eq!(pair.lab.ownership().of(VIRTUAL).len(), 1, "the address never moved");
-    pair.never_both();
+    pair.assert_no_overlap();
 }
 
 #[test]
 fn a_node_whose_stop_fails_is_fenced_by_its_peer() {
     let pair = Pair::running();
-    pair.make_stubborn("pi");
+    pair.make_stop_fail("pi");
     let (code, said) = pair.latido("pi", &["standby", "--wait", "1"]);
     assert_eq!(code, 1, "{said}");
-    pair.owned("laptop");
+    pair.wait_owner("laptop");
     taken_after_off(&pair, "laptop", "off pi");
     pair.met();
     pair.settled(GROUP, "laptop");
-    assert_eq!(pair.orders(), ["off pi", "on pi"]);
+    assert_eq!(pair.strip_commands(), ["off pi", "on pi"]);
 }
 
 #[test]
 fn a_node_whose_stop_fails_fences_itself_if_configured() {
     let pair = Pair::with("rule = \"assume-dead\"\nstop_failure = \"reset\"");
-    pair.make_stubborn("pi");
+    pair.make_stop_fail("pi");
     // A command-line client would be killed along with the node that it waits on.
     let reply = pair.node("pi").ask(&serde_json::json!({ "command": "standby" })).unwrap();
     assert_eq!(reply["ok"], true, "{reply}");
-    pair.owned("laptop");
+    pair.wait_owner("laptop");
     taken_after_off(&pair, "laptop", "reset pi");
     pair.boot("pi");
     pair.met();
     pair.settled(GROUP, "laptop");
-    assert_eq!(pair.orders(), ["reset pi"]);
+    assert_eq!(pair.strip_commands(), ["reset pi"]);
 }
 
 #[test]
@@ -98,11 +98,11 @@ fn manual_fencing_needs_confirmation() {
     assert_eq!(code, 1, "{said}");
     assert!(said.contains("would power-cycle laptop"), "{said}");
     assert!(said.contains("latido fence laptop --yes-really"), "{said}");
-    assert!(pair.orders().is_empty(), "it only told what would happen");
+    assert!(pair.strip_commands().is_empty(), "it only told what would happen");
     let said = pair.latido_ok("pi", &["fence", "laptop", "--yes-really"]);
     assert!(said.contains("laptop was switched off"), "{said}");
     pair.met();
-    assert_eq!(pair.orders(), ["off laptop", "on laptop"]);
+    assert_eq!(pair.strip_commands(), ["off laptop", "on laptop"]);
     pair.settled(GROUP, "pi");
     let (code, said) = pair.latido("pi", &["confirm-dead", "laptop", "--yes-really"]);
     assert_eq!(code, 1, "{said}");

@@ -6,7 +6,7 @@
 //!                     └─UART1 board UART2─┘     the board: QEMU's mps2-an385
 //! ```
 use super::qemu::{self, QEMU};
-use crate::witness::scene::{self as trio, Caller, WITNESS};
+use crate::witness::scene::{self as trio, LanClient, WITNESS};
 use crate::world::stalls::Stalls;
 use crate::world::{
     GROUP, Link, NODES, PROGRAM, Scene, SceneBuilder, VIRTUAL, deref_to_scene, lan_machine,
@@ -42,7 +42,7 @@ pub(crate) enum Board {
 /// The nodes and the board.
 pub(crate) struct Site {
     // Declared first, so that requests stop before the nodes are removed.
-    caller: Caller,
+    caller: LanClient,
     board: Board,
     scene: Scene,
     stalls: Stalls,
@@ -98,7 +98,7 @@ impl Site {
         scene.recorder("init.d", "db");
         scene.toml(&change(text));
         let bound = trio::bound(&scene);
-        let caller = Caller::start(&scene);
+        let caller = LanClient::start(&scene);
         let site = Site { caller, board, scene, stalls: Stalls::start(), bound };
         fs::write(site.flash(), [0xFF; FLASH_LEN]).expect("a flash");
         site.power_board();
@@ -112,7 +112,7 @@ impl Site {
 
     /// The same with this board.
     pub(crate) fn running_on(board: Board) -> Site {
-        Site::new(board).begun()
+        Site::new(board).provision_and_start()
     }
 
     /// A running site with relays on the board, and a service that only fencing can stop.
@@ -123,10 +123,10 @@ impl Site {
         let fence = format!("\n[[fence]]\nnodes = {NODES:?}\nwitness = \"{WITNESS}\"\n");
         let change =
             |text: String| text.replace(address, &format!("{address}, {service}")) + &fence;
-        Site::with(Board::Qemu, change).begun()
+        Site::with(Board::Qemu, change).provision_and_start()
     }
 
-    fn begun(self) -> Site {
+    fn provision_and_start(self) -> Site {
         let site = self;
         let (code, said) = site.provision("pi", &[]);
         assert_eq!(code, 0, "{said}");
@@ -135,7 +135,7 @@ impl Site {
         }
         site.settled(GROUP, "pi");
         site.wait_witness(WITNESS, "alive");
-        site.votes();
+        site.wait_vote();
         site
     }
 
@@ -203,7 +203,7 @@ impl Site {
     }
 
     /// Sends a QMP command, such as `system_reset`, `stop` or `cont`.
-    pub(crate) fn order(&self, command: &str) {
+    pub(crate) fn qmp(&self, command: &str) {
         self.execute(&format!("{{\"execute\": \"{command}\"}}"));
     }
 
@@ -219,7 +219,7 @@ impl Site {
     }
 
     /// Waits until the board's uptime exceeds `span`.
-    pub(crate) fn older_than(&self, span: Duration) {
+    pub(crate) fn wait_uptime(&self, span: Duration) {
         self.wait_long("the board's age", || {
             let status = self.status("pi");
             let seconds = self.health(&status)?["uptime_s"].as_u64()?;
@@ -268,7 +268,7 @@ impl Site {
 
     /// Waits until the board has read all that has arrived. The emulator can be slower than its
     /// lines, and then its terminals keep thousands of bytes that a UART would not.
-    pub(crate) fn has_read_its_lines(&self) {
+    pub(crate) fn wait_lines_drained(&self) {
         use rustix::fs::{Mode, OFlags, open};
         let flags = OFlags::RDONLY | OFlags::NOCTTY | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let lines = [0, 1].map(|line| {
@@ -280,7 +280,7 @@ impl Site {
     }
 
     /// Waits until the board has been up for long enough to vote.
-    pub(crate) fn votes(&self) {
+    pub(crate) fn wait_vote(&self) {
         for node in NODES.into_iter().filter(|node| self.node(node).is_on()) {
             self.wait_status(node, "all three vote", |status| {
                 let seconds = self.health(status)?["uptime_s"].as_u64()?;
@@ -297,7 +297,7 @@ impl Site {
 
     /// Asserts that a takeover stayed within the bound from `latido check`, allowing for stalls of
     /// the host.
-    pub(crate) fn within_bound(&self, what: &str, since: Instant, until: Instant) {
+    pub(crate) fn assert_within_bound(&self, what: &str, since: Instant, until: Instant) {
         let (bound, stalled) = (self.bound, self.stalls.worst(since, until));
         println!("{what} after {:?}; bound {bound:?}, stalled {stalled:?}", until - since);
         self.stalls.assert_within(what, since, until, bound + ALLOWANCE);
@@ -305,13 +305,13 @@ impl Site {
 
     /// Waits until no node has the address, and asserts that none takes it within the takeover
     /// bound.
-    pub(crate) fn stays_gone(&self) {
+    pub(crate) fn assert_no_holder(&self) {
         self.wait("the address to go", || self.holders(VIRTUAL).is_empty().then_some(()));
-        self.stays(None, self.bound);
+        self.assert_holder_stays(None, self.bound);
     }
 
     /// Asserts that at most one node has the address during `period`.
-    pub(crate) fn stays_with_one(&self, period: Duration) {
+    pub(crate) fn assert_at_most_one_holder(&self, period: Duration) {
         wait::never(period, "two nodes have the address", || {
             let holders = self.holders(VIRTUAL);
             (holders.len() > 1).then_some(holders)
@@ -320,7 +320,7 @@ impl Site {
     }
 
     /// Asserts that the client's answers never showed two owners.
-    pub(crate) fn never_two(&self) {
-        self.caller.never_two(&self.scene);
+    pub(crate) fn assert_single_owner(&self) {
+        self.caller.assert_single_owner(&self.scene);
     }
 }

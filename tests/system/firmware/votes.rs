@@ -10,13 +10,13 @@ fn a_power_cut_of_the_owner_causes_a_takeover() {
     let site = Site::running();
     let cut = site.cut_power("pi");
     let taken = site.taken_by("laptop");
-    site.within_bound("taken over", cut, taken);
+    site.assert_within_bound("taken over", cut, taken);
     // The other way round: `pi` has no memory of its votes, and waits as a witness does.
     site.boot("pi");
     site.settled(GROUP, "laptop");
     site.cut_power("laptop");
     site.taken_by("pi");
-    site.never_two();
+    site.assert_single_owner();
     site.boot("laptop");
     site.settled(GROUP, "pi");
     let status = site.status("pi");
@@ -32,7 +32,7 @@ fn a_power_cut_of_the_owner_causes_a_takeover() {
 fn the_firmware_fits_in_the_boards_memory() {
     let site = Site::running();
     let from = site.cut_power("pi");
-    site.within_bound("taken over", from, site.taken_by("laptop"));
+    site.assert_within_bound("taken over", from, site.taken_by("laptop"));
     // No daemon is running on `pi` now, so its serial line is free for the query.
     site.node("pi").power_on().unwrap();
     let (code, said) = site.board_tool("pi", "identify", &[]);
@@ -56,13 +56,13 @@ fn whichever_cable_is_cut_there_is_one_owner() {
             (peer["state"] == "dead").then_some(())
         });
     }
-    site.stays(Some("pi"), site.bound * 2);
+    site.assert_holder_stays(Some("pi"), site.bound * 2);
     // Also cut the owner's line to the board: only the owner is isolated.
     let line = site.lab.cable(0).unwrap();
     line.set(CableEnd::First, false);
     line.set(CableEnd::Second, false);
     site.taken_by("laptop");
-    site.stays(Some("laptop"), site.bound);
+    site.assert_holder_stays(Some("laptop"), site.bound);
     line.set(CableEnd::First, true);
     line.set(CableEnd::Second, true);
     site.node("laptop").set_cable("pair", true).unwrap();
@@ -74,13 +74,13 @@ fn whichever_cable_is_cut_there_is_one_owner() {
     site.wait_status("pi", "the witness is dead", |status| {
         (status["witnesses"][0]["state"] == "dead").then_some(())
     });
-    site.stays(Some("laptop"), site.bound);
+    site.assert_holder_stays(Some("laptop"), site.bound);
     site.cut_power("laptop");
-    site.stays_gone();
+    site.assert_no_holder();
     line.set(CableEnd::First, true);
     line.set(CableEnd::Second, true);
     site.taken_by("pi");
-    site.never_two();
+    site.assert_single_owner();
 }
 
 #[test]
@@ -95,19 +95,19 @@ fn a_board_that_is_reset_or_loses_power_moves_nothing() {
         }
     };
     starts("it was told to", 2);
-    site.order("system_reset");
+    site.qmp("system_reset");
     starts("its watchdog", 3);
-    site.stays(Some("pi"), site.bound);
+    site.assert_holder_stays(Some("pi"), site.bound);
     site.cut_board();
     site.wait_witness(WITNESS, "dead");
-    site.stays(Some("pi"), site.bound);
+    site.assert_holder_stays(Some("pi"), site.bound);
     site.power_board();
     starts("power came on", 4);
     // The board has lost its state. While it waits, there is no majority for a takeover.
     site.cut_power("pi");
-    site.stays_gone();
+    site.assert_no_holder();
     site.taken_by("laptop");
-    site.never_two();
+    site.assert_single_owner();
 }
 
 #[test]
@@ -118,19 +118,19 @@ fn a_frozen_board_moves_nothing() {
     // First its clock and watchdog keep running during the freeze.
     node.signal(board, Signal::STOP).unwrap();
     site.wait_witness(WITNESS, "dead");
-    site.stays(Some("pi"), site.bound);
+    site.assert_holder_stays(Some("pi"), site.bound);
     node.signal(board, Signal::CONT).unwrap();
     site.wait_witness(WITNESS, "alive");
-    site.votes();
+    site.wait_vote();
     // Then they stop too: the board resumes unaware that time has passed.
-    site.order("stop");
+    site.qmp("stop");
     site.wait_witness(WITNESS, "dead");
     let cut = site.cut_power("pi");
-    site.stays_gone();
-    site.order("cont");
+    site.assert_no_holder();
+    site.qmp("cont");
     let taken = site.taken_by("laptop");
     println!("taken over {:?} after the cut, the board frozen in between", taken - cut);
-    site.never_two();
+    site.assert_single_owner();
 }
 
 #[test]
@@ -144,14 +144,14 @@ fn noise_on_the_serial_lines_is_harmless() {
         for line in 0..2 {
             site.lab.cable(line).unwrap().inject(CableEnd::Second, bytes);
         }
-        site.stays(Some("pi"), site.bound / 2);
+        site.assert_holder_stays(Some("pi"), site.bound / 2);
     }
-    site.has_read_its_lines();
+    site.wait_lines_drained();
     site.wait_witness(WITNESS, "alive");
     let cut = site.cut_power("pi");
     site.lab.cable(0).unwrap().inject(CableEnd::Second, &runs[0]);
-    site.within_bound("taken over", cut, site.taken_by("laptop"));
-    site.never_two();
+    site.assert_within_bound("taken over", cut, site.taken_by("laptop"));
+    site.assert_single_owner();
 }
 
 #[test]
@@ -163,16 +163,16 @@ fn a_duplicate_witness_causes_no_second_owner() {
     let command =
         [PROGRAM, "witness", "--name", WITNESS, "-v", "--cluster", &cluster, "--udp", "eth1"];
     node.spawn("daemon", command).unwrap();
-    site.stays(Some("pi"), LONG);
+    site.assert_holder_stays(Some("pi"), LONG);
     // Cables cut while both of them vote.
     site.node("laptop").set_cable("pair", false).unwrap();
-    site.stays_with_one(LONG);
+    site.assert_at_most_one_holder(LONG);
     site.node("laptop").set_cable("pair", true).unwrap();
     site.cut_power("twin");
     // Recovery from the mistake: the board is heard again after a reset.
-    site.order("system_reset");
+    site.qmp("system_reset");
     site.wait_witness(WITNESS, "alive");
-    site.never_two();
+    site.assert_single_owner();
 }
 
 #[test]
@@ -182,7 +182,7 @@ fn the_pico_votes_too() {
     site.cut_power("pi");
     // No bound: the emulator is slower than the chip.
     site.taken_by("laptop");
-    site.never_two();
+    site.assert_single_owner();
     // A power cut clears the board's memory, but not its key.
     site.cut_board();
     site.power_board();

@@ -22,7 +22,7 @@ fn a_group_goes_once_to_the_node_that_reaches_the_reference() {
     for other in [CLIENT, GATEWAY] {
         pair.cut("pi", other, false);
     }
-    pair.reaches("pi", 1);
+    pair.wait_references("pi", 1);
     wait::never(ms(3_000), "another move", || {
         let holders = pair.holders();
         (holders != ["laptop"]).then_some(holders)
@@ -39,16 +39,16 @@ fn a_flapping_reference_moves_nothing() {
     let begin = Instant::now();
     while begin.elapsed() < settle + ms(1_500) {
         pair.cut("pi", GATEWAY, true);
-        pair.reaches("pi", 0);
+        pair.wait_references("pi", 0);
         pair.cut("pi", GATEWAY, false);
-        pair.reaches("pi", 1);
+        pair.wait_references("pi", 1);
     }
     // A reference host that is unreachable from both nodes.
     for node in ["laptop", "pi"] {
         pair.cut(node, GATEWAY, true);
     }
-    pair.reaches("pi", 0);
-    pair.reaches("laptop", 0);
+    pair.wait_references("pi", 0);
+    pair.wait_references("laptop", 0);
     pair.wait_status("pi", "which reference is silent", |status| {
         let mut problems = status["problems"].as_array()?.iter().filter_map(|one| one.as_str());
         problems
@@ -104,7 +104,7 @@ fn a_node_that_boots_alone_needs_the_router_but_not_the_internet() {
         pair.isolate("laptop", false);
         pair.wait_sole_owner("laptop");
         pair.answered_by("laptop");
-        pair.reaches("laptop", 0);
+        pair.wait_references("laptop", 0);
         pair.wait_status("laptop", "it serves", |status| {
             (status["groups"][0]["health"]["state"] == "serving").then_some(())
         });

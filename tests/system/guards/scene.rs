@@ -64,7 +64,7 @@ impl Pair {
         pair.start_and_settle();
         pair.answered_by("pi");
         for node in ["pi", "laptop"] {
-            pair.reaches(node, setup.settle.map_or(0, |_| setup.references()));
+            pair.wait_references(node, setup.settle.map_or(0, |_| setup.references()));
         }
         pair
     }
@@ -80,13 +80,13 @@ impl Pair {
     }
 
     /// Makes the gateway answer ARP for every address.
-    pub(crate) fn proxy(&self) -> Impostor {
+    pub(crate) fn start_proxy_arp(&self) -> Impostor {
         Impostor::start(self.lab.client(GATEWAY), "eth0").unwrap_or_else(|why| panic!("{why}"))
     }
 
     /// Runs `confirm-dead pi` on `laptop` once its status suggests that, and waits for the
     /// takeover.
-    pub(crate) fn overrule(&self) {
+    pub(crate) fn confirm_dead(&self) {
         self.wait_problem("laptop", &["web is not taken over", "latido confirm-dead pi"]);
         self.latido_ok("laptop", &["confirm-dead", "pi", "--yes-really"]);
         self.wait("laptop to take the group", || {
@@ -130,7 +130,7 @@ impl Pair {
     }
 
     /// Waits until a node reaches exactly `count` references.
-    pub(crate) fn reaches(&self, node: &str, count: usize) {
+    pub(crate) fn wait_references(&self, node: &str, count: usize) {
         self.wait_status(node, format!("{count} references answer"), |status| {
             let all = status["references"].as_array()?;
             let reached = all.iter().filter(|one| one["reached"] == true).count();

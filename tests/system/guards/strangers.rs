@@ -21,7 +21,7 @@ fn a_proxy_arp_router_is_reported_and_ignored() {
     for lan in [true, false] {
         let pair = Pair::off(Setup { lan, ..APART });
         // Before the nodes' first survey: the next one is a minute later.
-        let router = pair.proxy();
+        let router = pair.start_proxy_arp();
         pair.start_and_settle();
         let words = ["on eth0", "answers ARP for addresses that are not its own", "proxy ARP"];
         pair.wait_problem("laptop", &words);
@@ -54,7 +54,7 @@ fn a_proxy_arp_router_is_reported_and_ignored() {
 #[test]
 fn a_node_that_boots_alone_takes_over_despite_proxy_arp() {
     let pair = Pair::off(APART);
-    let _router = pair.proxy();
+    let _router = pair.start_proxy_arp();
     pair.cut_power("pi");
     pair.start("laptop");
     pair.wait_sole_owner("laptop");
@@ -112,7 +112,7 @@ fn confirm_dead_overrides_every_guard() {
     pair.wait_problem("laptop", &["pi still responds on its addresses"]);
     // The owner is declared dead although it lives.
     pair.safety.set(Overlap::Allowed);
-    pair.overrule();
+    pair.confirm_dead();
     // Reference hosts that went down with the owner, whether or not the node ever heard the owner.
     for heard in [true, false] {
         let setup = Setup { settle: Some(ms(1_500)), hosts: "\"10.77.0.254\"", ..APART };
@@ -127,7 +127,7 @@ fn confirm_dead_overrides_every_guard() {
         let told =
             if heard { "0 reference hosts, pi reached 1" } else { "none of its reference hosts" };
         pair.wait_problem("laptop", &["this node reaches", told]);
-        pair.overrule();
+        pair.confirm_dead();
     }
 }
 

@@ -9,13 +9,13 @@ fn pair(extra: &str) -> Scene {
     scene.toml(&format!("{PAIR}{extra}"));
     scene.start_and_settle();
     for node in ["pi", "laptop"] {
-        linked(&scene, node);
+        wait_links_up(&scene, node);
     }
     scene
 }
 
 /// Waits until every link from `node` to its peer works in both directions.
-fn linked(scene: &Scene, node: &str) {
+fn wait_links_up(scene: &Scene, node: &str) {
     scene.wait_status(node, "every link works both ways", |status| {
         let peer = status["nodes"].as_array()?.iter().find(|node| node["me"] == false)?;
         peer["links"].as_array()?.iter().all(|link| link["state"] == "up").then_some(())
@@ -42,7 +42,7 @@ fn a_healthy_pair_passes_and_is_left_unchanged() {
     let scene = pair("");
     // On the owner, and on the other node.
     for node in ["pi", "laptop"] {
-        linked(&scene, node);
+        wait_links_up(&scene, node);
         let (code, report) = drill(&scene, node, &["--yes-really", "engine"]);
         assert_eq!((code, &report["ok"]), (0, &Value::Bool(true)), "{report:#}");
         for passed in ["state", "links", "switchover", "engine"] {

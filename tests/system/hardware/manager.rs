@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 const LIMIT: Duration = Duration::from_secs(2);
 
 /// Receives until `end`. Returns the number of keep-alive notifications and the longest gap.
-fn vouched(manager: &UnixDatagram, end: Instant) -> (u32, Duration) {
+fn count_keepalives(manager: &UnixDatagram, end: Instant) -> (u32, Duration) {
     let (mut count, mut longest, mut last) = (0, Duration::ZERO, Instant::now());
     let mut buffer = [0; 1000];
     while let Some(left) = end.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())
@@ -47,7 +47,7 @@ fn the_systemd_watchdog_is_fed_between_slow_heartbeats_but_not_by_a_stopped_engi
             break;
         }
     }
-    let (count, longest) = vouched(&manager, Instant::now() + LIMIT * 3);
+    let (count, longest) = count_keepalives(&manager, Instant::now() + LIMIT * 3);
     assert!(count >= 3 && longest < LIMIT, "{count} times, silent for up to {longest:?}");
 
     let runtime = pi.runtime_dir().display().to_string();
@@ -59,7 +59,7 @@ fn the_systemd_watchdog_is_fed_between_slow_heartbeats_but_not_by_a_stopped_engi
     let engine = pi.engine().expect("an engine");
     pi.signal(engine.pid, Signal::STOP).unwrap_or_else(|why| panic!("{why}"));
     // Drain the notifications that are still in flight.
-    vouched(&manager, Instant::now() + LIMIT / 4);
-    let (count, _) = vouched(&manager, Instant::now() + LIMIT);
+    count_keepalives(&manager, Instant::now() + LIMIT / 4);
+    let (count, _) = count_keepalives(&manager, Instant::now() + LIMIT);
     assert_eq!(count, 0, "a stopped engine vouches for nothing");
 }

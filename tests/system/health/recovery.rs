@@ -47,7 +47,7 @@ fn a_check_that_fails_everywhere_does_not_move_the_group_again_and_again() {
     wait_health(&scene, "failing", Some("laptop"));
     // The nodes are tried in turn, so a repaired one would be found.
     wait_health(&scene, "failing", Some("pi"));
-    scene.stays(Some("pi"), Duration::from_secs(16));
+    scene.assert_holder_stays(Some("pi"), Duration::from_secs(16));
     assert_eq!((term() - first, site.alerts().len()), (2, 1));
 }
 

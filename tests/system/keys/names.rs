@@ -4,7 +4,7 @@ use crate::world::Scene;
 use crate::world::safety::Overlap;
 
 /// Both nodes run; laptop's configuration and keys are changed.
-fn at_odds(change: impl Fn(String) -> String, key: &str) -> Scene {
+fn mismatched_pair(change: impl Fn(String) -> String, key: &str) -> Scene {
     let scene = Scene::pair();
     let config = CONFIG.replace("initial_dead = \"30s\"", "initial_dead = \"3s\"");
     scene.toml(&config);
@@ -27,7 +27,7 @@ fn a_different_cluster_name_with_the_same_key_is_reported() {
         ("home", "laptop has the right key, but calls its cluster \"home\""),
         ("office", "laptop has the right key, but has a different cluster name"),
     ] {
-        let scene = at_odds(|text| text.replace("\"Home\"", &format!("\"{name}\"")), "5a");
+        let scene = mismatched_pair(|text| text.replace("\"Home\"", &format!("\"{name}\"")), "5a");
         let line = scene.logged("pi", 0, &[words]);
         assert!(line.contains("this node calls it \"Home\""), "{line}");
         assert!(line.contains("set the same name on both"), "the cure: {line}");
@@ -41,14 +41,14 @@ fn a_different_cluster_name_with_the_same_key_is_reported() {
 #[test]
 fn a_wrong_key_or_an_unrelated_cluster_gets_no_hint_about_names() {
     // Right name, wrong key: the log reports the key and does not mention names.
-    let scene = at_odds(|text| text, "77");
+    let scene = mismatched_pair(|text| text, "77");
     scene.logged("pi", 0, &["frames from node laptop", "fail authentication"]);
     scene.logged("pi", 0, &["no valid heartbeat from node laptop: its frames on"]);
     let text = problems(&scene, "pi");
     assert!(text.contains("fail authentication") && !text.contains("right key"), "{text}");
     // Different name and key: an unrelated cluster. A few frames are counted, and nothing is
     // logged.
-    let scene = at_odds(|text| text.replace("\"Home\"", "\"office\""), "77");
+    let scene = mismatched_pair(|text| text.replace("\"Home\"", "\"office\""), "77");
     scene.wait_status("pi", "some of its frames are let through", |status| {
         (status["counters"]["foreign"].as_u64()? > 20).then_some(())
     });

@@ -4,7 +4,7 @@ use super::{key, keys_of, pair, refused};
 use crate::world::{Scene, fixture};
 use std::path::Path;
 
-fn said(text: &str, words: &[&str]) {
+fn assert_contains(text: &str, words: &[&str]) {
     for word in words {
         assert!(text.contains(word), "{word} is missing in {text}");
     }
@@ -14,28 +14,34 @@ fn said(text: &str, words: &[&str]) {
 fn a_key_change_that_would_lock_a_node_out_is_refused_with_a_fix() {
     let scene = pair();
     let before = keys_of(&scene, "pi");
-    said(&refused(&scene, "pi", &["use", "2"]), &["no key 2", "latido key add"]);
-    said(&refused(&scene, "pi", &["retire", "1"]), &["key 1 is this node's active key", "key use"]);
-    said(&refused(&scene, "pi", &["retire", "7"]), &["no key 7"]);
+    assert_contains(&refused(&scene, "pi", &["use", "2"]), &["no key 2", "latido key add"]);
+    assert_contains(
+        &refused(&scene, "pi", &["retire", "1"]),
+        &["key 1 is this node's active key", "key use"],
+    );
+    assert_contains(&refused(&scene, "pi", &["retire", "7"]), &["no key 7"]);
     assert_eq!(keys_of(&scene, "pi"), before);
 
     let shown = key(&scene, "pi", &["add", "--show"]);
     let line = keys_of(&scene, "pi").lines().last().expect("a line").to_owned();
-    said(&shown, &[&line]);
+    assert_contains(&shown, &[&line]);
     let added = keys_of(&scene, "pi");
-    said(&refused(&scene, "pi", &["use", "2"]), &["laptop did not accept", "--without laptop"]);
+    assert_contains(
+        &refused(&scene, "pi", &["use", "2"]),
+        &["laptop did not accept", "--without laptop"],
+    );
     // A manual edit is refused too.
     scene.write("pi", "keys", &added.replace("use 1", "use 2"));
     let (code, text) = scene.latido("pi", &["reload"]);
     assert_eq!(code, 1, "{text}");
-    said(&text, &["laptop did not accept", "latido key use 2 --without laptop"]);
+    assert_contains(&text, &["laptop did not accept", "latido key use 2 --without laptop"]);
     scene.write("pi", "keys", &added);
     // A different key with the same number does not count.
     scene.write("laptop", "keys", &added.replace(&line[2..], &"77".repeat(32)));
     scene.latido_ok("laptop", &["reload"]);
-    said(&refused(&scene, "pi", &["use", "2"]), &["laptop did not accept"]);
+    assert_contains(&refused(&scene, "pi", &["use", "2"]), &["laptop did not accept"]);
     let copy = scene.path("pi", "keys");
-    said(
+    assert_contains(
         &refused(&scene, "laptop", &["add", "--from", &copy]),
         &["key 2 is different", "key retire 2"],
     );
@@ -46,16 +52,19 @@ fn a_key_change_that_would_lock_a_node_out_is_refused_with_a_fix() {
     scene.latido_ok("laptop", &["reload"]);
     key(&scene, "pi", &["use", "2"]);
     let text = refused(&scene, "pi", &["retire", "1"]);
-    said(&text, &["laptop still uses key 1", "latido key use 2"]);
+    assert_contains(&text, &["laptop still uses key 1", "latido key use 2"]);
     scene.write("pi", "keys", &format!("use 2\n{line}\n"));
     let (code, text) = scene.latido("pi", &["reload"]);
     assert_eq!(code, 1, "{text}");
-    said(&text, &["laptop still uses key 1"]);
+    assert_contains(&text, &["laptop still uses key 1"]);
     scene.write("pi", "keys", &added.replace("use 1", "use 2"));
     // A silent node's keys are unknown, unless the administrator confirms them.
     key(&scene, "laptop", &["use", "2"]);
     scene.latido_ok("laptop", &["stop"]);
-    said(&refused(&scene, "pi", &["retire", "1"]), &["laptop is unreachable", "--without laptop"]);
+    assert_contains(
+        &refused(&scene, "pi", &["retire", "1"]),
+        &["laptop is unreachable", "--without laptop"],
+    );
     key(&scene, "pi", &["retire", "1", "--without", "laptop"]);
     let list = key(&scene, "pi", &["list", "--json"]);
     let list: serde_json::Value = serde_json::from_str(list.trim()).expect("JSON");
@@ -124,5 +133,5 @@ fn heartbeats_authkeys_are_rotated_in_place_and_a_checksum_is_no_key() {
     assert_eq!(scene.status("pi")["pid"], pid);
     // A checksum has no secret to rotate.
     scene.write("pi", "ha.d/authkeys", "auth 1\n1 crc\n");
-    said(&refused(&scene, "pi", &["add"]), &["method crc", "1 sha1 SECRET"]);
+    assert_contains(&refused(&scene, "pi", &["add"]), &["method crc", "1 sha1 SECRET"]);
 }

@@ -14,13 +14,13 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 /// Everything that the nodes broadcast on the LAN, in order.
-struct Ear {
+struct Capture {
     stop: Arc<AtomicBool>,
     thread: JoinHandle<Vec<Vec<u8>>>,
 }
 
-impl Ear {
-    fn open(scene: &Scene) -> Ear {
+impl Capture {
+    fn open(scene: &Scene) -> Capture {
         let stop = Arc::new(AtomicBool::new(false));
         let shared = stop.clone();
         let thread = scene.lab.client(CLIENT).run(move || {
@@ -36,7 +36,7 @@ impl Ear {
                 heard
             })
         });
-        Ear { stop, thread }
+        Capture { stop, thread }
     }
 
     fn close(self) -> Vec<Vec<u8>> {
@@ -62,7 +62,7 @@ fn secret(text: &str, number: u8) -> [u8; 32] {
 
 /// Asserts that a node's frames have one incarnation and increasing numbers, with none missing.
 /// Returns the keys used, in order.
-fn unbroken(frames: &[Vec<u8>], node: usize, keys: &Keys) -> Vec<u8> {
+fn assert_no_frame_lost(frames: &[Vec<u8>], node: usize, keys: &Keys) -> Vec<u8> {
     let (mut last, mut used): (Option<(Header, u16)>, Vec<u8>) = (None, Vec::new());
     let mut clear = [0; FRAME_MAX];
     for frame in frames {
@@ -101,7 +101,7 @@ fn a_running_pair_gets_another_key_without_a_lost_heartbeat_or_a_takeover() {
     let client = scene.client(Probe::Udp, WEB);
     scene.answered_by(&client, "pi");
     let pids = ["pi", "laptop"].map(|node| scene.status(node)["pid"].clone());
-    let (since, ear) = (Instant::now(), Ear::open(&scene));
+    let (since, capture) = (Instant::now(), Capture::open(&scene));
 
     let file = scene.node("pi").dir().join("keys");
     let text = key(&scene, "pi", &["add"]);
@@ -140,11 +140,11 @@ fn a_running_pair_gets_another_key_without_a_lost_heartbeat_or_a_takeover() {
         });
     }
 
-    let heard = ear.close();
+    let heard = capture.close();
     let all = Keys::new(1, &[(1, secret(&both, 1)), (2, secret(&both, 2))]).expect("keys");
     // Nodes are numbered in the order of their names.
     for node in [0, 1] {
-        let used = unbroken(&heard, node, &all);
+        let used = assert_no_frame_lost(&heard, node, &all);
         let last = used.iter().rposition(|key| *key == 1).expect("it began with the old key");
         assert_eq!(used[0], 1);
         assert!(used.len() > last + 20, "and ended with the new one");

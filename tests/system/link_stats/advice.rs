@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 const INTERVAL_MS: u64 = 10;
 /// Enough for a thousand heartbeats, even on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 const ETHERTYPE_IPV4: u16 = 0x0800;
 /// Ethernet, IPv4 without options, UDP.
 const HEADERS: usize = 14 + 20 + 8;
@@ -34,9 +34,9 @@ fn advice(scene: &Scene) -> (i32, Value) {
 }
 
 /// Stops the tap, even if the test fails.
-struct Ends(Arc<AtomicBool>);
+struct StopOnDrop(Arc<AtomicBool>);
 
-impl Drop for Ends {
+impl Drop for StopOnDrop {
     fn drop(&mut self) {
         self.0.store(true, Ordering::Release);
     }
@@ -77,8 +77,8 @@ fn the_advice_for_a_jittery_link_holds_in_a_replay_of_its_gaps() {
     let laptop = scene.node("laptop");
     let (gaps, answer) = std::thread::scope(|scope| {
         let recorded = scope.spawn(move || laptop.inside(move || tap(&ended)).expect("inside"));
-        let ends = Ends(end);
-        let enough = wait::until(PATIENCE, "enough data", || {
+        let ends = StopOnDrop(end);
+        let enough = wait::until(TIMEOUT, "enough data", || {
             let (code, answer) = advice(&scene);
             (code == 0 && answer["measured"]["peers"][0]["gaps"]["count"].as_u64()? >= 1_000)
                 .then_some(answer)
@@ -86,7 +86,7 @@ fn the_advice_for_a_jittery_link_holds_in_a_replay_of_its_gaps() {
         .unwrap();
         // Collect as many samples again, which the advice was not based on.
         let seen = enough["measured"]["peers"][0]["gaps"]["count"].as_u64().expect("a number");
-        wait::until(PATIENCE, "as much again", || {
+        wait::until(TIMEOUT, "as much again", || {
             let (_, answer) = advice(&scene);
             (answer["measured"]["peers"][0]["gaps"]["count"].as_u64()? >= 2 * seen).then_some(())
         })

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// Waits until `laptop` reports this cause for `pi` in its status, events and log.
-fn said(scene: &Scene, from: usize, cause: &str, words: &[&str]) {
+fn wait_diagnosis(scene: &Scene, from: usize, cause: &str, words: &[&str]) {
     scene.wait_status("laptop", format!("pi is silent because: {cause}"), |status| {
         let pi = node_of(status, "pi")?;
         let why = &pi["why"];
@@ -32,7 +32,7 @@ fn scene() -> (Scene, usize) {
 fn a_stopped_daemon_on_a_running_machine_is_diagnosed_as_hung() {
     let (scene, from) = scene();
     scene.node("pi").freeze();
-    said(&scene, from, "hung", &["still responds", "10.77."]);
+    wait_diagnosis(&scene, from, "hung", &["still responds", "10.77."]);
     // The diagnosis is cleared once the peer is back.
     scene.node("pi").thaw();
     scene.met();
@@ -51,7 +51,7 @@ fn a_firewall_is_suspected_before_a_hung_daemon() {
         scene.nft(node, rules);
     }
     let words = ["still responds", "Usually a firewall", "UDP port 694", "ufw allow 694/udp"];
-    said(&scene, from, "hung", &words);
+    wait_diagnosis(&scene, from, "hung", &words);
     let (_, screen) = scene.latido("laptop", &["status"]);
     assert!(!screen.contains("powered off"), "{screen}");
 }
@@ -60,7 +60,12 @@ fn a_firewall_is_suspected_before_a_hung_daemon() {
 fn a_machine_without_power_is_silent_on_every_path() {
     let (scene, from) = scene();
     scene.cut_power("pi");
-    said(&scene, from, "silent", &["answers neither ICMP nor ARP", "1 of 1 reference hosts"]);
+    wait_diagnosis(
+        &scene,
+        from,
+        "silent",
+        &["answers neither ICMP nor ARP", "1 of 1 reference hosts"],
+    );
 }
 
 #[test]
@@ -71,7 +76,7 @@ fn a_pulled_cable_is_diagnosed() {
     scene.cut_serial(true);
     // No carrier is lost on the LAN, where the gateway answers.
     scene.lab.split(LAN, true).unwrap();
-    said(&scene, from, "carrier", &["no carrier on eth1 broadcast"]);
+    wait_diagnosis(&scene, from, "carrier", &["no carrier on eth1 broadcast"]);
 }
 
 #[test]
@@ -93,7 +98,7 @@ fn console_output_on_the_serial_line_is_diagnosed() {
         });
         // A test that fails must not leave the other thread behind.
         let said = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-            said(&scene, from, "noise", &["data arrives on", "but no valid frames"]);
+            wait_diagnosis(&scene, from, "noise", &["data arrives on", "but no valid frames"]);
         }));
         end.store(true, Ordering::Relaxed);
         said.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
@@ -107,7 +112,7 @@ fn an_isolated_node_diagnoses_its_own_isolation() {
     laptop.set_cable(LAN, false).unwrap();
     laptop.set_cable(CROSSOVER, false).unwrap();
     scene.cut_serial(true);
-    said(
+    wait_diagnosis(
         &scene,
         from,
         "us",

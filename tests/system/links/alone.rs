@@ -1,5 +1,5 @@
 //! Takeovers in a pair with a single link and no IP addresses between its nodes.
-use super::scene::{Bare, DEAD, forget_ip, link};
+use super::scene::{Bare, DEAD, disable_ipv6, link};
 use crate::world::safety::SafetyCheck;
 use crate::world::{GROUP, PROGRAM, SOON, VIRTUAL};
 use latido_lab::Pair;
@@ -7,12 +7,12 @@ use latido_lab::pair::{Expect, PairLink, PairSettings};
 use std::path::Path;
 
 /// Cuts the owner's power, and expects the peer to serve. Then the old owner boots and rejoins.
-fn lives_and_takes_over(links: &str) {
-    let bare = Bare::at_work(links);
+fn check_takeover(links: &str) {
+    let bare = Bare::running(links);
     for (node, peer) in [("pi", "laptop"), ("laptop", "pi")] {
         bare.wait_link(node, peer, 0, "up");
     }
-    let client = bare.ask();
+    let client = bare.start_client();
     bare.answered_by(&client, "pi");
 
     bare.cut_power("pi");
@@ -21,7 +21,7 @@ fn lives_and_takes_over(links: &str) {
     assert_eq!(bare.holders(VIRTUAL), ["laptop"]);
 
     bare.node("pi").power_on().expect("it was off");
-    forget_ip(bare.node("pi"));
+    disable_ipv6(bare.node("pi"));
     bare.start("pi");
     bare.met();
     bare.settled(GROUP, "laptop");
@@ -31,12 +31,12 @@ fn lives_and_takes_over(links: &str) {
 
 #[test]
 fn a_pair_fails_over_with_only_raw_ethernet() {
-    lives_and_takes_over(&link("ethernet = \"eth1\""));
+    check_takeover(&link("ethernet = \"eth1\""));
 }
 
 #[test]
 fn a_pair_fails_over_with_only_a_null_modem_cable() {
-    lives_and_takes_over(&link("serial = \"{serial}\"\nbaud = 115200"));
+    check_takeover(&link("serial = \"{serial}\"\nbaud = 115200"));
 }
 
 #[test]

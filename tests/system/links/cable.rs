@@ -19,7 +19,7 @@ fn start(links: Vec<PairLink>) -> (Pair, String, SafetyCheck) {
 }
 
 /// Waits until the status of a node's crossover link contains `words`.
-fn told(pair: &Pair, node: &str, words: &str) {
+fn wait_link_text(pair: &Pair, node: &str, words: &str) {
     let said = || {
         let status = pair.lab.node(node).status().ok()?;
         let links = status.get("links")?.as_array()?;
@@ -40,7 +40,7 @@ fn carrier_loss_moves_nothing_but_speeds_up_a_takeover_after_a_power_cut() {
     };
     step("pulled", &calm, &|pair| pair.lab.set_cables(CROSSOVER, false));
     for node in [&owner, &other] {
-        told(&pair, node, "the other end is powered off");
+        wait_link_text(&pair, node, "the other end is powered off");
         assert!(pair.log(node).contains("probing the peer on all other links"));
     }
     step("plugged in", &Expect::Nothing(Duration::from_secs(1)), &|pair| {
@@ -75,7 +75,7 @@ fn carrier_loss_on_the_only_link_waits_for_the_dead_time() {
 #[test]
 fn an_interface_taken_down_manually_does_not_mark_the_peer_dead() {
     let links = [link("ethernet = \"eth0\""), link("ethernet = \"eth1\"\ndirect = true")].concat();
-    let bare = Bare::at_work(&links);
+    let bare = Bare::running(&links);
     for node in ["pi", "laptop"] {
         bare.ip(node, "link set eth1 down");
         bare.wait_link(node, if node == "pi" { "laptop" } else { "pi" }, 1, "down");

@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 const PERIOD: Duration = Duration::from_secs(30);
 /// Intervals and dead times, in milliseconds.
-const PACES: [(u64, u64); 2] = [(100, 1000), (10, 30)];
+const TIMINGS: [(u64, u64); 2] = [(100, 1000), (10, 30)];
 
 /// The CPU time in ns and the number of sleeps of each thread of a process.
 fn threads(pid: i32) -> BTreeMap<String, (u64, u64)> {
@@ -175,7 +175,7 @@ fn baseline(interval: u64) {
 #[ignore = "figures, not a verdict"]
 fn figures_of_a_quiet_pair() {
     let program = std::env::var("LATIDO_PROGRAM").unwrap_or_else(|_| PROGRAM.to_owned());
-    for pace in PACES {
+    for pace in TIMINGS {
         latido(&program, pace);
         keepalived(pace.0);
         baseline(pace.0);

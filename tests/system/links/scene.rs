@@ -38,19 +38,19 @@ impl Bare {
         bare.toml(&toml(links));
         bare.serve(VIRTUAL);
         for node in bare.lab.nodes() {
-            forget_ip(node);
+            disable_ipv6(node);
         }
         bare
     }
 
     /// A running pair with these links, in which `pi` serves.
-    pub(crate) fn at_work(links: &str) -> Bare {
+    pub(crate) fn running(links: &str) -> Bare {
         let bare = Bare::new(links);
         bare.start_and_settle();
         bare
     }
 
-    pub(crate) fn ask(&self) -> LabClient {
+    pub(crate) fn start_client(&self) -> LabClient {
         self.scene.client(Probe::Udp, VIRTUAL)
     }
 
@@ -72,7 +72,7 @@ impl Bare {
 }
 
 /// Disables IPv6 to remove link-local addresses, and asserts that only loopback addresses remain.
-pub(crate) fn forget_ip(node: &Node) {
+pub(crate) fn disable_ipv6(node: &Node) {
     let left = node.inside(|| {
         for interface in ["all", "default", "eth0", "eth1"] {
             let file = format!("/proc/sys/net/ipv6/conf/{interface}/disable_ipv6");

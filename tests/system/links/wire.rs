@@ -41,7 +41,7 @@ fn listen(bare: &Bare, node: &str) -> packet::PacketSocket {
 }
 
 /// Waits for the next frame on the socket.
-fn hear(bare: &Bare, socket: &packet::PacketSocket) -> Vec<u8> {
+fn next_frame(bare: &Bare, socket: &packet::PacketSocket) -> Vec<u8> {
     let mut buffer = [0; 2048];
     bare.wait("a frame on the cable", || {
         socket.receive(&mut buffer).expect("eth1 is on").map(<[u8]>::to_vec)
@@ -58,7 +58,7 @@ fn a_tagged_link_ignores_frames_of_another_vlan() {
         bare.wait_link(node, peer, 1, "up");
         // The frames arrive, but are ignored.
         let heard = listen(&bare, node);
-        (0..40).for_each(|_| drop(hear(&bare, &heard)));
+        (0..40).for_each(|_| drop(next_frame(&bare, &heard)));
         assert_eq!(bare.link_state(node, peer, 0), "down", "{node}");
     }
     // Correct the VLAN in the file.
@@ -79,12 +79,12 @@ fn a_link_with_peer_mac_addresses_sends_only_to_them() {
     for (place, node) in ["pi", "laptop"].into_iter().enumerate() {
         let heard = listen(&bare, node);
         for _ in 0..20 {
-            let frame = hear(&bare, &heard);
+            let frame = next_frame(&bare, &heard);
             assert_eq!(frame[..6], macs[place], "to {node}");
             assert_eq!(frame[6..12], macs[1 - place], "from its peer");
         }
     }
-    let client = bare.ask();
+    let client = bare.start_client();
     bare.answered_by(&client, "pi");
     bare.cut_power("pi");
     bare.answered_by(&client, "laptop");
@@ -143,7 +143,7 @@ fn a_link_resumes_on_a_recreated_interface() {
 }
 
 /// The number of wake-ups of a node's engine.
-fn naps(bare: &Bare, node: &str) -> u64 {
+fn wakeups(bare: &Bare, node: &str) -> u64 {
     let engine = bare.node(node).engine().expect("an engine").pid;
     let status = fs::read_to_string(format!("/proc/{engine}/status")).expect("its status");
     let line = status.lines().find(|line| line.starts_with("voluntary_ctxt_switches"));
@@ -159,12 +159,12 @@ fn counter(bare: &Bare, node: &str, name: &str) -> u64 {
 fn other_traffic_on_the_interface_costs_the_daemon_nothing() {
     const FRAMES: u64 = 60_000;
     let bare =
-        Bare::at_work(&(ethernet("\"eth1\"") + &ethernet("\"eth1\"\nvlan = 42") + &serial()));
+        Bare::running(&(ethernet("\"eth1\"") + &ethernet("\"eth1\"\nvlan = 42") + &serial()));
     for place in 0..3 {
         bare.wait_link("laptop", "pi", place, "up");
     }
     // Capture a real heartbeat. Each frame below differs from it in one field.
-    let good = hear(&bare, &listen(&bare, "laptop"));
+    let good = next_frame(&bare, &listen(&bare, "laptop"));
     let changed = |at: usize, bytes: &[u8]| {
         let mut frame = good.clone();
         frame[at..at + bytes.len()].copy_from_slice(bytes);
@@ -196,14 +196,14 @@ fn other_traffic_on_the_interface_costs_the_daemon_nothing() {
     // counted here.
     let names = ["malformed", "foreign", "unsealed", "unreadable", "own", "replaced"];
     let before = names.map(|name| counter(&bare, "laptop", name));
-    let (begin, slept) = (Instant::now(), naps(&bare, "laptop"));
+    let (begin, slept) = (Instant::now(), wakeups(&bare, "laptop"));
     flood(junk.to_vec(), FRAMES);
-    let (took, woken) = (begin.elapsed(), naps(&bare, "laptop") - slept);
+    let (took, woken) = (begin.elapsed(), wakeups(&bare, "laptop") - slept);
     assert_eq!(names.map(|name| counter(&bare, "laptop", name)), before, "none was received");
     // Compare with the same time without a flood, because the test's queries also wake the engine.
-    let (begin, slept) = (Instant::now(), naps(&bare, "laptop"));
+    let (begin, slept) = (Instant::now(), wakeups(&bare, "laptop"));
     std::thread::sleep(took.max(Duration::from_secs(1)));
-    let usual = (naps(&bare, "laptop") - slept) as f64 / begin.elapsed().as_secs_f64();
+    let usual = (wakeups(&bare, "laptop") - slept) as f64 / begin.elapsed().as_secs_f64();
     let expected = usual * took.as_secs_f64();
     println!("{woken} times woken during {FRAMES} frames in {took:?}, {expected:.0} are usual");
     assert!((woken as f64) < expected * 1.5 + 100.0, "{woken} times, {expected:.0} are usual");

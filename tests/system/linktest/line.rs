@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 /// The behaviour of the remote end.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Far {
+pub(crate) struct RemoteEnd {
     /// It sends heartbeats.
     pub(crate) speaks: bool,
     /// It receives our frames.
@@ -33,7 +33,7 @@ pub(crate) struct Far {
 }
 
 /// An unconnected line.
-pub(crate) const NOBODY: Far = Far {
+pub(crate) const UNCONNECTED: RemoteEnd = RemoteEnd {
     speaks: false,
     hears: false,
     echo: false,
@@ -44,7 +44,7 @@ pub(crate) const NOBODY: Far = Far {
 };
 
 /// A daemon that hears us.
-pub(crate) const DAEMON: Far = Far { speaks: true, hears: true, ..NOBODY };
+pub(crate) const DAEMON: RemoteEnd = RemoteEnd { speaks: true, hears: true, ..UNCONNECTED };
 
 pub(crate) struct Line {
     pub(crate) device: PathBuf,
@@ -53,7 +53,7 @@ pub(crate) struct Line {
 }
 
 impl Line {
-    pub(crate) fn new(far: Far) -> Line {
+    pub(crate) fn new(far: RemoteEnd) -> Line {
         let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
         let master = openpt(flags).expect("a pseudo-terminal");
         grantpt(&master).expect("grantpt");
@@ -89,7 +89,7 @@ impl Drop for Line {
 
 struct End {
     master: OwnedFd,
-    far: Far,
+    far: RemoteEnd,
     keys: Keys,
     deframer: Deframer,
     begun: Instant,
@@ -99,7 +99,7 @@ struct End {
 }
 
 impl End {
-    fn new(master: OwnedFd, far: Far) -> End {
+    fn new(master: OwnedFd, far: RemoteEnd) -> End {
         let keys = Keys::new(1, &[(1, [far.key; 32])]).expect("a key");
         let now = Instant::now();
         let deframer = Deframer::new();
@@ -138,14 +138,14 @@ impl End {
             let _ = rustix::io::write(&self.master, &noise);
         }
         if self.far.speaks {
-            let mut bytes = self.voice();
+            let mut bytes = self.heartbeat();
             self.distort(&mut bytes);
             let _ = rustix::io::write(&self.master, &bytes);
         }
     }
 
     /// A heartbeat of node `laptop`.
-    fn voice(&mut self) -> Vec<u8> {
+    fn heartbeat(&mut self) -> Vec<u8> {
         let since = self.begun.elapsed().as_micros();
         let header = Header {
             key: 1,

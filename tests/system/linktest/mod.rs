@@ -24,12 +24,12 @@ const CONFIG: Config = Config {
 };
 
 /// A directory with a configuration and its key, removed at the end.
-struct Place {
+struct ConfigDir {
     dir: TempDir,
 }
 
-impl Place {
-    fn new(device: &Path) -> Place {
+impl ConfigDir {
+    fn new(device: &Path) -> ConfigDir {
         let dir = TempDir::new();
         let config = CONFIG.replace("SERIAL", &device.display().to_string());
         std::fs::write(dir.join("latido.toml"), config).expect("written");
@@ -38,7 +38,7 @@ impl Place {
         std::fs::write(&keys, format!("use 1\n1 {key}\n")).expect("written");
         let private = std::os::unix::fs::PermissionsExt::from_mode(0o600);
         std::fs::set_permissions(&keys, private).expect("a mode");
-        Place { dir }
+        ConfigDir { dir }
     }
 
     /// Exit code and verdict of a test by `pi`.
@@ -62,7 +62,7 @@ fn words(verdict: &Value) -> String {
 }
 
 #[track_caller]
-fn said(found: &(i32, Value), code: i32, fault: &str, expected: &[&str]) {
+fn assert_verdict(found: &(i32, Value), code: i32, fault: &str, expected: &[&str]) {
     let (exit, verdict) = found;
     assert_eq!((*exit, verdict["fault"].as_str()), (code, Some(fault)), "{verdict:#}");
     let text = words(verdict);

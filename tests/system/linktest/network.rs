@@ -1,5 +1,5 @@
 //! UDP links between lab machines, and links that a daemon is using.
-use super::{CONFIG, said};
+use super::{CONFIG, assert_verdict};
 use crate::world::{PROGRAM, SOON, Scene};
 use latido_lab::LAN;
 use serde_json::Value;
@@ -29,12 +29,17 @@ fn test(scene: &Scene, node: &str, args: &[&str]) -> (i32, Value) {
 #[test]
 fn a_remote_daemon_answers_the_test_and_a_local_one_is_queried() {
     let scene = scene();
-    said(&test(&scene, "pi", &["udp", "eth0"]), 1, "silence", &["nothing received", "firewall"]);
+    assert_verdict(
+        &test(&scene, "pi", &["udp", "eth0"]),
+        1,
+        "silence",
+        &["nothing received", "firewall"],
+    );
     scene.start("laptop");
     scene.wait_status("laptop", "it is ready", |status| status["ok"].as_bool().map(drop));
     let serial = scene.node("pi").serial_device().expect("a cable").display().to_string();
     for link in [&["udp", "eth0"][..], &["eth0", "broadcast"], &["serial", &serial]] {
-        said(&test(&scene, "pi", link), 0, "none", &["works both ways with laptop"]);
+        assert_verdict(&test(&scene, "pi", link), 0, "none", &["works both ways with laptop"]);
     }
     // The daemon answered the test, but does not treat it as a sign that the node is alive.
     let status = scene.status("laptop");
@@ -47,7 +52,12 @@ fn a_remote_daemon_answers_the_test_and_a_local_one_is_queried() {
         scene.wait("the daemon's word", || {
             let found = test(&scene, "pi", link);
             (found.1["fault"] == "none").then(|| {
-                said(&found, 0, "none", &["works both ways with laptop", "running daemon"]);
+                assert_verdict(
+                    &found,
+                    0,
+                    "none",
+                    &["works both ways with laptop", "running daemon"],
+                );
             })
         });
     }
@@ -74,14 +84,24 @@ fn two_tests_answer_each_other_and_a_missing_carrier_is_named() {
             let there = scope
                 .spawn(|| test(&scene, "laptop", &[&far[..], &["--seconds", "20"]].concat()[..]));
             let here = test(&scene, "pi", &[&link[..], &["--seconds", "20"]].concat()[..]);
-            said(&here, 0, "none", &["works both ways with laptop"]);
-            said(&there.join().expect("it ends"), 0, "none", &["works both ways with pi"]);
+            assert_verdict(&here, 0, "none", &["works both ways with laptop"]);
+            assert_verdict(
+                &there.join().expect("it ends"),
+                0,
+                "none",
+                &["works both ways with pi"],
+            );
         });
     }
     scene.node("laptop").set_cable(LAN, false).expect("it has a cable");
     scene.node("pi").set_cable(LAN, false).expect("it has a cable");
-    said(&test(&scene, "pi", &["udp", "eth0"]), 1, "no-carrier", &["eth0 has no carrier"]);
-    said(
+    assert_verdict(
+        &test(&scene, "pi", &["udp", "eth0"]),
+        1,
+        "no-carrier",
+        &["eth0 has no carrier"],
+    );
+    assert_verdict(
         &test(&scene, "pi", &["udp", "eth9"]),
         1,
         "not-opened",

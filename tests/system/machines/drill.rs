@@ -27,7 +27,7 @@ fn the_drill_resets_its_machine_while_the_peer_serves() {
     let (code, said) = site.machines[0].run("latido drill --yes-really reset >/tmp/drill 2>&1 &");
     assert_eq!(code, 0, "{said}");
     site.machines[0].until_it_ends(LONG);
-    assert!(site.machines[0].bitten(), "{:?}", site.machines[0].events());
+    assert!(site.machines[0].watchdog_fired(), "{:?}", site.machines[0].events());
     // The group moved before the reset. The drill's earlier switchover and failback may be too
     // quick to be seen.
     let owners = site.owners(begun);

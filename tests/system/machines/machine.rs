@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 const INIT: &str = include_str!("init.sh");
 /// The time limit for a QMP reply or a command on a machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The hardware and files of a machine.
 pub(crate) struct Plan<'a> {
@@ -114,7 +114,7 @@ impl Machine {
     /// Starts recording QEMU's QMP messages.
     fn listen(&mut self) {
         let path = self.dir.join("qmp");
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let stream = loop {
             match UnixStream::connect(&path) {
                 Ok(stream) => break stream,
@@ -133,7 +133,7 @@ impl Machine {
         self.order("qmp_capabilities", serde_json::json!({}));
     }
 
-    fn told(&self) -> Vec<serde_json::Value> {
+    fn qmp_messages(&self) -> Vec<serde_json::Value> {
         self.told.lock().expect("events").clone()
     }
 
@@ -142,13 +142,13 @@ impl Machine {
         let answers = |told: Vec<serde_json::Value>| {
             told.into_iter().filter(|one| one.get("return").or(one.get("error")).is_some())
         };
-        let before = answers(self.told()).count();
+        let before = answers(self.qmp_messages()).count();
         let order = serde_json::json!({"execute": command, "arguments": arguments});
         let orders = self.orders.as_mut().expect("it is on");
         orders.write_all(format!("{order}\n").as_bytes()).expect("QEMU listens");
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let answer = loop {
-            if let Some(answer) = answers(self.told()).nth(before) {
+            if let Some(answer) = answers(self.qmp_messages()).nth(before) {
                 break answer;
             }
             assert!(Instant::now() < deadline, "no answer to {command}: {}", self.all());
@@ -167,11 +167,11 @@ impl Machine {
     /// The names of the QMP events so far.
     pub(crate) fn events(&self) -> Vec<String> {
         let name = |one: &serde_json::Value| one["event"].as_str().map(str::to_owned);
-        self.told().iter().filter_map(name).collect()
+        self.qmp_messages().iter().filter_map(name).collect()
     }
 
     /// Whether the machine's watchdog has fired.
-    pub(crate) fn bitten(&self) -> bool {
+    pub(crate) fn watchdog_fired(&self) -> bool {
         self.events().iter().any(|event| event == "WATCHDOG")
     }
 
@@ -220,7 +220,7 @@ impl Machine {
     pub(crate) fn run(&self, line: &str) -> (i32, String) {
         assert!(!line.contains('\n'), "one line: {line}");
         let mut stream = UnixStream::connect(self.dir.join("console.socket")).expect("a console");
-        stream.set_read_timeout(Some(PATIENCE)).expect("a time limit");
+        stream.set_read_timeout(Some(TIMEOUT)).expect("a time limit");
         stream.write_all(format!("{line}\n").as_bytes()).expect("a console");
         let mut said = String::new();
         for answer in BufReader::new(stream).lines() {

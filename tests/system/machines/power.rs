@@ -12,14 +12,14 @@ fn either_survives_the_other(other: Board) {
     for (node, board) in [Board::Pc, other].into_iter().enumerate() {
         println!("{board:?}: the daemon takes {} kB of memory", site.memory(node));
     }
-    assert!(!site.shines(1), "it owns nothing yet");
+    assert!(!site.is_led_on(1), "it owns nothing yet");
     for (owner, heir) in [(0, 1), (1, 0)] {
         let cut = site.machines[owner].cut();
         let taken = site.taken_by(heir, cut);
         println!("{} has taken over {:?} after the cut", NODES[heir], taken - cut);
         // A PC has no pins.
         if heir != 0 {
-            wait::until(LONG, "the owner's lamp", || site.shines(heir).then_some(())).unwrap();
+            wait::until(LONG, "the owner's lamp", || site.is_led_on(heir).then_some(())).unwrap();
         }
         let back = Instant::now();
         site.boot(owner);

@@ -189,7 +189,7 @@ impl Site {
     }
 
     /// Whether a machine's LED is on, according to its kernel.
-    pub(crate) fn shines(&self, node: usize) -> bool {
+    pub(crate) fn is_led_on(&self, node: usize) -> bool {
         let (code, said) = self.machines[node].run("grep latido /sys/kernel/debug/gpio");
         assert_eq!(code, 0, "no pin is taken: {said}{}", self.log(node));
         said.ends_with("out hi")

@@ -131,10 +131,10 @@ fn a_hung_engine_resets_the_machine() {
     let console = machine.console();
     assert!(console.contains("i6300ESB"), "status names it: {console}");
     assert!(console.contains("its test took 3.75 s"), "and what is known of it: {console}");
-    assert!(!machine.bitten(), "while it is petted: {}", machine.console());
+    assert!(!machine.watchdog_fired(), "while it is petted: {}", machine.console());
     machine.until("frozen", START);
     machine.until_it_ends(LONG);
-    assert!(machine.bitten(), "{:?}: {}", machine.events(), machine.console());
+    assert!(machine.watchdog_fired(), "{:?}: {}", machine.events(), machine.console());
 }
 
 #[test]
@@ -177,7 +177,7 @@ poweroff -f
     machine.until("adopted", START);
     machine.until("survived", LONG);
     machine.until_it_ends(LONG);
-    assert!(!machine.bitten(), "{:?}: {}", machine.events(), machine.console());
+    assert!(!machine.watchdog_fired(), "{:?}: {}", machine.events(), machine.console());
 }
 
 #[test]
@@ -191,7 +191,7 @@ fn a_lease_that_expires_during_a_hung_stop_resets_the_machine() {
     machine.until("the vote is gone", START);
     machine.until("the stop hangs", LONG);
     machine.until_it_ends(LONG);
-    assert!(machine.bitten(), "{:?}: {}", machine.events(), machine.console());
+    assert!(machine.watchdog_fired(), "{:?}: {}", machine.events(), machine.console());
 }
 
 #[test]
@@ -204,7 +204,7 @@ fn a_node_whose_stop_fails_resets_itself() {
     assert!(machine.console().contains("is held by the init system"), "{}", machine.console());
     machine.until("the stop hangs", LONG);
     machine.until_it_ends(LONG);
-    assert!(!machine.bitten(), "by itself: {:?}: {}", machine.events(), machine.console());
+    assert!(!machine.watchdog_fired(), "by itself: {:?}: {}", machine.events(), machine.console());
 }
 
 #[test]
@@ -217,6 +217,6 @@ fn the_watchdog_test_command_resets_the_machine() {
     machine.until("asked first", START);
     machine.until("noted", START);
     machine.until_it_ends(LONG);
-    assert!(machine.bitten(), "{:?}: {}", machine.events(), machine.console());
+    assert!(machine.watchdog_fired(), "{:?}: {}", machine.events(), machine.console());
     assert!(!machine.console().contains("NOT reset"), "{}", machine.console());
 }

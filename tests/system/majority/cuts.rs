@@ -77,7 +77,7 @@ fn serves(trio: &Trio, cut: &[SwitchCable]) {
 
 /// Cuts cables for a while, restores them, and waits for recovery. With at most two cut, every
 /// voter still reaches a majority, so the clients on the owner's side are served throughout.
-fn cut_and_mend(trio: &Trio, cut: &[SwitchCable], what: &str) {
+fn cut_and_restore(trio: &Trio, cut: &[SwitchCable], what: &str) {
     let from = Instant::now();
     trio.set_cut(cut, true);
     let done = Instant::now();
@@ -87,7 +87,7 @@ fn cut_and_mend(trio: &Trio, cut: &[SwitchCable], what: &str) {
     trio.set_cut(cut, false);
     let owner = trio.settle();
     let to = Instant::now();
-    trio.never_two(what, from, to);
+    trio.assert_single_owner(what, from, to);
     // No answer crosses the cut.
     for client in CLIENTS {
         let across = trio
@@ -115,10 +115,10 @@ fn cutting_any_one_or_two_cables_leaves_one_owner() {
     let trio = Trio::running(Third::Witness, TIMING, ms(2));
     let all = wires();
     for (index, one) in all.iter().enumerate() {
-        cut_and_mend(&trio, std::slice::from_ref(one), &name(std::slice::from_ref(one)));
+        cut_and_restore(&trio, std::slice::from_ref(one), &name(std::slice::from_ref(one)));
         for two in &all[index + 1..] {
             let cut = [one.clone(), two.clone()];
-            cut_and_mend(&trio, &cut, &name(&cut));
+            cut_and_restore(&trio, &cut, &name(&cut));
         }
     }
 }
@@ -175,12 +175,12 @@ fn isolate(trio: &Trio, voter: &'static str, near: bool, isolation: Isolation) {
     let served = trio.first_answer(expected, done);
     std::thread::sleep(hold(trio));
     serves(trio, &cut);
-    trio.within_bound(&format!("{what}: served"), served - done, done);
+    trio.assert_within_bound(&format!("{what}: served"), served - done, done);
     let mended = Instant::now();
     set_isolated(trio, voter, near, isolation, false);
     trio.settle();
     let to = Instant::now();
-    trio.never_two(&what, from, to);
+    trio.assert_single_owner(&what, from, to);
     println!("{what}: served after {:.1?}; mended in {:.0?}", served - done, to - mended);
 }
 
@@ -202,20 +202,20 @@ fn an_isolated_voter_never_answers_beside_the_majority() {
 
 /// Signals the owner's daemons while cutting it off together with a client. Without the lease gate
 /// it keeps answering that client, which the test must detect.
-fn strike_and_isolate(trio: &Trio, signal: Signal, gated: bool) {
+fn signal_and_isolate(trio: &Trio, signal: Signal, gated: bool) {
     let owner = trio.settle();
     let other = Trio::peer_of(owner);
     let what = format!("SIG{signal:?} of {owner}, isolated with its client");
     trio.safety.set(if gated { Overlap::Silent } else { Overlap::Allowed });
     let from = Instant::now();
-    let struck = trio.strike(owner, signal);
+    let struck = trio.signal_daemons(owner, signal);
     set_isolated(trio, owner, false, Isolation::Whole, true);
     if !gated {
-        trio.strip(owner);
+        trio.detach_gate(owner);
     }
     let served = trio.first_answer(other, struck);
     if gated {
-        trio.within_bound(&format!("{what}: served"), served - struck, struck);
+        trio.assert_within_bound(&format!("{what}: served"), served - struck, struck);
     }
     std::thread::sleep(hold(trio));
     let to = Instant::now();
@@ -228,7 +228,7 @@ fn strike_and_isolate(trio: &Trio, signal: Signal, gated: bool) {
     set_isolated(trio, owner, false, Isolation::Whole, false);
     trio.settle();
     if gated {
-        trio.never_two(&what, from, Instant::now());
+        trio.assert_single_owner(&what, from, Instant::now());
     }
     println!("{what}: served after {:.1?}, gate {gated}", served - struck);
 }
@@ -238,9 +238,9 @@ fn a_stopped_or_killed_owner_isolated_with_its_client_is_silent() {
     let trio = Trio::running(Third::Witness, TIMING, ms(2));
     for run in 0..if long() { 40 } else { 8 } {
         std::thread::sleep(ms(run * 3 % 10));
-        strike_and_isolate(&trio, signal(run), true);
+        signal_and_isolate(&trio, signal(run), true);
     }
-    strike_and_isolate(&trio, Signal::STOP, false);
+    signal_and_isolate(&trio, Signal::STOP, false);
 }
 
 #[test]
@@ -267,14 +267,14 @@ fn three_isolated_voters_serve_nothing_until_two_reconnect() {
     }
     trio.set_cut(&all, false);
     trio.settle();
-    trio.never_two("all cables", from, Instant::now());
+    trio.assert_single_owner("all cables", from, Instant::now());
 }
 
 /// A client that was cut off while the group moved must find the new owner once its cable is
 /// restored, although no node was ever silent.
-fn lead_back(trio: &Trio, cut: impl Fn(&Trio, bool), what: &str) {
+fn check_redirect(trio: &Trio, cut: impl Fn(&Trio, bool), what: &str) {
     let from = Instant::now();
-    trio.bring_to("pi");
+    trio.move_to("pi");
     cut(trio, true);
     if trio.owner() == "pi" {
         trio.latido_ok("laptop", &["takeover"]);
@@ -291,7 +291,7 @@ fn lead_back(trio: &Trio, cut: impl Fn(&Trio, bool), what: &str) {
     // Without an announcement, the client's stale ARP entry would last at least five seconds.
     assert!(mended.elapsed() < ms(3000), "{what}: led back after {:?}", mended.elapsed());
     trio.settle();
-    trio.never_two(what, from, Instant::now());
+    trio.assert_single_owner(what, from, Instant::now());
     println!("{what}: led back after {:.1?}", mended.elapsed());
 }
 
@@ -301,7 +301,7 @@ fn clients_behind_a_restored_cable_are_redirected_to_the_new_owner() {
     let timing = Timing { interval: ms(50), dead: ms(500), ..TIMING };
     let trio = Trio::running(Third::Node, timing, ms(2));
     let trunk = |trio: &Trio, cut| trio.set_cut(&[wire("west", "middle")], cut);
-    lead_back(&trio, trunk, "a trunk of the LAN");
+    check_redirect(&trio, trunk, "a trunk of the LAN");
     // The other voters keep receiving its heartbeats.
     let deaf = |trio: &Trio, cut| {
         set_isolated(trio, "pi", false, Isolation::Deaf, cut);
@@ -309,5 +309,5 @@ fn clients_behind_a_restored_cable_are_redirected_to_the_new_owner() {
             (!cut || trio.holders(VIRTUAL) == ["laptop"]).then_some(())
         });
     };
-    lead_back(&trio, deaf, "all cables, towards the owner");
+    check_redirect(&trio, deaf, "all cables, towards the owner");
 }

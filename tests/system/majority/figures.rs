@@ -31,8 +31,8 @@ fn end(trio: &Trio, how: End) -> Takeover {
     let other = Trio::peer_of(owner);
     let from = Instant::now();
     let ended = match how {
-        End::Stop => trio.strike(owner, Signal::STOP),
-        End::Kill => trio.strike(owner, Signal::KILL),
+        End::Stop => trio.signal_daemons(owner, Signal::STOP),
+        End::Kill => trio.signal_daemons(owner, Signal::KILL),
         End::Power => trio.power_cut(owner),
     };
     let answer = trio.first_answer(other, ended) - ended;
@@ -55,7 +55,7 @@ fn end(trio: &Trio, how: End) -> Takeover {
         }
     }
     trio.settle();
-    trio.never_two("a figure", from, Instant::now());
+    trio.assert_single_owner("a figure", from, Instant::now());
     Takeover { address, answer, silent, stalled }
 }
 

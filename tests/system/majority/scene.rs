@@ -140,7 +140,7 @@ impl Trio {
         }
         // A node cannot vote right after its start, and needs its own vote to own a group.
         let first = trio.settle();
-        trio.bring_to(Trio::peer_of(first));
+        trio.move_to(Trio::peer_of(first));
         for node in NODES {
             let gate = &trio.status(node)["gate"];
             assert_eq!(gate["active"], true, "{gate}");
@@ -178,7 +178,7 @@ impl Trio {
                 .nodes()
                 .iter()
                 .filter(|node| node.daemon().is_some())
-                .map(|node| in_order(&self.status(node.name())))
+                .map(|node| healthy_owner(&self.status(node.name())))
                 .collect();
             let told = told?;
             let owner = told.first().copied()?;
@@ -187,7 +187,7 @@ impl Trio {
     }
 
     /// Moves the group to `node`, and waits until the cluster has settled.
-    pub(crate) fn bring_to(&self, node: &str) {
+    pub(crate) fn move_to(&self, node: &str) {
         self.wait(format!("{node} to own the group"), || {
             let there = self.settle() == node;
             if !there {
@@ -222,7 +222,7 @@ impl Trio {
     }
 
     /// Sends a signal to all of Latido's processes on a node within microseconds, and returns when.
-    pub(crate) fn strike(&self, node: &str, signal: Signal) -> Instant {
+    pub(crate) fn signal_daemons(&self, node: &str, signal: Signal) -> Instant {
         let pids = self.daemons(node);
         assert!(pids.len() >= 2, "supervisor and engine of {node}: {pids:?}");
         let at = Instant::now();
@@ -233,7 +233,7 @@ impl Trio {
     }
 
     /// Detaches the lease gate from all interfaces of a node.
-    pub(crate) fn strip(&self, node: &str) {
+    pub(crate) fn detach_gate(&self, node: &str) {
         let taken = self.node(node).inside(|| {
             let links = NetlinkSocket::open().expect("netlink").links().expect("a list");
             let mut taken = 0;
@@ -261,7 +261,7 @@ impl Trio {
     }
 
     /// Waits until no daemon is left on a node.
-    pub(crate) fn gone(&self, node: &str) {
+    pub(crate) fn wait_daemons_gone(&self, node: &str) {
         wait::until(SOON, "the killed daemon to go", || {
             self.daemons(node).is_empty().then_some(())
         })
@@ -274,7 +274,7 @@ impl Trio {
     }
 
     /// Asserts that the clients never saw two owners in this period.
-    pub(crate) fn never_two(&self, what: &str, from: Instant, to: Instant) {
+    pub(crate) fn assert_single_owner(&self, what: &str, from: Instant, to: Instant) {
         if let Err(why) = self.judge(from, to) {
             panic!("{what}: {why}");
         }
@@ -319,7 +319,7 @@ impl Trio {
         };
         let at = Instant::now();
         self.set_cut(&wires().into_iter().filter(ours).collect::<Vec<_>>(), true);
-        self.strike(node, Signal::KILL);
+        self.signal_daemons(node, Signal::KILL);
         at
     }
 
@@ -333,13 +333,13 @@ impl Trio {
 
     /// Asserts that a takeover stayed within the bound from `latido check`, allowing for stalls of
     /// the host.
-    pub(crate) fn within_bound(&self, what: &str, took: Duration, since: Instant) {
+    pub(crate) fn assert_within_bound(&self, what: &str, took: Duration, since: Instant) {
         self.stalls.assert_within(what, since, since + took, self.bound + ALLOWANCE);
     }
 }
 
 /// The owner, if this status shows that all is well.
-fn in_order(status: &Value) -> Option<&'static str> {
+fn healthy_owner(status: &Value) -> Option<&'static str> {
     let up = |link: &Value| link["state"] == "up";
     let fine = |voter: &Value| {
         let links = voter["links"].as_array().map_or(&[][..], Vec::as_slice);

@@ -53,7 +53,7 @@ impl Drop for Worker {
 
 /// A server that sends its node's name on every connection each millisecond. It keeps running when
 /// the node's daemons fail.
-fn talker(trio: &Trio, node: &'static str) -> Worker {
+fn stream_server(trio: &Trio, node: &'static str) -> Worker {
     let listener = trio
         .node(node)
         .inside(|| {
@@ -81,7 +81,7 @@ fn talker(trio: &Trio, node: &'static str) -> Worker {
 
 /// The senders of the received data, in order of arrival.
 #[derive(Default)]
-struct Heard {
+struct Received {
     servers: Vec<(Instant, &'static str)>,
     /// Connections that ended in a reset or a close.
     ended: usize,
@@ -89,14 +89,14 @@ struct Heard {
 
 /// A client with open connections, which also sends a datagram each millisecond to find the owner.
 /// One thread polls all sockets, so the record keeps the order of arrival.
-struct Caller {
-    heard: Arc<Mutex<Heard>>,
+struct StreamClient {
+    heard: Arc<Mutex<Received>>,
     _worker: Worker,
 }
 
-impl Caller {
-    fn start(namespace: &Namespace) -> Caller {
-        let heard = Arc::new(Mutex::new(Heard::default()));
+impl StreamClient {
+    fn start(namespace: &Namespace) -> StreamClient {
+        let heard = Arc::new(Mutex::new(Received::default()));
         let list = Arc::clone(&heard);
         // A thread inherits the network namespace of its creator.
         let _worker = namespace.run(move || {
@@ -107,7 +107,7 @@ impl Caller {
                 }
             })
         });
-        Caller { heard, _worker }
+        StreamClient { heard, _worker }
     }
 
     /// The senders after `from`, in order.
@@ -121,7 +121,7 @@ impl Caller {
     }
 
     /// Waits until `server` sends on this many connections and answers datagrams.
-    fn talks(&self, server: &str, connections: usize) {
+    fn wait_streams(&self, server: &str, connections: usize) {
         let since = Instant::now();
         let what = format!("{server} to talk");
         wait::until(crate::world::SOON, what, || {
@@ -135,14 +135,14 @@ impl Caller {
 }
 
 struct Calls {
-    heard: Arc<Mutex<Heard>>,
+    heard: Arc<Mutex<Received>>,
     datagrams: UdpSocket,
     streams: Vec<Option<(TcpStream, Vec<u8>)>>,
     asked: Instant,
 }
 
 impl Calls {
-    fn new(heard: Arc<Mutex<Heard>>) -> Calls {
+    fn new(heard: Arc<Mutex<Received>>) -> Calls {
         let datagrams = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).expect("bound");
         datagrams.set_nonblocking(true).expect("set");
         datagrams.connect((VIRTUAL, PORT)).expect("connected");
@@ -252,19 +252,19 @@ fn runs() -> u64 {
 #[test]
 fn connections_to_a_failed_owner_are_silent_once_its_successor_answers() {
     let trio = Trio::running(Third::Node, FAST, ms(2));
-    let _talkers = ["pi", "laptop"].map(|node| talker(&trio, node));
-    let caller = Caller::start(trio.lab.client("east"));
+    let _talkers = ["pi", "laptop"].map(|node| stream_server(&trio, node));
+    let caller = StreamClient::start(trio.lab.client("east"));
     for run in 0..runs() {
         let owner = trio.settle();
         let other = Trio::peer_of(owner);
-        caller.talks(owner, OPEN);
+        caller.wait_streams(owner, OPEN);
         std::thread::sleep(ms(run * 3 % 10));
         let (from, ended) = (Instant::now(), caller.ended());
-        trio.strike(owner, signal(run));
-        caller.talks(other, 1);
+        trio.signal_daemons(owner, signal(run));
+        caller.wait_streams(other, 1);
         // The old owner's kernel retransmits, and its server keeps sending.
         std::thread::sleep(if run % 16 == 4 { ms(1500) } else { trio.bound * 3 });
-        caller.talks(other, 1);
+        caller.wait_streams(other, 1);
         revive(&trio, owner, signal(run));
         trio.settle();
         let heard = caller.since(from);

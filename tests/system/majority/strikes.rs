@@ -20,31 +20,31 @@ fn a_stopped_or_killed_owner_never_answers_after_its_successor() {
         // Vary the phase relative to the heartbeats.
         std::thread::sleep(ms(run * 7 % 10));
         let from = Instant::now();
-        let struck = trio.strike(owner, signal(run));
+        let struck = trio.signal_daemons(owner, signal(run));
         let first = trio.first_answer(other, struck);
         let what = format!("run {run}, SIG{:?} of {owner}", signal(run));
-        trio.within_bound(&format!("{what}: {other} answered"), first - struck, struck);
+        trio.assert_within_bound(&format!("{what}: {other} answered"), first - struck, struck);
         // In some runs, wait until the old owner's address has expired.
         std::thread::sleep(if run % 16 == 8 { ms(1500) } else { trio.bound });
         revive(&trio, owner, signal(run));
         trio.settle();
-        trio.never_two(&what, from, Instant::now());
+        trio.assert_single_owner(&what, from, Instant::now());
         println!("{what}: {other} after {:.1?}", first - struck);
     }
     // Finally a power cut, after which the old owner cannot answer at all.
     let owner = trio.settle();
     let cut = trio.power_cut(owner);
     let first = trio.first_answer(Trio::peer_of(owner), cut);
-    trio.within_bound("the plug pulled: answered", first - cut, cut);
-    trio.never_two("the plug pulled", cut, Instant::now());
+    trio.assert_within_bound("the plug pulled: answered", first - cut, cut);
+    trio.assert_single_owner("the plug pulled", cut, Instant::now());
 }
 
 /// Resumes a stopped daemon, or restarts a killed one.
 pub(crate) fn revive(trio: &Trio, node: &str, signal: Signal) {
     if signal == Signal::STOP {
-        trio.strike(node, Signal::CONT);
+        trio.signal_daemons(node, Signal::CONT);
     } else {
-        trio.gone(node);
+        trio.wait_daemons_gone(node);
         trio.start(node);
     }
 }

@@ -76,7 +76,7 @@ const DAY: &[Case] = &[
     ("dead", "-;traptimeout 3m;period;alert a;upalert u", ""),
 ];
 /// Commands and traps, each with its minute.
-const DEEDS: &[(u64, &str)] = &[
+const ACTIONS: &[(u64, &str)] = &[
     (3, "ack w acked why"),
     (3, "ack w unacked why"),
     (4, "disable service w off"),
@@ -137,7 +137,7 @@ fn mon_cf(cases: &[Case]) -> String {
 }
 
 /// Random runs of state letters. The first two minutes are healthy.
-fn by_chance(seed: u64, minutes: usize) -> String {
+fn random_states(seed: u64, minutes: usize) -> String {
     let (mut state, mut letters) = (seed, "..".to_owned());
     while letters.len() < minutes {
         state =
@@ -165,7 +165,7 @@ fn answer(letter: u8, hosts: &[String]) -> (i32, String) {
 fn both(cases: &[Case], deeds: &[(u64, &str)], start: u64, minutes: u64) -> (Alerts, Alerts) {
     let letters = |(seed, (name, _, letters)): (u64, &Case)| {
         let made = if *letters == "?" {
-            by_chance(seed + start, minutes as usize + 1)
+            random_states(seed + start, minutes as usize + 1)
         } else {
             (*letters).to_owned()
         };
@@ -299,7 +299,7 @@ fn alerts_match_mon_for_all_forms_of_alertevery_and_alertafter() {
 
 #[test]
 fn alerts_match_mon_with_dependencies_traps_and_commands() {
-    assert_same(DAY, both(DAY, DEEDS, AUTUMN, 20));
+    assert_same(DAY, both(DAY, ACTIONS, AUTUMN, 20));
 }
 
 #[test]

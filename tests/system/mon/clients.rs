@@ -18,7 +18,7 @@ fn site(auth_cf: &str) -> Site {
     site.shared.write("users", USERS);
     site.shared.write("http", "www\nno <b>answer</b>\n");
     site.start();
-    site.alerted("failure http www @pi");
+    site.wait_alert("failure http www @pi");
     site.until_service("laptop", "lpd", |it| it["state"] == "well");
     site
 }
@@ -61,13 +61,13 @@ fn moncmd_works_within_the_limits_of_auth_cf() {
     has(&ana("set servers http monitor /bin/evil"), &["520"]);
     has(&ana("get servers http interval"), &["servers http interval='1'"]);
     has(&ana("test alert servers http 1 day"), &["220 test alert completed"]);
-    site.alerted("test http test @laptop");
+    site.wait_alert("test http test @laptop");
     has(
         &ana("test config\\nreset\\nstop\\nlist state\\nstart"),
         &["no errors found", "220 reset PID", "scheduler stopped"],
     );
     site.shared.remove("http");
-    site.alerted("up http www @pi");
+    site.wait_alert("up http www @pi");
     site.wait("mon's own files", || {
         let (history, downtimes) = (site.shared.read("history"), site.shared.read("downtime.log"));
         (history.contains("upalert servers http") && downtimes.ends_with(" 1 www\n")).then_some(())

@@ -81,7 +81,7 @@ const MORE_SERVERS: [(&str, &str); 8] = [
 ];
 
 /// Gives each node its own /usr, the cluster's host names, and its servers.
-fn equip(site: &Site) {
+fn install_servers(site: &Site) {
     let shared = site.shared.0.display().to_string();
     site.shared.write("hosts", HOSTS);
     site.shared.write("server", SERVER);
@@ -130,7 +130,7 @@ fn each_stopped_server_causes_one_mail_and_is_restarted_by_its_alert() {
         std::fs::copy(fixture("web-mail-dns").join(name), site.shared.0.join(name))
             .expect("copied");
     }
-    equip(&site);
+    install_servers(&site);
     site.start();
     let test = |name: &str| site.latido("laptop", &["monitor", "test", name]);
     let well =
@@ -267,7 +267,7 @@ fn the_built_in_monitors_check_real_servers() {
         "",
         "",
     );
-    equip(&site);
+    install_servers(&site);
     for (name, line) in MORE_SERVERS {
         let line = format!("cd /usr/srv; {line}");
         site.node("pi").spawn(name, ["sh", "-ec", &line]).expect("it starts");

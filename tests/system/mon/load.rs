@@ -48,7 +48,7 @@ fn monitors_that_hang_fork_or_print_garbage_block_nothing_and_are_cleaned_up() {
     }
     assert_eq!(service(&site.list("pi"), "forks")["state"], "well");
     site.shared.write("calm", "host\n");
-    site.alerted("failure calm host @pi");
+    site.wait_alert("failure calm host @pi");
     let said = |status: &serde_json::Value| {
         status["problems"].to_string().contains("program absent.alert does not exist")
     };
@@ -86,11 +86,13 @@ fn an_alert_can_restart_a_resource() {
     site.latido_ok("pi", &["maintenance", "on"]);
     site.shared.write("http", "10.77.0.1 in a maintenance\n");
     site.until("pi", "its alert", |all| all["history"][0]["kind"] == "alert");
-    site.asked_again("pi", "http");
-    assert_eq!(site.acted("pi", "stop", before), [""; 0]);
+    site.wait_two_checks("pi", "http");
+    assert_eq!(site.calls_with_action("pi", "stop", before), [""; 0]);
     site.latido_ok("pi", &["maintenance", "off"]);
     site.shared.write("http", "10.77.0.1\n");
-    site.scene.wait("a restart", || (site.acted("pi", "start", before) == ["httpd"]).then_some(()));
+    site.scene.wait("a restart", || {
+        (site.calls_with_action("pi", "start", before) == ["httpd"]).then_some(())
+    });
 }
 
 /// 1,000 services in 100 watches, each checked once a minute by this monitor.

@@ -28,28 +28,28 @@ fn a_power_cut_in_the_middle_of_outages_sends_no_alert_twice_and_forgets_none() 
     for name in ["hang", "told", "acked", "off", "owed"] {
         site.shared.write(name, "host\n");
     }
-    site.alerted("failure told host @pi");
-    site.alerted("failure acked host @pi");
+    site.wait_alert("failure told host @pi");
+    site.wait_alert("failure acked host @pi");
     site.until_service("laptop", "acked", |it| it["state"] == "failing");
     site.latido_ok("laptop", &["monitor", "ack", "host/acked", "on", "my", "way"]);
     // The power fails while this alert is being sent.
     site.wait("an alert that hangs", || site.shared.0.join("waits").exists().then_some(()));
-    site.asked_again("pi", "told");
+    site.wait_two_checks("pi", "told");
     site.cut_power("pi");
     site.shared.remove("hang");
     site.shared.write("later", "host\n");
     site.shared.write("acked", "host and another\n");
-    site.alerted("failure owed host @laptop");
-    site.alerted("failure later host @laptop");
-    site.asked_again("laptop", "told");
+    site.wait_alert("failure owed host @laptop");
+    site.wait_alert("failure later host @laptop");
+    site.wait_two_checks("laptop", "told");
     site.shared.remove("told");
-    site.alerted("up told host @laptop");
+    site.wait_alert("up told host @laptop");
 
     // The node that was off catches up before it resumes monitoring.
     site.boot("pi");
     site.met();
     site.latido_ok("pi", &["takeover"]);
-    site.asked_again("pi", "owed");
+    site.wait_two_checks("pi", "owed");
     let mut alerts = site.alerts();
     alerts.sort();
     let expected = ["acked host @pi", "later host @laptop", "owed host @laptop", "told host @pi"];
@@ -84,12 +84,12 @@ fn switchovers_reloads_and_a_killed_watcher_repeat_no_alert() {
     site.wait("two alerts", || (site.alerts().len() >= 2).then_some(()));
     for node in ["laptop", "pi"] {
         site.latido_ok(node, &["takeover"]);
-        site.asked_again(node, "down");
+        site.wait_two_checks(node, "down");
     }
     let pi = site.node("pi");
     let watcher = pi.processes().into_iter().find(|it| it.command.ends_with(&["watcher".into()]));
     pi.signal(watcher.expect("it runs").pid, Signal::KILL).expect("it lives");
-    site.asked_again("pi", "down");
+    site.wait_two_checks("pi", "down");
 
     // An invalid file is reported and changes nothing; the corrected file is applied.
     site.write_mon_cf(&(watch(&["down", "new"]) + "alertevery soon\n"));
@@ -102,7 +102,7 @@ fn switchovers_reloads_and_a_killed_watcher_repeat_no_alert() {
     site.write_mon_cf(&watch(&["down", "new"]));
     site.latido_ok("pi", &["reload"]);
     site.until_service("pi", "new", |it| it["state"] == "well");
-    site.asked_again("pi", "down");
+    site.wait_two_checks("pi", "down");
     assert_eq!(site.list("pi")["troubles"], serde_json::json!([]));
     let kinds: Vec<String> = site.alerts().iter().map(|line| line[..12].to_owned()).collect();
     assert_eq!(kinds, ["startup down", "failure down"]);
@@ -147,7 +147,7 @@ check = { exec = ["/bin/sh", "-c", "test ! -e {shared}/full-$(uname -n) || exit 
     site.until_service("laptop", "disk", |it| {
         it["summary"].as_str().is_some_and(|it| it.ends_with("(on pi)"))
     });
-    site.asked_again("pi", "printer");
+    site.wait_two_checks("pi", "printer");
     site.latido_ok("laptop", &["monitor", "disable", "10.77.0.1"]);
     site.wait("its end", || (told("printer/printer has recovered") > 0).then_some(()));
     assert_eq!(told(fails), 1);
@@ -183,14 +183,14 @@ fn traps_reach_the_node_that_watches_and_a_missing_one_is_a_failure() {
         send(&format!("nas/disk \"it's full\" --status 1 --to 10.77.0.2 {sealed}"))
             .contains("sent")
     );
-    site.alerted("trap disk it's full @pi");
+    site.wait_alert("trap disk it's full @pi");
     site.wait("no trap has come", || {
         site.alerts().iter().any(|it| it.starts_with("traptimeout backup")).then_some(())
     });
     site.latido_ok("laptop", &["trap", "send", "nas/backup"]);
-    site.alerted("up backup trap timeout @pi");
+    site.wait_alert("up backup trap timeout @pi");
     send(&format!("who/what stray --status 2 --to {ADDRESS} {sealed}"));
-    site.alerted("trap default stray @pi");
+    site.wait_alert("trap default stray @pi");
     assert!(
         !site.shared.read("alerts").contains("stranger")
             && !site.shared.read("alerts").contains("clear")
@@ -232,14 +232,14 @@ fn a_running_alert_finishes_during_a_reload_or_stop() {
             pi.engine().is_none_or(|it| it.pid != engine).then_some(())
         });
         if command == "stop" {
-            site.asked_again("laptop", "calm");
+            site.wait_two_checks("laptop", "calm");
             assert!(pi.daemon().is_some(), "a service manager would kill the alert now");
         }
         assert!(alerts().any(|it| it.pid == alert), "it was cut off");
         site.shared.remove("hang");
-        site.alerted(&format!("failure {name} host @pi"));
+        site.wait_alert(&format!("failure {name} host @pi"));
         site.shared.remove("waits");
-        site.asked_again(if command == "stop" { "laptop" } else { "pi" }, name);
+        site.wait_two_checks(if command == "stop" { "laptop" } else { "pi" }, name);
         std::fs::write(&file, text).expect("written");
     }
     site.wait_for_end("pi");
@@ -251,14 +251,14 @@ fn a_node_whose_links_come_late_alerts_nothing_by_itself() {
     let site = Site::new(&watch(&["down"]), OPEN, "");
     site.shared.write("down", "host\n");
     site.start();
-    site.alerted("failure down host @pi");
+    site.wait_alert("failure down host @pi");
     let laptop = site.node("laptop");
     laptop.power_cut().expect("it was on");
     std::fs::remove_dir_all(laptop.dir().join("state")).expect("it was there");
     laptop.power_on().expect("it is on");
     site.shell("laptop", "nft 'add table inet t; add chain inet t c { type filter hook input priority 0; policy drop; }'");
     site.scene.start("laptop");
-    (0..5).for_each(|_| site.asked_again("pi", "down"));
+    (0..5).for_each(|_| site.wait_two_checks("pi", "down"));
     site.shell("laptop", "nft delete table inet t");
     site.until_service("laptop", "down", |it| it["state"] == "failing" && it["node"] == "pi");
     assert_eq!(site.alerts(), ["failure down host @pi"]);

@@ -105,7 +105,7 @@ impl Site {
 
     /// Waits until a node has checked a service twice more, so that any due alert has been
     /// triggered.
-    pub(crate) fn asked_again(&self, node: &str, name: &str) {
+    pub(crate) fn wait_two_checks(&self, node: &str, name: &str) {
         for _ in 0..2 {
             let before = self.until_service(node, name, |it| it["node"] == node)["last"].clone();
             self.until_service(node, name, |it| it["last"] != before);
@@ -117,7 +117,7 @@ impl Site {
         self.shared.read("alerts").lines().map(str::to_owned).collect()
     }
 
-    pub(crate) fn alerted(&self, line: &str) {
+    pub(crate) fn wait_alert(&self, line: &str) {
         self.wait(format!("the alert `{line}`"), || {
             self.alerts().contains(&line.to_owned()).then_some(())
         });

@@ -1,5 +1,5 @@
 //! Mosquitto with retained topics that are out of date, and with a certificate made by its manual.
-use super::receivers::{broker, certify, heard, listen, run, write};
+use super::receivers::{broker, create_certificates, last_message, listen, run, write};
 use super::world::Scene;
 use super::{PAIR, RECEIVER, pair, tested};
 use latido_lab::CLIENT;
@@ -8,7 +8,7 @@ use std::process::Command;
 /// A pair that uses the broker in this way; no daemon runs yet.
 fn with_broker(keys: &str) -> Scene {
     let scene = pair("");
-    certify(&scene);
+    create_certificates(&scene);
     let keys = keys.replace("{lab}", &scene.lab.dir().display().to_string());
     let login = "user = \"latido\"\npassword_file = \"{dir}/password\"";
     scene.toml(&format!("{PAIR}[[notify]]\n{keys}\n{login}\n"));
@@ -44,7 +44,7 @@ fn obsolete_topics_are_deleted_and_overwritten_ones_are_corrected() {
     let _listener = listen(&scene);
     let holds = |topic: &str, text: &str| {
         scene.wait(format!("{topic} to be `{text}`"), || {
-            heard(&scene, topic).filter(|it| it.1 == text)
+            last_message(&scene, topic).filter(|it| it.1 == text)
         });
     };
     holds(old[0], "old");
@@ -54,9 +54,11 @@ fn obsolete_topics_are_deleted_and_overwritten_ones_are_corrected() {
     // As the other node would, on the far side of a partition.
     let own = "latido/home/node/pi";
     holds(own, "ON");
-    let (before, _) = heard(&scene, own).expect("it was heard");
+    let (before, _) = last_message(&scene, own).expect("it was heard");
     retain(&scene, own, "OFF");
-    scene.wait("the correction", || heard(&scene, own).filter(|it| it.0 > before && it.1 == "ON"));
+    scene.wait("the correction", || {
+        last_message(&scene, own).filter(|it| it.0 > before && it.1 == "ON")
+    });
     others.iter().for_each(|topic| holds(topic, "old"));
 }
 

@@ -1,5 +1,5 @@
 //! Host names that `getent` resolves but the C library does not, such as mDNS names with musl.
-use super::receivers::{broker, certify, mail_server, well};
+use super::receivers::{broker, create_certificates, mail_server, respond_ok};
 use super::world::web::Web;
 use super::world::{PROGRAM, SOON};
 use super::{PAIR, RECEIVER, pair, tested};
@@ -36,7 +36,7 @@ esac
 #[test]
 fn notifications_checks_and_watches_find_what_getent_finds() {
     let scene = pair("");
-    certify(&scene);
+    create_certificates(&scene);
     let ca = scene.lab.dir().join("receivers/ca.pem").display().to_string();
     let checked = r#"}, { run = ["/bin/sleep", "600"], check = { http = "http://nas.local:8000/checked" } }]"#;
     scene.toml(&format!("{}{}", PAIR.replace("}]", checked), TABLES.replace("{ca}", &ca)));
@@ -48,7 +48,7 @@ fn notifications_checks_and_watches_find_what_getent_finds() {
     let (pi, dir) = (scene.node("pi"), scene.node("pi").dir().display().to_string());
     scene.run_ok("pi", &["sh", "-ec", script, &dir]);
     let (_postfix, _broker) = (mail_server(&scene), broker(&scene));
-    let web = Web::start(&scene, 8000, well);
+    let web = Web::start(&scene, 8000, respond_ok);
     scene.start("pi");
     let text = tested(&scene, |_, text| text.matches("works   ").count() == 3);
     assert!(text.contains("use the host name in the certificate"), "{text}");

@@ -1,5 +1,5 @@
 //! Mail to several recipients, of which Postfix rejects one and defers another.
-use super::receivers::{certify, mail_server, mails, write};
+use super::receivers::{create_certificates, mail_server, mails, write};
 use super::world::SOON;
 use super::{PAIR, RECEIVER, pair, start, tested};
 use latido_lab::wait;
@@ -7,7 +7,7 @@ use latido_lab::wait;
 #[test]
 fn a_rejected_recipient_blocks_no_other_and_a_deferred_one_is_retried() {
     let scene = pair("");
-    certify(&scene);
+    create_certificates(&scene);
     // The port implies `security`.
     scene.toml(&format!(
         "{PAIR}[[notify]]\nmail = [\"gone@example.org\", \"full@example.org\", \"ana@example.org\"]\n\

@@ -1,7 +1,7 @@
 //! Tests that each notification is sent once, whichever node or link fails.
-use super::receivers::{titles, well};
+use super::receivers::{respond_ok, titles};
 use super::world::SOON;
-use super::world::web::{Got, Web};
+use super::world::web::{Request, Web};
 use super::{RECEIVER, pair, start};
 use latido_lab::wait;
 use rustix::process::Signal;
@@ -21,7 +21,7 @@ fn a_takeover_is_notified_once_despite_delivery_errors_and_a_companion_crash() {
     let scene = pair(&hook("/a", ""));
     // The server first does not respond, then returns an error, then succeeds.
     let mut answers = [0, 0, 500].into_iter();
-    let answer = move |_: &Got| (answers.next().unwrap_or(200), String::new());
+    let answer = move |_: &Request| (answers.next().unwrap_or(200), String::new());
     let web = Web::start(&scene, 8000, answer);
     start(&scene);
     scene.cut_power("pi");
@@ -40,7 +40,7 @@ fn a_takeover_is_notified_once_despite_delivery_errors_and_a_companion_crash() {
     let told = || Some(titles(&web, "/a")).filter(|titles| !titles.is_empty());
     let told = wait::until(SOON * 2, "a message", told).expect("it is told");
     assert_eq!(told, ["web runs on laptop now: pi is dead"]);
-    let got: Vec<u16> = web.got().iter().map(|one: &Got| one.status).collect();
+    let got: Vec<u16> = web.got().iter().map(|one: &Request| one.status).collect();
     assert_eq!(got, [0, 0, 500, 200]);
     let text = &web.got()[3].body;
     assert!(text.contains("web was unavailable for") && text.contains("check its power"));
@@ -60,7 +60,7 @@ fn a_takeover_is_notified_once_despite_delivery_errors_and_a_companion_crash() {
 fn the_peer_does_not_repeat_what_a_node_sent_before_it_died() {
     let ways = [hook("/moved", "events = [\"switchover\"]"), hook("/all", "")].concat();
     let scene = pair(&ways);
-    let web = Web::start(&scene, 8000, well);
+    let web = Web::start(&scene, 8000, respond_ok);
     start(&scene);
     scene.latido_ok("pi", &["standby", "--group", "web"]);
     let told = || Some(titles(&web, "/moved")).filter(|titles| !titles.is_empty());
@@ -81,7 +81,7 @@ fn the_peer_does_not_repeat_what_a_node_sent_before_it_died() {
 #[test]
 fn the_peer_delivers_a_notification_if_the_sender_cannot() {
     let scene = pair(&hook("/moved", "events = [\"switchover\"]"));
-    let web = Web::start(&scene, 8000, well);
+    let web = Web::start(&scene, 8000, respond_ok);
     start(&scene);
     // This node sends the notifications when both are healthy.
     let route = |what: &str| scene.ip("laptop", &format!("route {what} prohibit {RECEIVER}"));
@@ -97,7 +97,7 @@ fn the_peer_delivers_a_notification_if_the_sender_cannot() {
 #[test]
 fn a_full_state_directory_is_notified_and_so_is_its_end() {
     let scene = pair(&hook("/a", ""));
-    let web = Web::start(&scene, 8000, well);
+    let web = Web::start(&scene, 8000, respond_ok);
     let laptop = scene.node("laptop");
     let shell = |script: &str| {
         let dir = laptop.dir().join("state").display().to_string();

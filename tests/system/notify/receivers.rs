@@ -1,23 +1,23 @@
 //! Receivers of notifications: a mock web server, a mail server and an MQTT broker.
 use super::RECEIVER;
 use crate::world::Scene;
-use crate::world::web::{Got, Web};
+use crate::world::web::{Request, Web};
 use latido_lab::CLIENT;
 use serde_json::Value;
 use std::process::{Child, Command, Stdio};
 
 /// An empty response with status 200.
-pub(crate) fn well(_: &Got) -> (u16, String) {
+pub(crate) fn respond_ok(_: &Request) -> (u16, String) {
     (200, String::new())
 }
 
 /// The titles of the notifications that a web server accepted at this path.
 pub(crate) fn titles(web: &Web, path: &str) -> Vec<String> {
-    let title = |one: Got| {
+    let title = |one: Request| {
         let body: Value = serde_json::from_str(&one.body).expect("JSON");
         body["title"].as_str().expect("a title").to_owned()
     };
-    let taken = |one: &Got| one.status == 200 && one.path() == path;
+    let taken = |one: &Request| one.status == 200 && one.path() == path;
     web.got().into_iter().filter(taken).map(title).collect()
 }
 
@@ -65,7 +65,7 @@ pub(crate) fn run(program: &str, words: &[&str]) {
 }
 
 /// Creates a CA and a certificate for the receivers: `ca.pem`, `server.pem` and `server.key`.
-pub(crate) fn certify(scene: &Scene) {
+pub(crate) fn create_certificates(scene: &Scene) {
     write(
         scene,
         "name",
@@ -136,7 +136,7 @@ pub(crate) fn mails(scene: &Scene) -> Vec<String> {
 }
 
 /// Starts nginx as a TLS proxy for port 8000.
-pub(crate) fn front(scene: &Scene) -> Server {
+pub(crate) fn tls_proxy(scene: &Scene) -> Server {
     let text = format!(
         "daemon off; pid {{dir}}/nginx.pid; error_log {{dir}}/nginx.log; user root;\n\
          events {{ }}\nhttp {{ access_log off; client_body_temp_path {{dir}}/body;\n\
@@ -170,7 +170,7 @@ pub(crate) fn listen(scene: &Scene) -> Server {
 }
 
 /// The Unix time and payload of a topic's last message.
-pub(crate) fn heard(scene: &Scene, topic: &str) -> Option<(f64, String)> {
+pub(crate) fn last_message(scene: &Scene, topic: &str) -> Option<(f64, String)> {
     let text = std::fs::read_to_string(scene.lab.dir().join("receivers/heard")).ok()?;
     let mut lines = text.lines().rev().filter_map(|line| {
         let (time, rest) = line.split_once(' ')?;

@@ -1,6 +1,7 @@
 //! Real receivers: Postfix with TLS, Mosquitto with Home Assistant's topics, a program.
 use super::receivers::{
-    broker, certify, front, heard, listen, mail_server, mails, run, titles, well,
+    broker, create_certificates, last_message, listen, mail_server, mails, respond_ok, run, titles,
+    tls_proxy,
 };
 use super::world::web::Web;
 use super::world::{PROGRAM, Scene, group_of};
@@ -10,7 +11,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 /// The tables; `{lab}` is where the receivers have their files.
-const WAYS: &str = r#"
+const CHANNELS: &str = r#"
 [[notify]]
 mail = "admin@example.org"
 server = "{host}:25"
@@ -54,11 +55,11 @@ fn ways(text: &str, scene: &Scene) -> String {
 #[test]
 fn mail_mqtt_a_program_and_home_assistant_receive_a_notification() {
     let scene = pair("");
-    certify(&scene);
+    create_certificates(&scene);
     let told = scene.lab.dir().join("told");
     fs::create_dir(&told).expect("a directory");
     fs::set_permissions(&told, fs::Permissions::from_mode(0o777)).expect("for everybody");
-    let text = ways(&format!("{}{WAYS}", super::PAIR), &scene);
+    let text = ways(&format!("{}{CHANNELS}", super::PAIR), &scene);
     scene.toml(&text);
     for node in ["pi", "laptop"] {
         scene.write(node, "password", "open sesame\n");
@@ -66,8 +67,9 @@ fn mail_mqtt_a_program_and_home_assistant_receive_a_notification() {
         fs::set_permissions(path, fs::Permissions::from_mode(0o600)).expect("only for root");
     }
     let (_mail, _broker) = (mail_server(&scene), broker(&scene));
-    let (watcher, ntfy) = (Web::start(&scene, 8001, well), Web::start(&scene, 8000, well));
-    let _front = front(&scene);
+    let (watcher, ntfy) =
+        (Web::start(&scene, 8001, respond_ok), Web::start(&scene, 8000, respond_ok));
+    let _front = tls_proxy(&scene);
     start(&scene);
     let passed = scene.wait("each way to work", || {
         let (code, text) = scene.latido("pi", &["notify", "test"]);
@@ -79,7 +81,7 @@ fn mail_mqtt_a_program_and_home_assistant_receive_a_notification() {
     assert_eq!(passed.matches("works   ").count(), 5, "{passed}");
     let _listener = listen(&scene);
     let owner = |expected: &str| {
-        let found = heard(&scene, "latido/home/group/web/node")?;
+        let found = last_message(&scene, "latido/home/group/web/node")?;
         (found.1 == expected).then_some(found.0)
     };
     scene.wait("the broker to know who serves", || owner("pi"));
@@ -102,7 +104,7 @@ fn mail_mqtt_a_program_and_home_assistant_receive_a_notification() {
     assert!(all.iter().any(|mail| mail.contains(subject)), "{mail}");
     assert!(all.iter().all(|mail| mail.contains("with ESMTPS")), "it came encrypted: {mail}");
     let message = scene.wait("a message at the broker", || {
-        let (_, text) = heard(&scene, "latido/home/message")?;
+        let (_, text) = last_message(&scene, "latido/home/message")?;
         text.contains("pi is dead").then_some(text)
     });
     let message: Value = serde_json::from_str(&message).expect("JSON");
@@ -113,7 +115,8 @@ fn mail_mqtt_a_program_and_home_assistant_receive_a_notification() {
     assert!(["nobody", "latido"].contains(&user), "it has no rights: {user}");
     let pushed = || titles(&ntfy, "/").into_iter().find(|title| title.contains("pi is dead"));
     scene.wait("a message at ntfy", pushed);
-    let gone = || heard(&scene, "latido/home/available/pi").filter(|(_, text)| text == "offline");
+    let gone =
+        || last_message(&scene, "latido/home/available/pi").filter(|(_, text)| text == "offline");
     scene.wait("the broker to say that pi is gone", gone);
     acknowledged(&scene);
     let alive = || watcher.got().into_iter().nth(pings).filter(|got| got.path() == "/alive");
@@ -131,11 +134,11 @@ fn discovery_is_complete(scene: &Scene) {
     ];
     for entity in entities {
         let topic = format!("homeassistant/{entity}/config");
-        let (_, text) = scene.wait(&topic, || heard(scene, &topic));
+        let (_, text) = scene.wait(&topic, || last_message(scene, &topic));
         let config: Value = serde_json::from_str(&text).expect("JSON");
         assert_eq!(config["device"]["identifiers"][0], "latido_home");
         let state = config["state_topic"].as_str().expect("a topic").to_owned();
-        scene.wait(&state, || heard(scene, &state));
+        scene.wait(&state, || last_message(scene, &state));
         let available = config["availability"].as_array().expect("a list");
         assert_eq!((available.len(), &config["availability_mode"]), (2, &"any".into()));
     }
@@ -157,7 +160,7 @@ fn acknowledged(scene: &Scene) {
 #[test]
 fn a_delivery_failure_is_reported_with_its_cause_and_a_fix() {
     let scene = pair("");
-    certify(&scene);
+    create_certificates(&scene);
     scene.toml(&ways(&format!("{}{BROKEN}", super::PAIR), &scene));
     let _mail = mail_server(&scene);
     scene.start("pi");

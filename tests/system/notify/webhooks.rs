@@ -1,5 +1,5 @@
 //! The requests that webhooks get: every part of their URL, and no more than their server allows.
-use super::receivers::{titles, well};
+use super::receivers::{respond_ok, titles};
 use super::world::web::{RETRY_AFTER, Web};
 use super::{RECEIVER, pair, start, tested};
 use serde_json::{Value, json};
@@ -43,7 +43,7 @@ fn the_login_the_path_and_the_query_reach_the_server_in_every_format() {
     });
     let scene = pair(&format!("{}[[notify]]\nping = '{login}/ping?a=b'\n", tables.concat()));
     scene.write("pi", "secret", SECRET);
-    let web = Web::start(&scene, 8000, well);
+    let web = Web::start(&scene, 8000, respond_ok);
     scene.start("pi");
     tested(&scene, |code, _| code == 0);
     let all = web.got();

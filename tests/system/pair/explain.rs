@@ -23,7 +23,7 @@ fn state(scene: &Scene, node: &str) -> PathBuf {
 }
 
 /// Waits until an event in the latest record contains `words`, and returns the explanation.
-fn told(scene: &Scene, node: &str, words: &str) -> Value {
+fn wait_explanation(scene: &Scene, node: &str, words: &str) -> Value {
     scene.wait(format!("a record of {node} with: {words}"), || {
         let (_, text, _) = explain(scene, node, &["--json"]);
         let told: Value = serde_json::from_str(&text).ok()?;
@@ -47,7 +47,7 @@ fn a_takeover_is_explained_and_replayed_to_the_same_decisions() {
     scene.cut_power("pi");
     scene.settled("web", "laptop");
 
-    let told = told(&scene, "laptop", "group web: running here");
+    let told = wait_explanation(&scene, "laptop", "group web: running here");
     assert_eq!(told["replay"]["same"], true, "{told:#}");
     assert!(told["replay"]["inputs"].as_u64() > Some(20), "{told:#}");
     let why = told["reasons"][0]["text"].as_str().expect("a reason");
@@ -86,7 +86,7 @@ fn an_exported_record_replays_from_the_file_alone_and_has_no_key_in_it() {
     let scene = two_groups("1s");
     scene.cut_power("pi");
     scene.settled("web", "laptop");
-    told(&scene, "laptop", "group web: running here");
+    wait_explanation(&scene, "laptop", "group web: running here");
     let file = scene.lab.dir().join("report");
     let path = file.display().to_string();
     let (code, text, errors) = explain(&scene, "laptop", &["1", "--export", &path]);
@@ -135,7 +135,7 @@ fn a_lease_that_ended_is_explained() {
     for node in ["laptop", "tower"] {
         scene.cut_power(node);
     }
-    let told = told(&scene, "pi", "group web: stopped here and released");
+    let told = wait_explanation(&scene, "pi", "group web: stopped here and released");
     let why = told["reasons"][0]["text"].as_str().expect("a reason");
     assert!(why.contains("the lease expired"), "{why}");
     let (code, text, errors) = explain(&scene, "pi", &[]);
@@ -160,7 +160,7 @@ fn a_takeover_that_was_held_back_is_explained() {
     scene.settled("mail", "laptop");
     scene.lab.split(CROSSOVER, true).expect("there is one");
 
-    let told = told(&scene, "laptop", "still answers for its addresses");
+    let told = wait_explanation(&scene, "laptop", "still answers for its addresses");
     assert_eq!(told["replay"]["same"], true, "{told:#}");
     let (code, text, errors) = explain(&scene, "laptop", &[]);
     assert_eq!(code, 0, "{text}{errors}");

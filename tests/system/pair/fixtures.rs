@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 /// A fixture and the network that it expects.
-struct Cast {
+struct Fixture {
     /// Its folder, for each node.
     folders: [&'static str; 2],
     /// The preferred node, then the other.
@@ -27,7 +27,7 @@ struct Cast {
     added: &'static str,
 }
 
-const PI_AND_LAPTOP: Cast = Cast {
+const PI_AND_LAPTOP: Fixture = Fixture {
     folders: ["pi-and-laptop"; 2],
     nodes: ["pi", "debian"],
     lan: ("eth0", [[192, 168, 0, 21], [192, 168, 0, 22]]),
@@ -39,7 +39,7 @@ const PI_AND_LAPTOP: Cast = Cast {
     added: "",
 };
 
-const WEB_MAIL_DNS: Cast = Cast {
+const WEB_MAIL_DNS: Fixture = Fixture {
     folders: ["web-mail-dns"; 2],
     nodes: ["clusternodo1", "clusternodo2"],
     lan: ("eth0", [[10, 0, 0, 1], [10, 0, 0, 2]]),
@@ -51,7 +51,7 @@ const WEB_MAIL_DNS: Cast = Cast {
     added: "keepalive 50ms\nwarntime 500ms\n",
 };
 
-const WEB_TWO_ROUTERS: Cast = Cast {
+const WEB_TWO_ROUTERS: Fixture = Fixture {
     folders: ["web-two-routers"; 2],
     nodes: ["corman", "rabiuss"],
     lan: ("eth0", [[192, 168, 2, 1], [192, 168, 2, 2]]),
@@ -64,7 +64,7 @@ const WEB_TWO_ROUTERS: Cast = Cast {
 };
 
 /// The slave's haresources differs, so most tests use the master's on both nodes.
-const WEB_TWO_VMS: Cast = Cast {
+const WEB_TWO_VMS: Fixture = Fixture {
     folders: ["web-two-vms/master", "web-two-vms/slave"],
     nodes: ["master-cluster", "slave-cluster"],
     lan: ("ens18", [[172, 23, 19, 46], [172, 23, 19, 47]]),
@@ -76,7 +76,7 @@ const WEB_TWO_VMS: Cast = Cast {
     added: "",
 };
 
-impl Cast {
+impl Fixture {
     fn address(&self) -> IpAddr {
         self.address.into()
     }
@@ -100,7 +100,7 @@ impl Cast {
 
     /// Powers on and configures both nodes, without starting daemons. Both get the first node's
     /// haresources unless `own` is set. `dead` is in ha.cf's syntax.
-    fn stage(&self, dead: &str, own: bool) -> Scene {
+    fn configured(&self, dead: &str, own: bool) -> Scene {
         let scene = self.machines();
         scene.serve(self.address());
         let haresources = std::fs::read_to_string(fixture(self.folders[0]).join("haresources"));
@@ -118,9 +118,9 @@ impl Cast {
         scene
     }
 
-    /// As [`Cast::stage`], with both daemons running and the group at the preferred node.
-    fn begin(&self, dead: &str) -> Scene {
-        let scene = self.stage(dead, false);
+    /// As [`Fixture::configured`], with both daemons running and the group at the preferred node.
+    fn running(&self, dead: &str) -> Scene {
+        let scene = self.configured(dead, false);
         scene.start_all();
         scene.met();
         scene.settled(&self.group(), self.nodes[0]);
@@ -128,8 +128,13 @@ impl Cast {
     }
 
     /// Asserts that after call number `from`, the scripts started in order, after the address.
-    fn started(&self, scene: &Scene, node: &str, from: usize) {
-        assert_eq!(scene.acted(node, "start", from), self.calls, "{:#?}", scene.calls());
+    fn assert_started(&self, scene: &Scene, node: &str, from: usize) {
+        assert_eq!(
+            scene.calls_with_action(node, "start", from),
+            self.calls,
+            "{:#?}",
+            scene.calls()
+        );
         let calls = scene.calls().into_iter().skip(from);
         for call in calls.filter(|call| call.node == node && call.action() == "start") {
             assert!(call.had_address, "{} comes after the address: {call:?}", call.script);
@@ -137,9 +142,9 @@ impl Cast {
     }
 
     /// Asserts that the scripts stopped in reverse order, before the address was removed.
-    fn stopped(&self, scene: &Scene, node: &str, from: usize) {
+    fn assert_stopped(&self, scene: &Scene, node: &str, from: usize) {
         let reversed: Vec<&str> = self.calls.iter().rev().copied().collect();
-        assert_eq!(scene.acted(node, "stop", from), reversed, "{:#?}", scene.calls());
+        assert_eq!(scene.calls_with_action(node, "stop", from), reversed, "{:#?}", scene.calls());
         let calls = scene.calls().into_iter().skip(from);
         for call in calls.filter(|call| call.node == node && call.action() == "stop") {
             assert!(call.had_address, "the address goes last: {call:?}");
@@ -169,14 +174,14 @@ fn shortened(text: &str, dead: &str) -> String {
 }
 
 /// Checks the client and the script calls through a power cut, a reboot and an optional failback.
-fn power_cut_and_return(cast: &Cast, fails_back: bool) {
-    let [first, second] = cast.nodes;
-    let scene = cast.begin("1");
-    let group = cast.group();
-    cast.started(&scene, first, 0);
-    assert_eq!(scene.acted(second, "start", 0), [""; 0]);
-    assert_eq!(scene.holders(cast.address()), [first]);
-    let client = scene.client(Probe::Udp, cast.address());
+fn power_cut_and_return(setup: &Fixture, fails_back: bool) {
+    let [first, second] = setup.nodes;
+    let scene = setup.running("1");
+    let group = setup.group();
+    setup.assert_started(&scene, first, 0);
+    assert_eq!(scene.calls_with_action(second, "start", 0), [""; 0]);
+    assert_eq!(scene.holders(setup.address()), [first]);
+    let client = scene.client(Probe::Udp, setup.address());
     scene.answered_by(&client, first);
 
     let calls = scene.calls().len();
@@ -185,8 +190,8 @@ fn power_cut_and_return(cast: &Cast, fails_back: bool) {
     let silence = client.missed(cut, Instant::now()).silence;
     assert!(silence >= Duration::from_millis(800), "dead is 1 s: {silence:?}");
     scene.settled(&group, second);
-    cast.started(&scene, second, calls);
-    assert_eq!(scene.holders(cast.address()), [second]);
+    setup.assert_started(&scene, second, calls);
+    assert_eq!(scene.holders(setup.address()), [second]);
 
     let calls = scene.calls().len();
     scene.boot(first);
@@ -194,30 +199,30 @@ fn power_cut_and_return(cast: &Cast, fails_back: bool) {
     if fails_back {
         scene.settled(&group, first);
         scene.answered_by(&client, first);
-        cast.stopped(&scene, second, calls);
-        cast.started(&scene, first, calls);
-        let held = scene.lab.ownership().held(cast.address(), cut, Instant::now());
+        setup.assert_stopped(&scene, second, calls);
+        setup.assert_started(&scene, first, calls);
+        let held = scene.lab.ownership().held(setup.address(), cut, Instant::now());
         assert_eq!(held.both, Duration::ZERO, "{held:?}");
-        assert_eq!(scene.holders(cast.address()), [first]);
+        assert_eq!(scene.holders(setup.address()), [first]);
     } else {
         // Longer than the delay of a failback, 5 s.
         wait::never(Duration::from_secs(6), "a failback", || {
             std::thread::sleep(Duration::from_millis(10));
-            (scene.holders(cast.address()) != [second]).then(|| scene.holders(cast.address()))
+            (scene.holders(setup.address()) != [second]).then(|| scene.holders(setup.address()))
         })
         .unwrap();
         scene.settled(&group, second);
-        assert_eq!(scene.acted(second, "stop", calls), [""; 0]);
-        assert_eq!(scene.acted(first, "start", calls), [""; 0]);
+        assert_eq!(scene.calls_with_action(second, "stop", calls), [""; 0]);
+        assert_eq!(scene.calls_with_action(first, "start", calls), [""; 0]);
     }
 }
 
 /// After SIGTERM, the peer must serve long before the dead time, and nothing may be left running.
-fn graceful_stop(cast: &Cast) {
-    let [first, second] = cast.nodes;
+fn graceful_stop(setup: &Fixture) {
+    let [first, second] = setup.nodes;
     let dead = Duration::from_secs(20);
-    let scene = cast.begin("20");
-    let client = scene.client(Probe::Http, cast.address());
+    let scene = setup.running("20");
+    let client = scene.client(Probe::Http, setup.address());
     scene.answered_by(&client, first);
     let calls = scene.calls().len();
     let asked = Instant::now();
@@ -225,10 +230,10 @@ fn graceful_stop(cast: &Cast) {
     let answered = scene.answered_by(&client, second);
     assert!(answered - asked < dead / 2, "handed over after {:?}", answered - asked);
     scene.wait_for_end(first);
-    scene.settled(&cast.group(), second);
-    assert_eq!(scene.holders(cast.address()), [second]);
-    cast.stopped(&scene, first, calls);
-    cast.started(&scene, second, calls);
+    scene.settled(&setup.group(), second);
+    assert_eq!(scene.holders(setup.address()), [second]);
+    setup.assert_stopped(&scene, first, calls);
+    setup.assert_started(&scene, second, calls);
     // All stops come before the first start.
     let order: Vec<String> = scene.calls()[calls..]
         .iter()
@@ -237,7 +242,7 @@ fn graceful_stop(cast: &Cast) {
         .collect();
     let half = order.len() / 2;
     assert!(order[..half].iter().all(|node| node == first), "{order:?}");
-    let held = scene.lab.ownership().held(cast.address(), asked, Instant::now());
+    let held = scene.lab.ownership().held(setup.address(), asked, Instant::now());
     assert_eq!(held.both, Duration::ZERO, "{held:?}");
     let log = scene.log(second);
     assert!(log.contains(&format!("node {first} said goodbye")), "{log}");
@@ -289,12 +294,12 @@ fn web_two_vms_hands_over_when_stopped() {
 
 #[test]
 fn without_auto_failback_the_group_stays_where_it_is() {
-    power_cut_and_return(&Cast { added: "auto_failback off\n", ..PI_AND_LAPTOP }, false);
+    power_cut_and_return(&Fixture { added: "auto_failback off\n", ..PI_AND_LAPTOP }, false);
 }
 
 #[test]
 fn the_serial_cable_of_web_mail_dns_is_a_link_of_its_own() {
-    let scene = WEB_MAIL_DNS.begin("10");
+    let scene = WEB_MAIL_DNS.running("10");
     let node = scene.node(WEB_MAIL_DNS.nodes[0]);
     let device = node.serial_device().expect("a cable").display().to_string();
     scene.wait_status(node.name(), "the cable and the crossover work both ways", |status| {
@@ -307,7 +312,7 @@ fn the_serial_cable_of_web_mail_dns_is_a_link_of_its_own() {
 
 #[test]
 fn the_address_of_web_two_routers_has_its_label() {
-    let scene = WEB_TWO_ROUTERS.begin("10");
+    let scene = WEB_TWO_ROUTERS.running("10");
     let address = WEB_TWO_ROUTERS.address();
     let addresses = scene.node(WEB_TWO_ROUTERS.nodes[0]).inside(|| {
         NetlinkSocket::open().and_then(|mut netlink| Ok(netlink.addresses()?)).expect("netlink")
@@ -321,7 +326,7 @@ fn the_address_of_web_two_routers_has_its_label() {
 /// configuration.
 #[test]
 fn preferred_scripts_are_run_after_a_reload_and_by_an_engines_successor() {
-    let scene = WEB_TWO_ROUTERS.begin("10");
+    let scene = WEB_TWO_ROUTERS.running("10");
     let node = WEB_TWO_ROUTERS.nodes[0];
     let calls = scene.calls().len();
     let next = |pid: &serde_json::Value| {
@@ -344,15 +349,15 @@ fn preferred_scripts_are_run_after_a_reload_and_by_an_engines_successor() {
     next(&second);
     scene.settled(&WEB_TWO_ROUTERS.group(), node);
     for action in ["start", "stop"] {
-        assert_eq!(scene.acted(node, action, calls), [""; 0], "everything went on");
+        assert_eq!(scene.calls_with_action(node, action, calls), [""; 0], "everything went on");
     }
 }
 
 #[test]
 fn without_a_secret_status_and_log_say_unauthenticated() {
-    for (cast, authenticated) in [(&PI_AND_LAPTOP, false), (&WEB_TWO_ROUTERS, true)] {
-        let scene = cast.begin("10");
-        let node = cast.nodes[0];
+    for (setup, authenticated) in [(&PI_AND_LAPTOP, false), (&WEB_TWO_ROUTERS, true)] {
+        let scene = setup.running("10");
+        let node = setup.nodes[0];
         assert_eq!(scene.status(node)["authenticated"], authenticated);
         let text = scene.latido_ok(node, &["status"]);
         assert_eq!(text.contains("unauthenticated"), !authenticated, "{text}");
@@ -362,9 +367,9 @@ fn without_a_secret_status_and_log_say_unauthenticated() {
 
 #[test]
 fn a_migrated_and_an_unmigrated_node_form_a_pair() {
-    for cast in [&PI_AND_LAPTOP, &WEB_MAIL_DNS, &WEB_TWO_ROUTERS, &WEB_TWO_VMS] {
-        let [first, second] = cast.nodes;
-        let scene = cast.stage("1", false);
+    for setup in [&PI_AND_LAPTOP, &WEB_MAIL_DNS, &WEB_TWO_ROUTERS, &WEB_TWO_VMS] {
+        let [first, second] = setup.nodes;
+        let scene = setup.configured("1", false);
         let dir = scene.node(first).dir();
         let path = |name: &str| dir.join(name).display().to_string();
         let (ha_dir, keys) = (path("ha.d"), path("keys"));
@@ -379,12 +384,12 @@ fn a_migrated_and_an_unmigrated_node_form_a_pair() {
         assert_eq!(scene.config_args(first)[0], "--config");
         scene.start_all();
         scene.met();
-        scene.settled(&cast.group(), first);
-        cast.started(&scene, first, 0);
+        scene.settled(&setup.group(), first);
+        setup.assert_started(&scene, first, 0);
         let calls = scene.calls().len();
         scene.cut_power(first);
-        scene.settled(&cast.group(), second);
-        cast.started(&scene, second, calls);
+        scene.settled(&setup.group(), second);
+        setup.assert_started(&scene, second, calls);
         scene.boot(first);
         scene.met();
     }
@@ -393,16 +398,16 @@ fn a_migrated_and_an_unmigrated_node_form_a_pair() {
 /// Uses the original files of both virtual machines.
 #[test]
 fn two_haresources_that_differ_are_noticed_between_the_running_nodes() {
-    let cast = &WEB_TWO_VMS;
-    let [master, slave] = cast.nodes;
-    let scene = cast.stage("5", true);
+    let setup = &WEB_TWO_VMS;
+    let [master, slave] = setup.nodes;
+    let scene = setup.configured("5", true);
     let dir = |node: &str| scene.path(node, "ha.d");
     let (code, text, _) = run(&["check", "--ha-dir", &dir(master), "--ha-dir", &dir(slave)]);
     assert_eq!(code, 1, "{text}");
     for words in ["the nodes differ in", "preferred nodes", "use the same haresources"] {
         assert!(text.contains(words), "{words} is missing in {text}");
     }
-    for node in cast.nodes {
+    for node in setup.nodes {
         // Each configuration is valid by itself.
         assert_eq!(run(&["check", "--ha-dir", &dir(node)]).0, 0);
     }
@@ -419,24 +424,24 @@ fn two_haresources_that_differ_are_noticed_between_the_running_nodes() {
         assert!(text.contains("PROBLEMS") && text.contains("latido reload"), "{text}");
     }
     // The first node in alphabetical order serves anyway.
-    scene.settled(&cast.group(), master);
-    assert_eq!(scene.acted(slave, "start", 0), [""; 0]);
+    scene.settled(&setup.group(), master);
+    assert_eq!(scene.calls_with_action(slave, "start", 0), [""; 0]);
 
     // The suggested fix works: copy the file and reload.
-    let same = std::fs::read_to_string(fixture(cast.folders[0]).join("haresources"));
+    let same = std::fs::read_to_string(fixture(setup.folders[0]).join("haresources"));
     scene.write(slave, "ha.d/haresources", &same.expect("a fixture"));
     scene.latido_ok(slave, &["reload"]);
     scene.met();
-    scene.settled(&cast.group(), master);
-    cast.started(&scene, master, 0);
+    scene.settled(&setup.group(), master);
+    setup.assert_started(&scene, master, 0);
     scene.logged(master, 0, &["configuration of node", slave, "agrees"]);
 }
 
 #[test]
 fn a_node_takes_over_from_a_dead_peer_with_a_different_configuration() {
-    let cast = &WEB_TWO_VMS;
-    let [master, slave] = cast.nodes;
-    let scene = cast.stage("1", true);
+    let setup = &WEB_TWO_VMS;
+    let [master, slave] = setup.nodes;
+    let scene = setup.configured("1", true);
     scene.start_all();
     scene.wait_status(slave, "the master's configuration differs", |status| {
         (node_of(status, master)?["config_differs"] == true).then_some(())
@@ -444,8 +449,8 @@ fn a_node_takes_over_from_a_dead_peer_with_a_different_configuration() {
     scene.wait_status(master, "it may be told", |status| (status["ready"] == true).then_some(()));
     // An order works even while the configurations differ.
     scene.latido_ok(master, &["takeover"]);
-    scene.settled(&cast.group(), master);
+    scene.settled(&setup.group(), master);
     scene.cut_power(master);
-    scene.settled(&cast.group(), slave);
-    cast.started(&scene, slave, 0);
+    scene.settled(&setup.group(), slave);
+    setup.assert_started(&scene, slave, 0);
 }

@@ -22,7 +22,7 @@ format = "heartbeat"
 const HOOK: &str = "#!/bin/sh\n{ printf '%s ' \"$HA_CURHOST\"; cat; } >> $1\n";
 
 /// Runs Latido through a symlink with this name, and returns its exit code and output.
-fn by_name(scene: &Scene, node: &str, name: &str, args: &[&str]) -> (i32, String) {
+fn run_as(scene: &Scene, node: &str, name: &str, args: &[&str]) -> (i32, String) {
     let machine = scene.node(node);
     let link = machine.dir().join(name);
     if !link.exists() {
@@ -38,7 +38,7 @@ fn by_name(scene: &Scene, node: &str, name: &str, args: &[&str]) -> (i32, String
 }
 
 /// Waits until exactly one such program runs and its PID is not in `before`. Returns the PID.
-fn beside(scene: &Scene, node: &str, before: &[i32]) -> i32 {
+fn wait_program(scene: &Scene, node: &str, before: &[i32]) -> i32 {
     scene.wait(format!("one program beside {node}'s daemon"), || {
         let all = scene.node(node).processes();
         let all: Vec<i32> = all
@@ -58,26 +58,26 @@ fn heartbeat_programs_commands_and_log_lines_work() {
     for node in ["pi", "laptop"] {
         scene.write(node, "init.d/hook", HOOK);
     }
-    assert_eq!(by_name(&scene, "pi", "cl_status", &["hbstatus"]).0, 1, "nothing runs yet");
+    assert_eq!(run_as(&scene, "pi", "cl_status", &["hbstatus"]).0, 1, "nothing runs yet");
     scene.start_and_settle();
     scene.settled("mail", "laptop");
 
     // The program runs under its user, and is started again, but never twice.
     scene.logged("pi", 0, &["/bin/sh: one: daemon green"]);
-    let first = beside(&scene, "pi", &[]);
+    let first = wait_program(&scene, "pi", &[]);
     scene.node("pi").signal(first, Signal::KILL).expect("it runs");
-    let second = beside(&scene, "pi", &[first]);
+    let second = wait_program(&scene, "pi", &[first]);
     let engine = scene.node("pi").engine().expect("an engine");
     scene.node("pi").signal(engine.pid, Signal::KILL).expect("it runs");
-    beside(&scene, "pi", &[first, second]);
+    wait_program(&scene, "pi", &[first, second]);
     scene.met();
 
     // Heartbeat's commands.
-    let told = |node, words: &[&str]| by_name(&scene, node, "cl_status", words);
+    let told = |node, words: &[&str]| run_as(&scene, node, "cl_status", words);
     assert_eq!(told("pi", &["hbstatus"]), (0, "Heartbeat is running on this machine.\n".into()));
     assert_eq!(told("pi", &["nodestatus", "laptop"]), (0, "active\n".into()));
     scene.wait("pi holds its own", || (told("pi", &["rscstatus"]).1 == "local\n").then_some(()));
-    let (code, text) = by_name(&scene, "pi", "hb_standby", &[]);
+    let (code, text) = run_as(&scene, "pi", "hb_standby", &[]);
     assert!(code == 0 && text.contains("Going standby [all]."), "{code}: {text}");
     scene.settled("web", "laptop");
     scene.wait("pi holds nothing", || (told("pi", &["rscstatus"]).1 == "none\n").then_some(()));

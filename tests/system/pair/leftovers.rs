@@ -16,7 +16,7 @@ const SLOW: &str = "#!/bin/sh\n\
     status) [ -e {dir}/worker ] || exit 3;;\n\
     esac\n";
 /// Its `status` blocks until the test releases it.
-const THOUGHTFUL: &str = "#!/bin/sh\n\
+const SLOW_STATUS: &str = "#!/bin/sh\n\
     case $1 in\n\
     start) touch {dir}/worker;;\n\
     stop) rm -f {dir}/worker;;\n\
@@ -29,7 +29,7 @@ fn kill_engine(scene: &Scene, node: &str) {
 }
 
 /// Kills supervisor and engine together, then restarts with a different configuration.
-fn start_by_another_file(scene: &Scene, node: &str, text: &str) {
+fn restart_with_config(scene: &Scene, node: &str, text: &str) {
     let daemon = scene.node(node).daemon().expect("it runs");
     scene.node(node).signal_family(daemon.pid, Signal::KILL);
     scene.write(node, "latido.toml", text);
@@ -67,7 +67,7 @@ fn a_resource_started_by_a_reload_is_stopped_if_the_engine_dies_during_it() {
 fn a_reload_waits_until_a_new_engine_has_probed_its_resources() {
     let scene = two_groups("10s");
     let now = config("10s");
-    scene.write("pi", "init.d/worker", THOUGHTFUL);
+    scene.write("pi", "init.d/worker", SLOW_STATUS);
     let more = HTTPD.replace("httpd", "worker");
     scene.write("pi", "latido.toml", &now.replace(HTTPD, &format!("{HTTPD}\n{more}")));
     scene.latido_ok("pi", &["reload"]);
@@ -99,7 +99,7 @@ fn a_resource_removed_from_the_file_is_stopped_after_a_daemon_crash() {
     let now = config("10s");
     let runs = || scene.node("pi").runtime_dir().join("httpd.mark").exists();
     assert!(runs());
-    start_by_another_file(&scene, "pi", &now.replace(HTTPD, ""));
+    restart_with_config(&scene, "pi", &now.replace(HTTPD, ""));
     scene.wait("the end of a service that has left its group", || (!runs()).then_some(()));
     scene.settled("web", "pi");
     assert_eq!(scene.holders(WEB), ["pi"]);
@@ -124,7 +124,7 @@ fn a_resource_with_changed_arguments_is_stopped_before_it_is_probed() {
     };
     scene.write("pi", "latido.toml", &with("ro"));
     scene.latido_ok("pi", &["reload"]);
-    start_by_another_file(&scene, "pi", &with("rw"));
+    restart_with_config(&scene, "pi", &with("rw"));
     let path = scene.node("pi").dir().join("acts");
     let acts = || std::fs::read_to_string(&path).unwrap_or_default();
     scene.wait("the new one", || acts().contains("rw start").then_some(()));
@@ -150,7 +150,7 @@ fn a_group_removed_from_one_file_moves_to_the_node_that_still_has_it() {
     let calls = scene.calls().len();
     let (head, tail) = now.split_once("[[group]]\nname = \"web\"").expect("text");
     let mail = tail.split_once("[[group]]").expect("text").1;
-    start_by_another_file(&scene, "pi", &format!("{head}[[group]]{mail}"));
+    restart_with_config(&scene, "pi", &format!("{head}[[group]]{mail}"));
     scene.wait_status("laptop", "it serves", |status| {
         (group_of(status, "web")?["local"] == "running").then_some(())
     });

@@ -5,19 +5,19 @@ use latido_lab::Exit;
 use std::path::Path;
 
 /// An expected diagnostic for a fixture: severity, file and line, message, and fix.
-type Complaint = (&'static str, &'static str, &'static str, &'static str);
+type ExpectedDiagnostic = (&'static str, &'static str, &'static str, &'static str);
 
-const MISTYPED: &[Complaint] = &[
+const MISTYPED: &[ExpectedDiagnostic] = &[
     ("error", "haresources:1:", "unknown agent `IPadrrs`", "did you mean `IPaddr`?"),
     ("error", "haresources:1:", "`vsftpd`", "separate resources with a space"),
 ];
-const SLIDES: &[Complaint] = &[
+const SLIDES: &[ExpectedDiagnostic] = &[
     ("error", "authkeys:2:", "unknown method `sha`", "did you mean `sha1`?"),
     ("warning", "authkeys:3:", "the secret is not ASCII", "copy the file"),
 ];
-const LOCALO: &[Complaint] =
+const LOCALO: &[ExpectedDiagnostic] =
     &[("warning", "ha.cf:3:", "unknown syslog facility `localo`", "did you mean `local0`?")];
-const UDP: &[Complaint] =
+const UDP: &[ExpectedDiagnostic] =
     &[("warning", "ha.cf:8:", "duplicate of the link on line 5", "remove this line")];
 
 /// The diagnostics of an output: each begins with its severity and ends at an empty line.
@@ -26,7 +26,7 @@ fn diagnostics(text: &str) -> Vec<&str> {
     text.split("\n\n").map(str::trim_start).filter(is_one).collect()
 }
 
-fn assert_said(complaints: &[Complaint], text: &str) {
+fn assert_diagnostics(complaints: &[ExpectedDiagnostic], text: &str) {
     for (severity, place, what, cure) in complaints {
         let fits = |one: &&str| {
             one.starts_with(severity)
@@ -54,7 +54,7 @@ fn each_error_is_reported_once_with_its_fix() {
         let (code, text, _) = run(&["check", "--ha-dir", &dir]);
         let wrong = complaints.iter().any(|(severity, ..)| *severity == "error");
         assert_eq!(code, i32::from(wrong), "{folder}: {text}");
-        assert_said(complaints, &text);
+        assert_diagnostics(complaints, &text);
         let (code, json, _) = run(&["check", "--json", "--ha-dir", &dir]);
         let json: serde_json::Value = serde_json::from_str(&json).expect("JSON");
         assert_eq!((code, &json["ok"]), (i32::from(wrong), &(!wrong).into()));
@@ -62,7 +62,7 @@ fn each_error_is_reported_once_with_its_fix() {
             // The daemon reports the same errors and does not start.
             let (code, text) = scene.latido("pi", &["run", "--ha-dir", &dir]);
             assert_eq!(code, 1, "{folder}: {text}");
-            assert_said(complaints, &text);
+            assert_diagnostics(complaints, &text);
             assert_eq!(scene.latido("pi", &["status"]).0, 3);
             assert_ne!(run(&["migrate", "--ha-dir", &dir]).0, 0);
         }
@@ -87,11 +87,14 @@ fn silently_strict_and_silently_lax_lines_are_understood_or_refused() {
     assert!(text.contains("a heartbeat every 1s"), "{text}");
     let (code, text) = edited("udpport 694", "udpport 99999");
     assert_eq!(code, 1, "{text}");
-    assert_said(&[("error", "ha.cf:6:", "99999", "")], &text);
+    assert_diagnostics(&[("error", "ha.cf:6:", "99999", "")], &text);
     // One mistake gives one error, with no follow-on errors.
     let (code, text) = edited("deadtime 30", "deadtime thirty");
     assert_eq!(code, 1, "{text}");
-    assert_said(&[("error", "ha.cf:3:", "invalid duration in `deadtime thirty`", "")], &text);
+    assert_diagnostics(
+        &[("error", "ha.cf:3:", "invalid duration in `deadtime thirty`", "")],
+        &text,
+    );
 }
 
 #[test]
@@ -156,7 +159,7 @@ fn without_systemd_a_service_is_an_init_script_and_a_missing_one_moves_the_group
     scene.met();
     // pi is preferred, but lacks the service: it says so, and leaves the group to laptop.
     scene.settled("web", "laptop");
-    assert_eq!(scene.acted("laptop", "start", 0), ["httpd"]);
+    assert_eq!(scene.calls_with_action("laptop", "start", 0), ["httpd"]);
     let line = scene.logged("pi", 0, &["service httpd not found"]);
     assert!(line.contains("/etc/init.d") && line.contains("systemd"), "{line}");
     assert!(!scene.log("pi").contains("group web: running here"), "{}", scene.log("pi"));
@@ -169,7 +172,7 @@ fn without_systemd_a_service_is_an_init_script_and_a_missing_one_moves_the_group
     // After the suggested fix, the group moves back.
     scene.write("pi", "init.d/httpd", &text);
     scene.latido_ok("pi", &["failback", "--group", "web"]);
-    assert_eq!(scene.acted("pi", "start", 0), ["httpd"]);
+    assert_eq!(scene.calls_with_action("pi", "start", 0), ["httpd"]);
     scene.settled("web", "pi");
     assert_eq!(scene.holders(WEB), ["pi"]);
 }

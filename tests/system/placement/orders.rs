@@ -47,7 +47,7 @@ fn a_stop_that_costs_the_quorum_warns_and_a_restarted_witness_costs_nothing() {
     let from = (Instant::now(), shop.end_of_log("pi"));
     shop.set_witness(false);
     shop.set_witness(true);
-    shop.stays(Some("pi"), crate::world::ms(5_000));
+    shop.assert_holder_stays(Some("pi"), crate::world::ms(5_000));
     assert!(!shop.log("pi")[from.1..].contains("stopping here"), "{:?}", from.0.elapsed());
 
     shop.start("laptop");

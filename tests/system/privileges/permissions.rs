@@ -56,7 +56,7 @@ mon_cf = "{dir}/m4/it.m4"
 "#;
 
 /// Writes each program, which records that it ran, and makes it insecure in the given way.
-fn spoil(scene: &Scene, programs: &[(&str, &str, &str)]) {
+fn write_insecure(scene: &Scene, programs: &[(&str, &str, &str)]) {
     for (dir, how, _) in programs {
         scene.write("pi", &format!("{dir}/it"), "#!/bin/sh\necho $0 >>{dir}/ran\n");
         shell(scene, &format!("chmod 755 {dir}/it; cd {dir}; {how}"));
@@ -97,7 +97,7 @@ fn no_resource_hook_monitor_or_alert_runs_as_root_if_others_can_change_it() {
         ("monitor", "mkdir -m 777 a; mv it a; ln -s a/it", "chmod o-w {dir}/monitor/a"),
         ("alert", "chown nobody it", "chown -h root {dir}/alert/it"),
     ];
-    spoil(&scene, &programs);
+    write_insecure(&scene, &programs);
     all_are_refused(&scene, &programs);
 }
 
@@ -112,7 +112,7 @@ fn no_fence_program_stonith_plugin_or_m4_file_runs_if_others_can_change_it() {
         ("plugins", plugins, "chown -h root /usr/lib/stonith/plugins/external/it"),
         ("m4", macros, "chown -h root {dir}/m4/it.m4"),
     ];
-    spoil(&scene, &programs);
+    write_insecure(&scene, &programs);
     all_are_refused(&scene, &programs);
 }
 

@@ -24,9 +24,9 @@ fn load(pair: &Pair) {
 }
 
 /// Prints the host's longest stall when dropped, even after a panic.
-struct Meanwhile(Stalls, Instant);
+struct StallReport(Stalls, Instant);
 
-impl Drop for Meanwhile {
+impl Drop for StallReport {
     fn drop(&mut self) {
         let worst = self.0.worst(self.1, Instant::now());
         println!("meanwhile this machine stood still for at most {} ms", worst.as_millis());
@@ -46,7 +46,7 @@ fn holds(baud: u32, interval: u64, dead: u64) {
     pair.start_all();
     pair.settled("pi");
     load(&pair);
-    let _meanwhile = Meanwhile(Stalls::start(), Instant::now());
+    let _meanwhile = StallReport(Stalls::start(), Instant::now());
     let term = || pair.status("pi")["groups"][0]["term"].clone();
     let owned = (Instant::now(), term());
     let marks = [pair.mark("pi"), pair.mark("laptop")];
@@ -101,7 +101,7 @@ fn ticks(pair: &Pair, node: &str) -> u64 {
 fn garbage_at_full_rate_costs_no_valid_frame_and_little_cpu_time() {
     let setup = Setup { paths: &[Path::Serial], dead: ms(2000), ..Setup::default() };
     let pair = Pair::running(setup);
-    let still = pair.still();
+    let baseline = pair.baseline();
     let (sent, fresh) = (counter(&pair, "pi", "sent"), counter(&pair, "laptop", "fresh"));
     let (begin, used) = (Instant::now(), ticks(&pair, "laptop"));
     let cable = pair.lab.cable(0).unwrap();
@@ -125,7 +125,7 @@ fn garbage_at_full_rate_costs_no_valid_frame_and_little_cpu_time() {
         (pair.holders() != ["pi"]).then_some(())
     })
     .unwrap();
-    still.check();
+    baseline.assert_unchanged();
     let (sent, fresh) =
         (counter(&pair, "pi", "sent") - sent, counter(&pair, "laptop", "fresh") - fresh);
     let share = (ticks(&pair, "laptop") - used) as f64 / begin.elapsed().as_secs_f64();

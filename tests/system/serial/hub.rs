@@ -18,7 +18,7 @@ const STEP: Duration = Duration::from_millis(1);
 
 /// The traffic counters of the bus.
 #[derive(Debug, Default)]
-pub(crate) struct Passed {
+pub(crate) struct BusCounters {
     /// Bytes that arrived whole.
     pub(crate) whole: AtomicU64,
     /// Bytes that were sent while another end sent.
@@ -27,7 +27,7 @@ pub(crate) struct Passed {
 
 /// The bus, until it is dropped.
 pub(crate) struct Hub {
-    pub(crate) passed: Arc<Passed>,
+    pub(crate) passed: Arc<BusCounters>,
     stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
@@ -44,7 +44,7 @@ impl Hub {
             .iter()
             .map(|path| End { master: terminal(path), queue: VecDeque::new() })
             .collect();
-        let (passed, stop) = (Arc::<Passed>::default(), Arc::<AtomicBool>::default());
+        let (passed, stop) = (Arc::<BusCounters>::default(), Arc::<AtomicBool>::default());
         let shared = (passed.clone(), stop.clone());
         let thread = std::thread::spawn(move || {
             // A real bus does not compete with the daemons for the CPU.
@@ -76,7 +76,7 @@ impl Drop for Hub {
 }
 
 /// Transfers up to `room` bytes, and returns the number of byte times used.
-fn carry(ends: &mut [End], room: usize, echo: bool, passed: &Passed) -> usize {
+fn carry(ends: &mut [End], room: usize, echo: bool, passed: &BusCounters) -> usize {
     for end in ends.iter_mut() {
         let mut bytes = [0; 4096];
         if let Ok(len) = rustix::io::read(&end.master, &mut bytes) {

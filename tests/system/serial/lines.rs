@@ -28,7 +28,7 @@ fn running(paths: &'static [Path]) -> Pair {
             (up.len() == 3 && modem?["wired"] == modem?["up"]).then_some(())
         });
     }
-    pair.ask();
+    pair.start_client();
     pair
 }
 
@@ -42,7 +42,7 @@ fn set(pair: &Pair, node: &str, lines: &str) {
 #[test]
 fn a_dropped_modem_line_marks_the_link_down_but_not_the_peer_dead() {
     let pair = running(&[Path::Lan, Path::Crossover, Path::Serial]);
-    let still = pair.still();
+    let baseline = pair.baseline();
     for gone in ["DSR", "DCD", "CTS"] {
         let rest = ALL.replace(gone, "");
         let cable = pair.lab.cable(0).unwrap();
@@ -62,19 +62,19 @@ fn a_dropped_modem_line_marks_the_link_down_but_not_the_peer_dead() {
         pair.serial_is("laptop", "up");
         mark.never("node pi is dead");
     }
-    still.check();
+    baseline.assert_unchanged();
 }
 
 #[test]
 fn a_broken_modem_line_on_a_working_cable_is_harmless() {
     let pair = running(&[Path::Serial]);
-    let still = pair.still();
+    let baseline = pair.baseline();
     let mark = pair.mark("laptop");
     set(&pair, "laptop", "DSR DCD");
     mark.wait("the peer's modem lines have dropped");
     pair.serial_is("laptop", "up");
     mark.never("is dead");
-    still.check();
+    baseline.assert_unchanged();
 }
 
 #[test]

@@ -25,7 +25,7 @@ esac
 
 /// A fault of the owner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Blow {
+enum OwnerFault {
     /// All its cables are pulled.
     CutOff,
     /// Its engine hangs; its supervisor does not.
@@ -36,7 +36,8 @@ enum Blow {
     PowerCut,
 }
 
-const BLOWS: [Blow; 4] = [Blow::CutOff, Blow::Frozen, Blow::Killed, Blow::PowerCut];
+const FAULTS: [OwnerFault; 4] =
+    [OwnerFault::CutOff, OwnerFault::Frozen, OwnerFault::Killed, OwnerFault::PowerCut];
 
 struct Trio {
     scene: Scene,
@@ -99,43 +100,43 @@ impl Trio {
     }
 
     /// Injects a fault, and returns for how long no node ran the group.
-    fn strike(&self, blow: Blow) -> Duration {
+    fn inject(&self, fault: OwnerFault) -> Duration {
         let owner = self.settled();
         let other = NODES.into_iter().find(|node| *node != owner).expect("two of them");
         let node = self.scene.node(owner);
         let engine = node.engine().expect("an engine").pid;
         let at = Instant::now();
-        match blow {
-            Blow::CutOff => [LAN, CROSSOVER]
+        match fault {
+            OwnerFault::CutOff => [LAN, CROSSOVER]
                 .iter()
                 .for_each(|network| node.set_cable(network, false).expect("pulled")),
-            Blow::Frozen => node.signal(engine, Signal::STOP).expect("stopped"),
-            Blow::Killed => node.signal(engine, Signal::KILL).expect("killed"),
-            Blow::PowerCut => _ = node.power_cut().expect("cut"),
+            OwnerFault::Frozen => node.signal(engine, Signal::STOP).expect("stopped"),
+            OwnerFault::Killed => node.signal(engine, Signal::KILL).expect("killed"),
+            OwnerFault::PowerCut => _ = node.power_cut().expect("cut"),
         }
-        if blow == Blow::Killed {
+        if fault == OwnerFault::Killed {
             assert_eq!(self.settled(), owner, "the next engine goes on");
             return Duration::ZERO;
         }
-        let took = self.scene.wait(format!("{other} to run the group after {blow:?}"), || {
+        let took = self.scene.wait(format!("{other} to run the group after {fault:?}"), || {
             // Look at the new owner first: anything still on the old one afterwards was on both.
             let (new, old) = (self.alive(other), self.alive(owner));
             assert!(
                 new == 0 || old == 0,
-                "{TWO_OWNERS}: {blow:?}: {new} processes on {other}, {old} on {owner}"
+                "{TWO_OWNERS}: {fault:?}: {new} processes on {other}, {old} on {owner}"
             );
             (new >= 3).then(|| at.elapsed())
         });
-        match blow {
-            Blow::CutOff => [LAN, CROSSOVER]
+        match fault {
+            OwnerFault::CutOff => [LAN, CROSSOVER]
                 .iter()
                 .for_each(|network| node.set_cable(network, true).expect("plugged in")),
-            Blow::Frozen => node.signal(engine, Signal::CONT).expect("goes on"),
-            Blow::PowerCut => self.scene.boot(owner),
-            Blow::Killed => {}
+            OwnerFault::Frozen => node.signal(engine, Signal::CONT).expect("goes on"),
+            OwnerFault::PowerCut => self.scene.boot(owner),
+            OwnerFault::Killed => {}
         }
         assert_eq!(self.settled(), other);
-        assert_eq!(self.alive(owner), 0, "{blow:?}");
+        assert_eq!(self.alive(owner), 0, "{fault:?}");
         took
     }
 }
@@ -144,8 +145,8 @@ impl Trio {
 fn no_service_runs_on_both_nodes_however_the_owner_fails() {
     let trio = Trio::running();
     assert!(trio.bound <= Duration::from_secs(4), "default times: {:?}", trio.bound);
-    for blow in BLOWS {
-        trio.strike(blow);
+    for fault in FAULTS {
+        trio.inject(fault);
     }
 }
 
@@ -156,18 +157,20 @@ fn figures_of_takeovers_with_services() {
     // Alternate the faults, because repeated engine crashes would trigger the restart back-off.
     let runs = std::env::var("LATIDO_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(50);
     let rounds: Vec<[Duration; 4]> =
-        (0..runs).map(|_| BLOWS.map(|blow| trio.strike(blow))).collect();
+        (0..runs).map(|_| FAULTS.map(|fault| trio.inject(fault))).collect();
     // A killed engine moves nothing, so there is no time to measure.
-    for (place, blow) in BLOWS.into_iter().enumerate().filter(|(_, blow)| *blow != Blow::Killed) {
+    for (place, fault) in
+        FAULTS.into_iter().enumerate().filter(|(_, fault)| *fault != OwnerFault::Killed)
+    {
         let mut all: Vec<Duration> = rounds.iter().map(|round| round[place]).collect();
         all.sort();
         let [median, least, most, bound] =
             [all[runs / 2], all[0], all[runs - 1], trio.bound].map(|time| time.as_secs_f64());
-        let fault = match blow {
-            Blow::CutOff => "cut off",
-            Blow::Frozen => "frozen",
-            Blow::Killed => "killed",
-            Blow::PowerCut => "power cut",
+        let fault = match fault {
+            OwnerFault::CutOff => "cut off",
+            OwnerFault::Frozen => "frozen",
+            OwnerFault::Killed => "killed",
+            OwnerFault::PowerCut => "power cut",
         };
         println!("| {fault} | {median:.2} ({least:.2}-{most:.2}) | {bound:.2} |");
     }

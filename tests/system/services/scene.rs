@@ -10,7 +10,7 @@ use std::process::Command;
 use std::time::Duration;
 
 /// How long an answer may take.
-const PATIENCE: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A server from a Debian package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,8 +118,8 @@ impl Server {
 }
 
 fn greets(place: SocketAddr, web: bool) -> std::io::Result<bool> {
-    let mut stream = TcpStream::connect_timeout(&place, PATIENCE)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+    let mut stream = TcpStream::connect_timeout(&place, TIMEOUT)?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
     if web {
         stream.write_all(b"GET / HTTP/1.0\r\n\r\n")?;
         let mut page = String::new();
@@ -133,7 +133,7 @@ fn greets(place: SocketAddr, web: bool) -> std::io::Result<bool> {
 
 fn resolves(place: SocketAddr) -> std::io::Result<bool> {
     let socket = UdpSocket::bind("0.0.0.0:0")?;
-    socket.set_read_timeout(Some(PATIENCE))?;
+    socket.set_read_timeout(Some(TIMEOUT))?;
     let question = b"\x01\x02\x01\x00\x00\x01\x00\x00\x00\x00\x00\x00\
         \x03www\x07example\x03org\x00\x00\x01\x00\x01";
     socket.send_to(question, place)?;
@@ -247,7 +247,7 @@ impl Servers {
     }
 
     /// The server's resource in a node's status.
-    pub(crate) fn said(&self, node: &str, server: &Server) -> Value {
+    pub(crate) fn resource_status(&self, node: &str, server: &Server) -> Value {
         let status = self.0.status(node);
         let group = group_of(&status, server.name).cloned().unwrap_or_default();
         group["resources"][1].clone()
@@ -257,11 +257,11 @@ impl Servers {
     pub(crate) fn restarted(&self, node: &str, server: &Server, times: u64) {
         let name = server.name;
         let done = || {
-            let said = self.said(node, server);
+            let said = self.resource_status(node, server);
             (said["restarts"] == times && said["state"] == "running").then_some(())
         };
         wait::until(crate::world::SOON, format!("restart {times} of {name}"), done).unwrap_or_else(
-            |why| panic!("{why}: {}\n{}", self.said(node, server), self.0.log(node)),
+            |why| panic!("{why}: {}\n{}", self.resource_status(node, server), self.0.log(node)),
         );
     }
 }

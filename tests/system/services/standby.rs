@@ -1,5 +1,5 @@
 //! The check of a standby, by `check`, `status` and a notification.
-use crate::notify::receivers::{titles, well};
+use crate::notify::receivers::{respond_ok, titles};
 use crate::world::web::Web;
 use crate::world::{PAIR, PROGRAM, SOON, Scene, group_of};
 use latido_lab::wait;
@@ -20,7 +20,7 @@ fn check(scene: &Scene, node: &str) -> String {
 fn a_script_that_vanishes_from_the_standby_is_reported_until_it_is_back() {
     let hook = "[[notify]]\nwebhook = \"http://10.77.0.3:8000/a\"\ngather = \"1s\"\n";
     let scene = pair("{ script = \"{dir}/resource.d/site\" }", hook);
-    let web = Web::start(&scene, 8000, well);
+    let web = Web::start(&scene, 8000, respond_ok);
     scene.recorder("resource.d", "site");
     scene.start_and_settle();
     let is_well =

@@ -1,5 +1,5 @@
 //! Leases: the real dhclient with Debian's script, and dnsmasq on the office's router.
-use super::scene::{Office, TWO_WAYS};
+use super::scene::{Office, TWO_UPLINKS};
 use super::source::{ADDRESS, SOURCE, group};
 
 /// Debian's script, without the hooks that would change this machine's name servers and clock.
@@ -40,29 +40,29 @@ impl Office {
 
 #[test]
 fn a_source_and_uplinks_follow_a_lease_that_changes_address_and_router() {
-    let office = Office::new(&(group(SOURCE) + TWO_WAYS));
+    let office = Office::new(&(group(SOURCE) + TWO_UPLINKS));
     office.sh("pi", "ip -4 address flush dev eth0");
     office.lease("192.168.1.50", "192.168.1.1");
     office.start_dhclient();
     office.is_leased("192.168.1.50");
     office.start("pi");
     office.both_work("pi");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
     office.is_leased("192.168.1.50");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
 
     office.sh("router-a", "ip address add 192.168.1.254/24 dev eth0");
     office.lease("192.168.1.60", "192.168.1.254");
     office.is_leased("192.168.1.60");
-    office.told("pi", "the new router", |it| {
+    office.wait_uplinks("pi", "the new router", |it| {
         let fibre = &it["ways"][0];
         (fibre["gateway"] == "192.168.1.254" && fibre["used"] == true).then_some(())
     });
     office.leaves_by("pi", "fibre");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
 
     office.kill_all();
-    office.speaks_from("192.168.1.60");
+    office.wait_source("192.168.1.60");
     assert_eq!(office.defaults(), "default via 192.168.1.254 dev eth0 \n");
     // The dead daemon's leftover routes must not keep using the old router.
     office.sh("pi", "ip route replace default via 192.168.1.1");
@@ -75,11 +75,11 @@ fn a_route_added_before_the_lease_does_not_block_that_of_dhclient() {
     let office = Office::new(&group("{ route = \"default via 192.168.1.1\" }"));
     office.sh("pi", "ip -4 address flush dev eth0");
     office.start("pi");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
     office.lease("192.168.1.50", "192.168.1.1");
     office.start_dhclient();
     office.is_leased("192.168.1.50");
     office.stop();
     assert_eq!(office.defaults(), "default via 192.168.1.1 dev eth0 \n");
-    office.speaks_from("192.168.1.50");
+    office.wait_source("192.168.1.50");
 }

@@ -1,5 +1,5 @@
 //! `pi` as a router that forwards connections from the Internet to `laptop`.
-use super::scene::{Office, TWO_WAYS, said, serve_at};
+use super::scene::{Office, TWO_UPLINKS, serve_at, source_address};
 
 /// Port 81 of `pi` is forwarded to the laptop.
 const FIREWALL: &str = "table ip nat {
@@ -38,7 +38,9 @@ impl Office {
     fn is_visited(&self) {
         for to in ["100.64.1.2:81", "100.64.2.2:81", "10.78.0.11:80"] {
             self.wait(format!("an answer from {to}"), || {
-                said(&mut self.connect_from("world", to).ok()?).ok().filter(|it| !it.is_empty())
+                source_address(&mut self.connect_from("world", to).ok()?)
+                    .ok()
+                    .filter(|it| !it.is_empty())
             });
         }
     }
@@ -46,7 +48,7 @@ impl Office {
 
 #[test]
 fn replies_of_forwarded_connections_leave_by_the_uplink_that_they_came_in_on() {
-    let office = Office::new(TWO_WAYS).forwarding("192.168.8.10");
+    let office = Office::new(TWO_UPLINKS).forwarding("192.168.8.10");
     let settings = "nft list ruleset; cat /proc/sys/net/ipv4/conf/*/src_valid_mark";
     let before = (office.routing("pi"), office.sh("pi", settings));
     assert!(office.connect_from("world", "100.64.2.2:81").is_err(), "not without Latido");
@@ -61,7 +63,7 @@ fn replies_of_forwarded_connections_leave_by_the_uplink_that_they_came_in_on() {
 
     office.load_firewall();
     office.is_visited();
-    office.is_at_rest();
+    office.wait_routes_stable();
     office.stop();
     assert_eq!((office.routing("pi"), office.sh("pi", settings)), before);
 }

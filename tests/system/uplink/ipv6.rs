@@ -1,5 +1,5 @@
 //! IPv6, with routers that announce themselves by dnsmasq.
-use super::scene::{Office, TWO_WAYS, said, serve_at};
+use super::scene::{Office, TWO_UPLINKS, serve_at, source_address};
 use std::io::ErrorKind;
 use std::net::TcpStream;
 
@@ -48,7 +48,10 @@ impl Office {
     fn ipv6_leaves_by(&self, number: u8) -> TcpStream {
         self.wait(format!("IPv6 to leave by router {number}"), || {
             let mut stream = self.connect6().ok()?;
-            said(&mut stream).ok()?.starts_with(&format!("2001:db8:{number}:")).then_some(stream)
+            source_address(&mut stream)
+                .ok()?
+                .starts_with(&format!("2001:db8:{number}:"))
+                .then_some(stream)
         })
     }
 
@@ -73,7 +76,7 @@ fn a_groups_default_route_and_source_override_an_advertised_route() {
     let resources = "{ address = \"2001:db8:1::100/64\", interface = \"eth0\" }, \
                      { route = \"default via 2001:db8:1::1 dev eth0 metric 100\" }, \
                      { source = \"2001:db8:1::100\" }";
-    let office = Office::new(&(super::source::group(resources) + TWO_WAYS)).with_ipv6();
+    let office = Office::new(&(super::source::group(resources) + TWO_UPLINKS)).with_ipv6();
     office.start("pi");
     office.both_work("pi");
     office.wait("the uplink to have the group's router", || {
@@ -88,7 +91,7 @@ fn a_groups_default_route_and_source_override_an_advertised_route() {
 
 #[test]
 fn ipv6_changes_the_uplink_and_is_refused_while_the_one_in_use_has_none() {
-    let office = Office::new(TWO_WAYS).with_ipv6();
+    let office = Office::new(TWO_UPLINKS).with_ipv6();
     office.start("pi");
     office.both_work("pi");
     office.ipv6_leaves_by(1);
@@ -97,15 +100,16 @@ fn ipv6_changes_the_uplink_and_is_refused_while_the_one_in_use_has_none() {
     office.wait("IPv6 to fail at once", || {
         (office.connect6().err()?.kind() == ErrorKind::HostUnreachable).then_some(())
     });
-    office
-        .told("pi", "why", |it| it["notes"][0].as_str()?.contains("lte has no IPv6").then_some(()));
+    office.wait_uplinks("pi", "why", |it| {
+        it["notes"][0].as_str()?.contains("lte has no IPv6").then_some(())
+    });
 
-    office.is_at_rest();
+    office.wait_routes_stable();
     office.give_ipv6("router-b", 2);
     let mut open = office.ipv6_leaves_by(2);
     office.repair_first_line();
     office.ipv6_leaves_by(1);
-    assert!(said(&mut open).expect("the connection lives").starts_with("2001:db8:2:"));
+    assert!(source_address(&mut open).expect("the connection lives").starts_with("2001:db8:2:"));
 
     office.stop();
     let left = office.routing6();
@@ -114,7 +118,7 @@ fn ipv6_changes_the_uplink_and_is_refused_while_the_one_in_use_has_none() {
 
 #[test]
 fn replies_of_forwarded_ipv6_connections_leave_by_the_uplink_that_they_came_in_on() {
-    let office = Office::new(TWO_WAYS).with_ipv6();
+    let office = Office::new(TWO_UPLINKS).with_ipv6();
     office.give_ipv6("router-b", 2);
     // The second provider has delegated a network, in which the laptop is.
     let router = "echo 2 | tee /proc/sys/net/ipv6/conf/eth[01]/accept_ra; \
@@ -135,7 +139,7 @@ fn replies_of_forwarded_ipv6_connections_leave_by_the_uplink_that_they_came_in_o
     office.both_work("pi");
     office.ipv6_leaves_by(1);
     office.wait("an answer from the laptop", || {
-        said(&mut office.connect_from("world", "[2001:db8:22::11]:80").ok()?).ok()
+        source_address(&mut office.connect_from("world", "[2001:db8:22::11]:80").ok()?).ok()
     });
 }
 
@@ -145,7 +149,7 @@ fn two_routers_on_one_interface_are_distinguished_by_gateway6() {
         format!(
             "[[uplink]]\nname = \"{name}\"\ninterface = \"eth0\"\nhold = \"1s\"\n\
              gateway = \"192.168.1.{number}\"\ngateway6 = \"2001:db8:{number}::1\"\n{}",
-            super::scene::ASKED
+            super::scene::PROBES
         )
     };
     let office = Office::with_one_network(&(way("fibre", 1) + &way("lte", 2))).with_ipv6();
@@ -155,7 +159,7 @@ fn two_routers_on_one_interface_are_distinguished_by_gateway6() {
     office.ipv6_leaves_by(1);
     office.cut_first_line();
     office.ipv6_leaves_by(2);
-    office.is_at_rest();
+    office.wait_routes_stable();
     office.repair_first_line();
     office.ipv6_leaves_by(1);
 }

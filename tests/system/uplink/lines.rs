@@ -1,13 +1,13 @@
 //! Routers and uplinks that fail and recover.
-use super::scene::{ASKED, Office, said};
+use super::scene::{Office, PROBES, source_address};
 use rustix::process::Signal;
 use std::time::{Duration, Instant};
 
 /// The preferred uplink takes its gateway from the existing default route; the other's is explicit.
 fn ways(hold: &str) -> String {
     format!(
-        "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\nhold = \"{hold}\"\n{ASKED}\
-         [[uplink]]\nname = \"lte\"\ninterface = \"eth1\"\ngateway = \"192.168.8.1\"\n{ASKED}"
+        "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\nhold = \"{hold}\"\n{PROBES}\
+         [[uplink]]\nname = \"lte\"\ninterface = \"eth1\"\ngateway = \"192.168.8.1\"\n{PROBES}"
     )
 }
 
@@ -23,7 +23,7 @@ fn running(hold: &str) -> Office {
 fn traffic_moves_to_the_other_uplink_when_one_fails() {
     let office = Office::new(&ways("1s"));
     let before = office.routing("pi");
-    assert_eq!(office.way("pi"), Some("fibre"), "by the machine's own default route");
+    assert_eq!(office.active_uplink("pi"), Some("fibre"), "by the machine's own default route");
     office.start("pi");
     office.both_work("pi");
     office.leaves_by("pi", "fibre");
@@ -40,17 +40,17 @@ fn traffic_moves_to_the_other_uplink_when_one_fails() {
 
     // An open connection stays on its uplink for as long as that works.
     let mut open = office.connect("pi").expect("it is reached");
-    assert_eq!(said(&mut open).expect("an answer"), "100.64.2.2");
-    office.mend("router-a");
+    assert_eq!(source_address(&mut open).expect("an answer"), "100.64.2.2");
+    office.restore("router-a");
     office.leaves_by("pi", "fibre");
-    assert_eq!(said(&mut open).expect("the connection lives"), "100.64.2.2");
+    assert_eq!(source_address(&mut open).expect("the connection lives"), "100.64.2.2");
 
     // Its router has no power.
     office.cut_power("router-a");
     office.leaves_by("pi", "lte");
-    assert_eq!(said(&mut open).expect("the connection lives"), "100.64.2.2");
+    assert_eq!(source_address(&mut open).expect("the connection lives"), "100.64.2.2");
     let dead = "fibre: its router 192.168.1.1 does not respond";
-    office.told("pi", dead, |it| (it["not_best"] == dead).then_some(()));
+    office.wait_uplinks("pi", dead, |it| (it["not_best"] == dead).then_some(()));
 
     office.signal("pi", Signal::TERM);
     office.wait_for_end("pi");
@@ -69,19 +69,19 @@ fn an_uplink_without_dns_is_abandoned_and_a_flapping_one_is_held_down() {
     // All other traffic passes.
     office.drop_at("router-a", "udp dport 53");
     office.leaves_by("pi", "lte");
-    office.told("pi", "no name server responds", |it| {
+    office.wait_uplinks("pi", "no name server responds", |it| {
         it["not_best"].as_str()?.starts_with("fibre: no name server responds").then_some(())
     });
-    office.mend("router-a");
+    office.restore("router-a");
     office.leaves_by("pi", "fibre");
 
     // Long enough to count as up, and mostly too short to be trusted.
     let flaps = 8;
     for _ in 0..flaps {
         office.drop_at("router-a", "ip saddr 192.168.1.0/24");
-        office.told("pi", "down", |it| (it["ways"][0]["state"] == "down").then_some(()));
-        office.mend("router-a");
-        office.told("pi", "up", |it| (it["ways"][0]["state"] == "up").then_some(()));
+        office.wait_uplinks("pi", "down", |it| (it["ways"][0]["state"] == "down").then_some(()));
+        office.restore("router-a");
+        office.wait_uplinks("pi", "up", |it| (it["ways"][0]["state"] == "up").then_some(()));
         std::thread::sleep(Duration::from_millis(1500));
     }
     let back = office.history("pi").iter().filter(|text| *text == "back to fibre").count();
@@ -105,7 +105,7 @@ fn the_failure_of_a_shared_uplink_moves_no_group() {
     let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\n\
                  resources = [{ address = \"192.168.1.100/24\", interface = \"eth0\" }]\n\
                  needs = [\"uplink\"]\n";
-    let way = format!("[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\n{ASKED}");
+    let way = format!("[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\n{PROBES}");
     let office = Office::new(&format!("{group}{}", way.replace("200ms", "2s")));
     let nodes = ["pi", "laptop"];
     let is = |node, state: &str| {
@@ -121,7 +121,7 @@ fn the_failure_of_a_shared_uplink_moves_no_group() {
     // the group.
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     nodes.iter().for_each(|node| is(node, "bad"));
-    office.mend("router-a");
+    office.restore("router-a");
     nodes.iter().for_each(|node| is(node, "good"));
     assert!(!office.log("pi").contains("stopping here"), "{}", office.log("pi"));
 }
@@ -131,7 +131,7 @@ fn a_manual_choice_survives_a_reboot_and_a_crash() {
     let office = running("1m");
     let latido = |args: &[&str]| office.latido("pi", args);
     assert_eq!(latido(&["uplink", "use", "lte"]), (0, "uplink use: using lte\n".to_owned()));
-    assert_eq!(office.way("pi"), Some("lte"));
+    assert_eq!(office.active_uplink("pi"), Some("lte"));
     let (code, text) = latido(&["uplink", "use", "dsl"]);
     assert!(code == 1 && text.contains("the uplinks of pi are: fibre, lte"), "{text}");
 
@@ -152,12 +152,12 @@ fn a_manual_choice_survives_a_reboot_and_a_crash() {
     node.signal(engine.pid, Signal::KILL).expect("it is killed");
     let again = Instant::now() + Duration::from_secs(3);
     while Instant::now() < again {
-        assert_eq!(office.way("pi"), Some("lte"), "no packet leaves by another way");
+        assert_eq!(office.active_uplink("pi"), Some("lte"), "no packet leaves by another way");
     }
     assert_ne!(node.engine().map(|engine| engine.pid), Some(engine.pid));
     office.both_work("pi");
     assert_eq!(latido(&["uplink", "auto"]), (0, "uplink auto: using fibre\n".to_owned()));
-    assert_eq!(office.way("pi"), Some("fibre"));
+    assert_eq!(office.active_uplink("pi"), Some("fibre"));
 
     // Removing the uplinks from the configuration leaves nothing behind.
     office.toml(&super::scene::PAIR);
@@ -184,7 +184,7 @@ fn a_group_that_needs_an_uplink_moves_to_a_node_that_has_one() {
         office.wait(format!("a visitor to be answered by {by}"), name);
     };
     // Replies leave by the uplink that the request came in on, whichever uplink is active.
-    assert_eq!(office.way("pi"), Some("fibre"));
+    assert_eq!(office.active_uplink("pi"), Some("fibre"));
     visited("pi");
 
     office.drop_at("router-a", "ip saddr 192.168.1.10");
@@ -198,10 +198,10 @@ fn a_group_that_needs_an_uplink_moves_to_a_node_that_has_one() {
         code == 1 && text.contains("all uplinks are down: fibre: its router responds"),
         "{text}"
     );
-    assert_eq!(office.way("laptop"), Some("fibre"));
-    office.mend("router-b");
+    assert_eq!(office.active_uplink("laptop"), Some("fibre"));
+    office.restore("router-b");
     office.leaves_by("pi", "lte");
-    office.told("pi", "a way out", |it| it.get("none").is_none().then_some(()));
+    office.wait_uplinks("pi", "a way out", |it| it.get("none").is_none().then_some(()));
 }
 
 #[test]
@@ -211,7 +211,7 @@ fn a_group_runs_without_the_address_of_a_missing_uplink() {
         let address = format!("address = \"192.168.{network}.100/24\"");
         format!(
             "[[uplink]]\nname = \"{name}\"\ninterface = \"{interface}\"\n{router}\n{address}\n\
-             hold = \"1s\"\n{ASKED}"
+             hold = \"1s\"\n{PROBES}"
         )
     };
     let group = "[[group]]\nname = \"web\"\nprefer = [\"pi\", \"laptop\"]\nresources = []\n";
@@ -238,7 +238,7 @@ fn a_group_runs_without_the_address_of_a_missing_uplink() {
     scene.settled("web", "pi");
     office.both_work("laptop");
     scene.node("pi").set_cable("mobile", false).expect("it is pulled");
-    office.told("pi", "lte is down", |it| (it["ways"][1]["state"] == "down").then_some(()));
+    office.wait_uplinks("pi", "lte is down", |it| (it["ways"][1]["state"] == "down").then_some(()));
     std::thread::sleep(Duration::from_secs(1));
     scene.settled("web", "pi");
     has(1, &["pi"]);

@@ -1,6 +1,6 @@
 //! Interference from the rest of the system: VPNs, manual route changes, cables, DHCP and strict
 //! filters.
-use super::scene::{ASKED, Office};
+use super::scene::{Office, PROBES};
 use std::time::Instant;
 
 /// Both routers are on the office network.
@@ -8,7 +8,7 @@ pub(super) fn two_routers() -> String {
     let way = |name: &str, number: u8| {
         let gateway = format!("gateway = \"192.168.1.{number}\"");
         format!(
-            "[[uplink]]\nname = \"{name}\"\ninterface = \"eth0\"\n{gateway}\nhold = \"1s\"\n{ASKED}"
+            "[[uplink]]\nname = \"{name}\"\ninterface = \"eth0\"\n{gateway}\nhold = \"1s\"\n{PROBES}"
         )
     };
     way("fibre", 1) + &way("lte", 2)
@@ -18,7 +18,7 @@ pub(super) fn two_routers() -> String {
 fn without_policy() -> String {
     let way = |name: &str, interface: &str| {
         let first = format!("[[uplink]]\nname = \"{name}\"\ninterface = \"{interface}\"\n");
-        format!("{first}policy = false\nhold = \"1s\"\n{ASKED}")
+        format!("{first}policy = false\nhold = \"1s\"\n{PROBES}")
     };
     way("fibre", "eth0") + "http = \"http://www.example.com/\"\n" + &way("lte", "eth1")
 }
@@ -31,21 +31,22 @@ fn two_routers_on_one_interface_are_probed_and_used_separately() {
     office.leaves_by("pi", "fibre");
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.leaves_by("pi", "lte");
-    office.told("pi", "lte still works", |it| (it["ways"][1]["state"] == "up").then_some(()));
-    office.mend("router-a");
+    office
+        .wait_uplinks("pi", "lte still works", |it| (it["ways"][1]["state"] == "up").then_some(()));
+    office.restore("router-a");
     office.leaves_by("pi", "fibre");
 }
 
 #[test]
 fn an_unconfigured_route_is_used_when_all_uplinks_are_down() {
     let fibre = "[[uplink]]\nname = \"fibre\"\ninterface = \"eth0\"\ngateway = \"192.168.1.1\"\n";
-    let office = Office::new(&format!("{fibre}{ASKED}"));
+    let office = Office::new(&format!("{fibre}{PROBES}"));
     office.sh("pi", "ip route replace default via 192.168.8.1");
     office.start("pi");
     office.leaves_by("pi", "fibre");
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.leaves_by("pi", "lte");
-    office.mend("router-a");
+    office.restore("router-a");
     office.leaves_by("pi", "fibre");
 }
 
@@ -82,7 +83,7 @@ fn external_route_changes_are_tolerated_and_a_vpn_takes_precedence() {
     office.start("pi");
     // The kernel would drop the replies.
     let cure = "`sysctl -w net/ipv4/conf/eth0/rp_filter=2`";
-    office.told("pi", cure, |it| it["troubles"][0].as_str()?.contains(cure).then_some(()));
+    office.wait_uplinks("pi", cure, |it| it["troubles"][0].as_str()?.contains(cure).then_some(()));
     office.sh("pi", "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 2 > $it; done");
     office.both_work("pi");
     assert!(leads("192.0.2.1").contains("dev eth2"), "a tunnel that was there comes first");
@@ -102,11 +103,11 @@ fn external_route_changes_are_tolerated_and_a_vpn_takes_precedence() {
     // All other traffic passes.
     office.drop_at("router-a", "tcp dport 80");
     office.leaves_by("pi", "lte");
-    office.told("pi", "the page does not answer", |it| {
+    office.wait_uplinks("pi", "the page does not answer", |it| {
         let page = "fibre: http://www.example.com/: no response within 300ms";
         (it["not_best"] == page).then_some(())
     });
-    office.mend("router-a");
+    office.restore("router-a");
     office.leaves_by("pi", "fibre");
 
     // A network manager that removes unknown rules and routes.
@@ -122,7 +123,7 @@ fn external_route_changes_are_tolerated_and_a_vpn_takes_precedence() {
     office.wait("another route", || leads("192.0.2.1").contains("dev eth1").then_some(()));
     println!("a cable is pulled: out by the other way after {:?}", pulled.elapsed());
     office.leaves_by("pi", "lte");
-    office.told("pi", "no carrier", |it| {
+    office.wait_uplinks("pi", "no carrier", |it| {
         it["not_best"].as_str()?.contains("eth0 has no carrier").then_some(())
     });
     office.node("pi").set_cable("office", true).expect("it is plugged in");
@@ -132,9 +133,9 @@ fn external_route_changes_are_tolerated_and_a_vpn_takes_precedence() {
     office.sh("pi", "ip route del default via 192.168.1.1; ip route add default via 192.168.1.9");
     office.leaves_by("pi", "lte");
     let dead = "fibre: its router 192.168.1.9 does not respond";
-    office.told("pi", dead, |it| (it["not_best"] == dead).then_some(()));
+    office.wait_uplinks("pi", dead, |it| (it["not_best"] == dead).then_some(()));
     office.sh("pi", "ip route del default via 192.168.1.9");
-    office.told("pi", "no router is known", |it| {
+    office.wait_uplinks("pi", "no router is known", |it| {
         it["not_best"].as_str()?.contains("eth0 has no default route with a gateway").then_some(())
     });
     office.sh("pi", "ip route add default via 192.168.1.1");

@@ -1,6 +1,6 @@
 //! Tests that a dynamic DNS name follows the active uplink, so that the office stays reachable from
 //! outside.
-use super::scene::{ASKED, Office};
+use super::scene::{Office, PROBES};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 
@@ -24,7 +24,7 @@ every = "10s"
 "#;
 
 /// Serves that page until the test ends.
-fn tell_addresses(office: &Office) {
+fn serve_public_address(office: &Office) {
     let listen = || TcpListener::bind(PAGE);
     let world = office.node("world");
     let listener = world.inside(listen).expect("it is on").expect("a port");
@@ -46,7 +46,7 @@ fn office(tables: &str) -> Office {
     let way = |name: &str, interface: &str, router: &str| {
         format!(
             "[[uplink]]\nname = \"{name}\"\ninterface = \"{interface}\"\ngateway = \
-             \"{router}\"\nhold = \"1s\"\n{ASKED}"
+             \"{router}\"\nhold = \"1s\"\n{PROBES}"
         )
     };
     let ways = way("fibre", "eth0", "192.168.1.1") + &way("lte", "eth1", "192.168.8.1");
@@ -63,7 +63,7 @@ fn office(tables: &str) -> Office {
 #[test]
 fn the_dns_name_follows_the_working_uplink() {
     let office = office(TABLES);
-    tell_addresses(&office);
+    serve_public_address(&office);
     office.write("pi", "tsig", "b3RoZXI=\n");
     office.start("pi");
     let found = |address: &str| {
@@ -77,7 +77,7 @@ fn the_dns_name_follows_the_working_uplink() {
     office.drop_at("router-a", "ip saddr 192.168.1.0/24");
     office.leaves_by("pi", "lte");
     found("203.0.113.2");
-    office.mend("router-a");
+    office.restore("router-a");
     office.leaves_by("pi", "fibre");
     found("203.0.113.1");
 }

@@ -3,7 +3,7 @@ use super::scene::PAIR;
 use crate::world::{Scene, SceneBuilder, machine, port, uml};
 use rustix::process::Signal;
 
-const WAYS: &str = r#"
+const UPLINKS: &str = r#"
 [[uplink]]
 name = "fibre"
 interface = "eth0"
@@ -57,7 +57,7 @@ fn a_ppp_uplink_needs_no_gateway_and_is_used_after_each_redial() {
         let before = routing();
         let slow = PAIR.replace("\"50ms\"", "\"500ms\"").replace("\"300ms\"", "\"3s\"");
         let slow = slow.replace("\"1s\"", "\"10s\"").replace("\"2s\"", "\"20s\"");
-        scene.toml(&(slow.clone() + WAYS));
+        scene.toml(&(slow.clone() + UPLINKS));
         let leaves_from = |address: &str| {
             scene.wait(format!("packets to leave from {address}"), || {
                 std::thread::sleep(std::time::Duration::from_millis(200));
@@ -75,7 +75,7 @@ fn a_ppp_uplink_needs_no_gateway_and_is_used_after_each_redial() {
 
         // An earlier release required a `gateway`, which is outdated after the next dial.
         for (number, gateway) in [(2, ""), (3, "gateway = \"10.64.0.1\"\n")] {
-            scene.toml(&(slow.clone() + WAYS + gateway));
+            scene.toml(&(slow.clone() + UPLINKS + gateway));
             scene.latido_ok("pi", &["reload"]);
             for node in scene.lab.nodes() {
                 let mut all = node.processes();

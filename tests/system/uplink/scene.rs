@@ -21,7 +21,7 @@ pub(crate) const PAIR: Config = Config {
     ..Config::PAIR
 };
 /// The probe settings of both uplinks.
-pub(crate) const ASKED: &str = r#"targets = ["198.51.100.53", "198.51.100.80"]
+pub(crate) const PROBES: &str = r#"targets = ["198.51.100.53", "198.51.100.80"]
 dns = ["198.51.100.53"]
 dns_name = "www.example.com"
 every = "200ms"
@@ -30,7 +30,7 @@ rise = 2
 fall = 2
 "#;
 /// Two uplinks. The first takes its gateway from the machine's default route.
-pub(crate) const TWO_WAYS: &str = r#"[[uplink]]
+pub(crate) const TWO_UPLINKS: &str = r#"[[uplink]]
 name = "fibre"
 interface = "eth0"
 targets = ["198.51.100.53", "198.51.100.80"]
@@ -166,7 +166,7 @@ impl Office {
     }
 
     /// Removes a router's drop rules.
-    pub(crate) fn mend(&self, router: &str) {
+    pub(crate) fn restore(&self, router: &str) {
         self.sh(router, "nft flush chain ip line pass");
     }
 
@@ -203,25 +203,25 @@ impl Office {
     }
 
     /// The uplink that a node's connections use, as seen by the web server.
-    pub(crate) fn way(&self, node: &str) -> Option<&'static str> {
-        let seen = said(&mut self.connect(node).ok()?).ok()?;
+    pub(crate) fn active_uplink(&self, node: &str) -> Option<&'static str> {
+        let seen = source_address(&mut self.connect(node).ok()?).ok()?;
         SEEN.iter().find(|(_, address)| *address == seen).map(|(name, _)| *name)
     }
 
     pub(crate) fn leaves_by(&self, node: &str, way: &str) {
         let what = format!("{node}'s packets to leave by {way}");
-        self.wait(what, || (self.way(node) == Some(way)).then_some(()));
+        self.wait(what, || (self.active_uplink(node) == Some(way)).then_some(()));
     }
 
     /// Waits until the web server sees a node's connections come from this address.
     pub(crate) fn is_seen_as(&self, node: &str, address: &str) {
         self.wait(format!("{node} to be seen as {address}"), || {
-            (said(&mut self.connect(node).ok()?).ok()? == address).then_some(())
+            (source_address(&mut self.connect(node).ok()?).ok()? == address).then_some(())
         });
     }
 
     /// Waits for a second without routing changes, to show that Latido does not react to its own.
-    pub(crate) fn is_at_rest(&self) {
+    pub(crate) fn wait_routes_stable(&self) {
         self.wait("a second without changes of rules and routes", || {
             let heard = self.sh("pi", "timeout 1 ip monitor rule route; :");
             (!heard.contains("proto 7")).then_some(())
@@ -278,7 +278,7 @@ impl Office {
     }
 
     pub(crate) fn both_work(&self, node: &str) {
-        self.told(node, "both ways work", |it| {
+        self.wait_uplinks(node, "both ways work", |it| {
             let ways = it["ways"].as_array()?;
             (ways.len() == 2 && ways.iter().all(|way| way["state"] == "up")).then_some(())
         });
@@ -300,13 +300,18 @@ impl Office {
     }
 
     /// Waits until `look` accepts the uplinks in a node's status.
-    pub(crate) fn told<T>(&self, node: &str, what: &str, look: impl Fn(&Value) -> Option<T>) -> T {
+    pub(crate) fn wait_uplinks<T>(
+        &self,
+        node: &str,
+        what: &str,
+        look: impl Fn(&Value) -> Option<T>,
+    ) -> T {
         self.wait_status(node, what, |status| look(status.get("uplinks")?))
     }
 }
 
 /// Asks the server for the connection's source address.
-pub(crate) fn said(stream: &mut TcpStream) -> std::io::Result<String> {
+pub(crate) fn source_address(stream: &mut TcpStream) -> std::io::Result<String> {
     stream.write_all(b"?")?;
     let mut answer = [0; 64];
     let length = stream.read(&mut answer)?;

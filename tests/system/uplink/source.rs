@@ -1,5 +1,5 @@
 //! `source` and `route`: whatever happens to Latido, the machine's own routes stay as they are.
-use super::scene::{Office, TWO_WAYS};
+use super::scene::{Office, TWO_UPLINKS};
 use rustix::process::Signal;
 
 pub(super) const ADDRESS: &str = "192.168.1.100";
@@ -17,7 +17,7 @@ pub(super) const SOURCE: &str = "{ source = \"192.168.1.100\", monitor = \"1h\" 
 
 impl Office {
     /// Waits until `pi`'s connections come from this address.
-    pub(super) fn speaks_from(&self, address: &str) {
+    pub(super) fn wait_source(&self, address: &str) {
         self.wait(format!("connections to come from {address}"), || {
             let own = self.connect("pi").ok()?.local_addr().ok()?;
             (own.ip().to_string() == address).then_some(())
@@ -51,21 +51,21 @@ fn survives_everything(metric: u32, uplinks: &str) {
     let is_as_found = |when: &str| {
         office.has_lost_the_address();
         assert_eq!(office.defaults(), defaults, "{when}");
-        assert_eq!(office.way("pi"), Some("fibre"), "{when}");
+        assert_eq!(office.active_uplink("pi"), Some("fibre"), "{when}");
     };
     let runs = || {
-        office.speaks_from(ADDRESS);
+        office.wait_source(ADDRESS);
         if !uplinks.is_empty() {
             office.both_work("pi");
             office.leaves_by("pi", "fibre");
-            office.speaks_from(ADDRESS);
+            office.wait_source(ADDRESS);
         }
         assert_eq!(office.sh("pi", "ip route show default | grep -v 'proto 77'"), defaults);
     };
     scene.start("pi");
     runs();
 
-    office.is_at_rest();
+    office.wait_routes_stable();
     office.signal_all(Signal::STOP);
     is_as_found("during a stall");
     office.signal_all(Signal::CONT);
@@ -93,25 +93,25 @@ fn the_default_route_survives_a_stall_a_crash_and_a_switchover() {
 
 #[test]
 fn the_default_route_also_survives_with_uplinks_and_without_a_metric() {
-    survives_everything(0, TWO_WAYS);
+    survives_everything(0, TWO_UPLINKS);
 }
 
 #[test]
 fn the_source_follows_external_changes_of_the_default_route() {
     let office = Office::with_one_network(&group(SOURCE));
     office.start("pi");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
 
     office.sh("pi", "ip route replace default via 192.168.1.2");
-    office.speaks_from(ADDRESS);
-    assert_eq!(office.way("pi"), Some("lte"));
+    office.wait_source(ADDRESS);
+    assert_eq!(office.active_uplink("pi"), Some("lte"));
     assert!(!office.defaults().contains("192.168.1.1 "), "{}", office.defaults());
 
     // As NetworkManager and systemd-networkd name their routes.
     office.sh("pi", "ip route add default via 192.168.1.1 metric 100 proto dhcp");
     office.sh("pi", "ip route del default via 192.168.1.2 proto boot");
     office.leaves_by("pi", "fibre");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
 
     // A VPN keeps its own address.
     let vpn = "ip tuntap add tun0 mode tun; ip address add 10.8.0.2/24 dev tun0; \
@@ -121,7 +121,7 @@ fn the_source_follows_external_changes_of_the_default_route() {
     let route = office.sh("pi", "ip route get 198.51.100.80");
     assert!(route.contains("dev tun0 src 10.8.0.2"), "{route}");
     office.sh("pi", "ip link del tun0");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
 
     office.stop();
     assert_eq!(office.defaults(), "default via 192.168.1.1 dev eth0 proto dhcp metric 100 \n");
@@ -135,11 +135,11 @@ fn the_source_is_not_used_on_another_interface_when_its_own_has_lost_its_router(
                   ip route add default via 192.168.8.1 metric 200";
     office.sh("pi", leased);
     office.start("pi");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
     office.sh("pi", "ip route del default via 192.168.1.1 metric 100");
-    office.speaks_from("192.168.8.10");
+    office.wait_source("192.168.8.10");
     office.sh("pi", "ip route add default via 192.168.1.1 metric 100");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
 }
 
 #[test]
@@ -148,7 +148,7 @@ fn routes_changed_by_an_earlier_release_are_restored() {
     let before = office.routing("pi");
     office.sh("pi", "ip route del default; ip route add default via 192.168.1.1 metric 1073741824");
     office.start("pi");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
     office.stop();
     assert_eq!(office.routing("pi"), before);
 }

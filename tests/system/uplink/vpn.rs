@@ -1,5 +1,5 @@
 //! VPNs: the real wg-quick, one that sets the default route, and Tailscale's rules.
-use super::scene::{Office, TWO_WAYS};
+use super::scene::{Office, TWO_UPLINKS};
 use super::source::{ADDRESS, SOURCE, group};
 
 impl Office {
@@ -44,13 +44,13 @@ impl Office {
 
 #[test]
 fn wg_quick_keeps_its_traffic_across_an_uplink_change_and_can_be_stopped() {
-    let office = Office::new(&(group(SOURCE) + TWO_WAYS));
+    let office = Office::new(&(group(SOURCE) + TWO_UPLINKS));
     office.sh("pi", "for it in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 2 > $it; done");
     let before = office.routing("pi");
     office.describe_tunnel();
     office.start("pi");
     office.both_work("pi");
-    office.speaks_from(ADDRESS);
+    office.wait_source(ADDRESS);
     office.with_own_run("pi", "wg-quick up ./wg0.conf");
     office.is_in_the_tunnel("100.64.1.2");
 
@@ -60,7 +60,7 @@ fn wg_quick_keeps_its_traffic_across_an_uplink_change_and_can_be_stopped() {
     // Kill the daemon, so that it cannot restore a rule that wg-quick mistakes for its own.
     office.kill_all();
     office.with_own_run("pi", "wg-quick down ./wg0.conf");
-    assert_eq!(office.way("pi"), Some("lte"));
+    assert_eq!(office.active_uplink("pi"), Some("lte"));
     let lan = office.sh("pi", "ip route get 10.78.0.11");
     assert!(lan.contains("dev eth2"), "{lan}{}", office.routing("pi"));
     office.latido_ok("pi", &["stop"]);
@@ -69,7 +69,7 @@ fn wg_quick_keeps_its_traffic_across_an_uplink_change_and_can_be_stopped() {
 
 #[test]
 fn a_vpn_that_has_the_default_route_keeps_it_and_another_interface_is_named() {
-    let office = Office::new(TWO_WAYS);
+    let office = Office::new(TWO_UPLINKS);
     office.sh("pi", "ip route del default; ip route add default via 192.168.1.1 metric 100");
     office.start("pi");
     office.both_work("pi");
@@ -88,7 +88,7 @@ fn a_vpn_that_has_the_default_route_keeps_it_and_another_interface_is_named() {
     office.sh("pi", vpn);
     says("the default route via tun0 is treated as a VPN and takes precedence");
     assert!(leads().contains("dev tun0"), "{}", office.routing("pi"));
-    office.mend("router-a");
+    office.restore("router-a");
     office.both_work("pi");
     assert!(leads().contains("dev tun0"), "{}", office.routing("pi"));
 
@@ -104,7 +104,7 @@ fn a_vpn_that_has_the_default_route_keeps_it_and_another_interface_is_named() {
 /// Debian has no Tailscale: these are the rules that it sets on Linux.
 #[test]
 fn packets_with_the_mark_of_tailscale_change_the_uplink_too() {
-    let office = Office::new(TWO_WAYS);
+    let office = Office::new(TWO_UPLINKS);
     let mark = "fwmark 0x80000/0xff0000";
     let rules = format!(
         "ip rule add pref 5210 {mark} lookup main; ip rule add pref 5230 {mark} lookup default; \
@@ -119,7 +119,7 @@ fn packets_with_the_mark_of_tailscale_change_the_uplink_too() {
     for to in ["198.51.100.80", "10.78.0.11"] {
         office.sh("pi", &format!("ping -c 1 -w 10 -m {} {to}", 0x80000));
     }
-    office.is_at_rest();
+    office.wait_routes_stable();
     office.stop();
     assert_eq!(office.routing("pi"), before);
 }

@@ -1,6 +1,6 @@
 //! Real servers on the page, in the metrics and in notifications.
 use super::scene::until;
-use crate::notify::receivers::{titles, well};
+use crate::notify::receivers::{respond_ok, titles};
 use crate::world::web::Web;
 use crate::world::{PAIR, Scene, uml};
 
@@ -25,7 +25,7 @@ fn a_failed_real_server_is_shown_and_notified_once_across_a_switchover() {
         // Fast heartbeats would leave this slow kernel no time for the companions.
         let slow = PAIR.replace("\"1s", "\"10s").replace("300ms", "5s").replace("50ms", "1s");
         scene.toml(&(slow + TABLES));
-        let receiver = Web::start(&scene, 8000, well);
+        let receiver = Web::start(&scene, 8000, respond_ok);
         let sent = |count: usize| {
             scene.wait(format!("{count} notifications"), || {
                 let mut all = titles(&receiver, "/a");
@@ -47,7 +47,7 @@ fn a_failed_real_server_is_shown_and_notified_once_across_a_switchover() {
         }
         scene.latido_ok("pi", &["standby", "--group", "web"]);
         scene.settled("web", "laptop");
-        let _server = Web::start(&scene, 80, well);
+        let _server = Web::start(&scene, 80, respond_ok);
         assert_eq!(sent(2)[1..], ["web no longer has real servers down"]);
     });
 }

@@ -37,7 +37,7 @@ fn wait_for_problem(scene: &Scene, words: &str, is_there: bool) {
 }
 
 /// What `latido check` or `latido doctor` prints on `pi`.
-fn said_by(scene: &Scene, words: &[&str]) -> String {
+fn output_of(scene: &Scene, words: &[&str]) -> String {
     let words = [PROGRAM].iter().chain(words).map(|word| (*word).to_owned());
     let command: Vec<String> = words.chain(scene.config_args("pi")).collect();
     scene.node("pi").run(command, SOON).expect("it runs").1
@@ -68,7 +68,7 @@ fn a_renewed_certificate_is_served_and_a_bad_renewal_keeps_the_old_one() {
 fn an_expired_certificate_is_a_problem_and_is_notified_once() {
     let (scene, _) = prepared(-30);
     for words in [&["check", "--node", "pi"][..], &["doctor"]] {
-        let text = said_by(&scene, words);
+        let text = output_of(&scene, words);
         assert!(text.contains("page.pem expired on"), "{text}");
     }
     scene.start_and_settle();
@@ -111,7 +111,7 @@ fn a_port_that_another_program_uses_is_reported() {
     let listen = || std::net::TcpListener::bind("0.0.0.0:7694").expect("it is free");
     let other = scene.node("pi").inside(listen).expect("the node is on");
     let asked = [&["check", "--node", "pi"][..], &["doctor"]];
-    for text in asked.map(|words| said_by(&scene, words)) {
+    for text in asked.map(|words| output_of(&scene, words)) {
         assert!(text.contains("0.0.0.0:7694: in use by another program"), "{text}");
     }
     scene.start_and_settle();
@@ -119,6 +119,6 @@ fn a_port_that_another_program_uses_is_reported() {
     drop(other);
     until(&scene, &["--cacert", &trusted, SECURE], "the page", is_served);
     wait_for_problem(&scene, "cannot listen on", false);
-    let text = said_by(&scene, asked[0]);
+    let text = output_of(&scene, asked[0]);
     assert!(!text.contains("another program"), "its own page is none: {text}");
 }

@@ -23,26 +23,26 @@ const ALLOWANCE: Duration = Duration::from_millis(100);
 
 /// How the witness is reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Way {
+pub(crate) enum WitnessLink {
     Udp,
     Serial,
 }
 
 /// A client on the LAN that sends a request every 2 ms.
-pub(crate) struct Caller {
+pub(crate) struct LanClient {
     client: LabClient,
     since: Instant,
 }
 
-impl Caller {
-    pub(crate) fn start(scene: &Scene) -> Caller {
+impl LanClient {
+    pub(crate) fn start(scene: &Scene) -> LanClient {
         scene.safety.set(Overlap::Silent);
         let client = scene.udp_client(CLIENT, Duration::from_millis(2));
-        Caller { client, since: Instant::now() }
+        LanClient { client, since: Instant::now() }
     }
 
     /// Asserts that the client's answers never showed two owners.
-    pub(crate) fn never_two(&self, scene: &Scene) {
+    pub(crate) fn assert_single_owner(&self, scene: &Scene) {
         let (from, to) = (self.since, Instant::now());
         // The client started before any node had the address, so the first arrival is not a move.
         let moves = scene.lab.ownership().held(VIRTUAL, from, to).arrivals - 1;
@@ -55,32 +55,32 @@ impl Caller {
 /// Two running nodes and their witness.
 pub(crate) struct Trio {
     // Declared first, so that requests stop before the nodes are removed.
-    caller: Caller,
+    caller: LanClient,
     scene: Scene,
     stalls: Stalls,
-    way: Way,
+    way: WitnessLink,
     pub(crate) bound: Duration,
 }
 
 deref_to_scene!(Trio);
 
-fn machines(way: Way) -> Scene {
+fn machines(way: WitnessLink) -> Scene {
     let node = |number: u8, name: &str, third: &str| {
         let mut ports = vec![
             port("lan", "eth0", [10, 77, 0, number]),
             port("pair", "eth1", [10, 78, 0, number]),
         ];
-        if way == Way::Udp {
+        if way == WitnessLink::Udp {
             ports.push(port(third, "eth2", [10, 78 + number, 0, number]));
         }
         machine(name, ports)
     };
     let (builder, ports) = match way {
-        Way::Udp => (
+        WitnessLink::Udp => (
             SceneBuilder::networks(&["lan", "pair", "left", "right"]),
             vec![port("left", "eth1", [10, 79, 0, 9]), port("right", "eth2", [10, 80, 0, 9])],
         ),
-        Way::Serial => (
+        WitnessLink::Serial => (
             SceneBuilder::networks(&["lan", "pair"])
                 .serial_cable("pi", WITNESS)
                 .serial_cable("laptop", WITNESS),
@@ -119,23 +119,23 @@ pub(crate) fn text(
 
 impl Trio {
     /// Starts all three, and waits until `pi` owns the group and has the witness's vote.
-    pub(crate) fn running(way: Way) -> Trio {
+    pub(crate) fn running(way: WitnessLink) -> Trio {
         let scene = machines(way);
         scene.serve(VIRTUAL);
         let third = match way {
-            Way::Udp => Link::Udp("eth2"),
-            Way::Serial => Link::Serial(115_200),
+            WitnessLink::Udp => Link::Udp("eth2"),
+            WitnessLink::Serial => Link::Serial(115_200),
         };
         scene.toml(&text("test", NODES, GROUP, VIRTUAL, &[Link::Udp("eth1"), third]));
         let bound = bound(&scene);
-        let caller = Caller::start(&scene);
+        let caller = LanClient::start(&scene);
         let trio = Trio { caller, scene, stalls: Stalls::start(), way, bound };
         trio.start_witness();
         for node in NODES {
             trio.start(node);
         }
         trio.settled(GROUP, "pi");
-        trio.votes(0);
+        trio.wait_vote(0);
         trio.wait_witness(WITNESS, "alive");
         trio
     }
@@ -144,8 +144,8 @@ impl Trio {
     pub(crate) fn start_witness(&self) {
         let device = |cable| self.lab.serial_device(cable).display().to_string();
         let (kind, [one, two]) = match self.way {
-            Way::Udp => ("--udp", ["eth1", "eth2"].map(str::to_owned)),
-            Way::Serial => ("--serial", [0, 1].map(device)),
+            WitnessLink::Udp => ("--udp", ["eth1", "eth2"].map(str::to_owned)),
+            WitnessLink::Serial => ("--serial", [0, 1].map(device)),
         };
         let runtime = self.runtime_dir(WITNESS);
         self.spawn_witness(WITNESS, &["-v", "--runtime-dir", &runtime, kind, &one, kind, &two]);
@@ -163,19 +163,19 @@ impl Trio {
     }
 
     /// Waits until the witness logs a vote after byte `from` of its log.
-    pub(crate) fn votes(&self, from: usize) {
+    pub(crate) fn wait_vote(&self, from: usize) {
         self.logged(WITNESS, from, &["has the vote for group"]);
     }
 
     /// Asserts that a takeover stayed within the bound from `latido check`, allowing for stalls of
     /// the host.
-    pub(crate) fn within_bound(&self, what: &str, since: Instant, until: Instant) {
+    pub(crate) fn assert_within_bound(&self, what: &str, since: Instant, until: Instant) {
         self.stalls.assert_within(what, since, until, self.bound + ALLOWANCE);
     }
 
     /// Asserts that the client's answers never showed two owners.
-    pub(crate) fn never_two(&self) {
-        self.caller.never_two(&self.scene);
+    pub(crate) fn assert_single_owner(&self) {
+        self.caller.assert_single_owner(&self.scene);
     }
 }
 

@@ -1,63 +1,63 @@
 //! The benefit of the third vote, and the cost of its loss.
-use super::scene::{LONG, Trio, WITNESS, Way};
+use super::scene::{LONG, Trio, WITNESS, WitnessLink};
 use crate::world::{GROUP, NODES, VIRTUAL};
 
 #[test]
 fn a_power_cut_of_the_owner_causes_a_takeover() {
-    for way in [Way::Udp, Way::Serial] {
+    for way in [WitnessLink::Udp, WitnessLink::Serial] {
         let trio = Trio::running(way);
         let cut = trio.cut_power("pi");
         let taken = trio.taken_by("laptop");
-        trio.within_bound(&format!("{way:?}: taken over"), cut, taken);
-        trio.never_two();
+        trio.assert_within_bound(&format!("{way:?}: taken over"), cut, taken);
+        trio.assert_single_owner();
         println!("{way:?}: taken over after {:?}", taken - cut);
         // Once pi is back, the two nodes have a majority without the witness, and nothing moves.
         trio.boot("pi");
         trio.wait_status("pi", "it knows the owner", |status| {
             (status["groups"][0]["owner"] == "laptop").then_some(())
         });
-        trio.stays(Some("laptop"), trio.bound * 4);
+        trio.assert_holder_stays(Some("laptop"), trio.bound * 4);
     }
 }
 
 #[test]
 fn a_restarted_witness_moves_nothing() {
-    let trio = Trio::running(Way::Udp);
+    let trio = Trio::running(WitnessLink::Udp);
     for _ in 0..2 {
         let from = trio.end_of_log(WITNESS);
         trio.kill_witness();
         trio.start_witness();
         trio.wait_witness(WITNESS, "alive");
-        trio.stays(Some("pi"), trio.bound);
-        trio.votes(from);
+        trio.assert_holder_stays(Some("pi"), trio.bound);
+        trio.wait_vote(from);
     }
     // After its blackout, the witness's vote counts as before.
     let cut = trio.cut_power("pi");
-    trio.within_bound("taken over", cut, trio.taken_by("laptop"));
-    trio.never_two();
+    trio.assert_within_bound("taken over", cut, trio.taken_by("laptop"));
+    trio.assert_single_owner();
 }
 
 #[test]
 fn without_the_witness_nothing_moves_and_nobody_takes_over() {
-    let trio = Trio::running(Way::Udp);
+    let trio = Trio::running(WitnessLink::Udp);
     trio.kill_witness();
     trio.wait_witness(WITNESS, "dead");
-    trio.stays(Some("pi"), trio.bound * 2);
+    trio.assert_holder_stays(Some("pi"), trio.bound * 2);
     let problem = trio.wait_problem("pi", &["witness pico is dead"]);
     assert!(problem.contains("another failure stops every group"), "{problem}");
     trio.cut_power("pi");
     trio.wait("the address to go", || trio.holders(VIRTUAL).is_empty().then_some(()));
-    trio.stays(None, trio.bound * 6);
+    trio.assert_holder_stays(None, trio.bound * 6);
     let from = trio.end_of_log(WITNESS);
     trio.start_witness();
-    trio.votes(from);
+    trio.wait_vote(from);
     trio.taken_by("laptop");
-    trio.never_two();
+    trio.assert_single_owner();
 }
 
 #[test]
 fn nodes_that_see_only_the_witness_have_one_owner() {
-    for way in [Way::Udp, Way::Serial] {
+    for way in [WitnessLink::Udp, WitnessLink::Serial] {
         let trio = Trio::running(way);
         trio.node("laptop").set_cable("pair", false).unwrap();
         for (node, peer) in [NODES, [NODES[1], NODES[0]]].map(|pair| (pair[0], pair[1])) {
@@ -67,11 +67,11 @@ fn nodes_that_see_only_the_witness_have_one_owner() {
                 (peer["state"] == "dead").then_some(())
             });
         }
-        trio.stays(Some("pi"), trio.bound * 4);
+        trio.assert_holder_stays(Some("pi"), trio.bound * 4);
         // The owner loses the witness too.
         match way {
-            Way::Udp => trio.node("pi").set_cable("left", false).unwrap(),
-            Way::Serial => {
+            WitnessLink::Udp => trio.node("pi").set_cable("left", false).unwrap(),
+            WitnessLink::Serial => {
                 use latido_lab::cable::CableEnd;
                 let cable = trio.lab.cable(0).expect("pi's");
                 cable.set(CableEnd::First, false);
@@ -79,21 +79,21 @@ fn nodes_that_see_only_the_witness_have_one_owner() {
             }
         }
         trio.taken_by("laptop");
-        trio.stays(Some("laptop"), trio.bound * 2);
+        trio.assert_holder_stays(Some("laptop"), trio.bound * 2);
         trio.node("laptop").set_cable("pair", true).unwrap();
         trio.settled(GROUP, "laptop");
-        trio.never_two();
+        trio.assert_single_owner();
     }
 }
 
 #[test]
 fn an_unknown_sender_is_reported_and_gets_no_vote() {
-    let trio = Trio::running(Way::Udp);
+    let trio = Trio::running(WitnessLink::Udp);
     let from = trio.end_of_log(WITNESS);
     trio.kill_witness();
     trio.write(WITNESS, "keys", &format!("use 1\n1 {}\n", "6b".repeat(32)));
     trio.start_witness();
     trio.logged(WITNESS, from, &["no local key decrypts", "copy the key file"]);
     trio.wait_witness(WITNESS, "dead");
-    trio.stays(Some("pi"), LONG);
+    trio.assert_holder_stays(Some("pi"), LONG);
 }

@@ -64,7 +64,7 @@ impl Scene {
     }
 
     /// The calls with this action on a node, as `script arguments`, from the call number `from` on.
-    pub fn acted(&self, node: &str, action: &str, from: usize) -> Vec<String> {
+    pub fn calls_with_action(&self, node: &str, action: &str, from: usize) -> Vec<String> {
         let calls = self.calls().into_iter().skip(from);
         calls
             .filter(|call| call.node == node && call.action() == action)

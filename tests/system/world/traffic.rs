@@ -80,7 +80,7 @@ impl Scene {
     }
 
     /// Asserts that exactly `owner`, or no node, has [`VIRTUAL`] throughout `period`.
-    pub fn stays(&self, owner: Option<&str>, period: Duration) {
+    pub fn assert_holder_stays(&self, owner: Option<&str>, period: Duration) {
         wait::never(period, "the address has moved", || {
             let holders = self.holders(VIRTUAL);
             (holders.iter().map(String::as_str).ne(owner)).then_some(holders)

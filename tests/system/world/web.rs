@@ -11,7 +11,7 @@ pub const RETRY_AFTER: Duration = Duration::from_secs(12);
 
 /// A received request.
 #[derive(Clone, Debug, Default)]
-pub struct Got {
+pub struct Request {
     /// `GET /path?query`.
     pub line: String,
     /// The headers, with lower-case names.
@@ -23,7 +23,7 @@ pub struct Got {
     pub status: u16,
 }
 
-impl Got {
+impl Request {
     /// The path and query.
     pub fn path(&self) -> &str {
         self.line.split(' ').nth(1).unwrap_or_default()
@@ -37,7 +37,7 @@ impl Got {
 
 /// The server, which runs until the test ends.
 #[derive(Clone)]
-pub struct Web(Arc<Mutex<Vec<Got>>>);
+pub struct Web(Arc<Mutex<Vec<Request>>>);
 
 impl Web {
     /// Responds to each request with the status and body from `answer`. Status 0 closes the
@@ -45,7 +45,7 @@ impl Web {
     pub fn start(
         scene: &Scene,
         port: u16,
-        mut answer: impl FnMut(&Got) -> (u16, String) + Send + 'static,
+        mut answer: impl FnMut(&Request) -> (u16, String) + Send + 'static,
     ) -> Web {
         let bind = move || TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).expect("a port");
         let listener = scene.lab.client(CLIENT).run(bind);
@@ -72,19 +72,19 @@ impl Web {
     }
 
     /// All requests so far.
-    pub fn got(&self) -> Vec<Got> {
+    pub fn got(&self) -> Vec<Request> {
         self.0.lock().expect("no panic").clone()
     }
 }
 
 /// Reads a request. Returns `None` if it is incomplete.
-fn read(stream: &TcpStream) -> Option<Got> {
+fn read(stream: &TcpStream) -> Option<Request> {
     let from = stream.peer_addr().ok()?.ip().to_string();
     let mut reader = BufReader::new(stream);
     let mut line = String::new();
     reader.read_line(&mut line).ok().filter(|_| line.ends_with('\n'))?;
     let line = line.trim_end().trim_end_matches(" HTTP/1.1").to_owned();
-    let mut got = Got { line, from, ..Got::default() };
+    let mut got = Request { line, from, ..Request::default() };
     loop {
         let mut line = String::new();
         reader.read_line(&mut line).ok().filter(|_| line.ends_with('\n'))?;
