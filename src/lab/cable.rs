@@ -12,11 +12,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// Bytes on their way in one direction; a sender that is faster than the line has to wait then.
+/// Bytes buffered per direction. The sender blocks when the buffer is full.
 const BUFFER_MAX: usize = 4096;
 /// A UART's FIFO: bytes are delivered in pieces of about this size.
 const FIFO: usize = 16;
-/// Between two looks at an end that no process has open.
+/// Polling interval for an end that no process has open.
 const CLOSED_PAUSE: Duration = Duration::from_millis(5);
 
 /// One of a cable's two ends.
@@ -37,39 +37,39 @@ impl CableEnd {
     }
 }
 
-/// A serial cable that can be cut, unplugged, and disturbed.
+/// A serial cable with fault injection: cuts, unplugging and noise.
 #[derive(Debug)]
 pub struct NullModem {
     state: Arc<Mutex<CableState>>,
-    /// By sender: locked while bytes have left its terminal and are not yet in its queue. Taken
-    /// before `state`.
-    fetching: Arc<[Mutex<()>; 2]>,
-    /// Of the thread that delivers, and of those that fetch.
+    /// Per sender: held between reading bytes from its terminal and queueing them. Lock it before
+    /// `state`.
+    read_lock: Arc<[Mutex<()>; 2]>,
+    /// The eventfds that wake the delivery thread and the two reader threads.
     wakes: [Arc<OwnedFd>; 3],
     threads: Vec<JoinHandle<()>>,
 }
 
 #[derive(Debug)]
 struct CableState {
-    /// Bytes per second; `None`: as fast as they come.
+    /// Bytes per second, or `None` for no limit.
     speed: Option<f64>,
     /// Where the nodes find their devices: links to the pseudo-terminals.
     paths: [PathBuf; 2],
     masters: [Option<Arc<OwnedFd>>; 2],
-    /// A process has that end's device open, as far as is known.
+    /// Per end: whether a process had the device open at the last read.
     open: [bool; 2],
-    /// By sender: what leaves this end is lost.
+    /// Per sender: whether its bytes are dropped.
     lost: [bool; 2],
-    /// By sender.
-    ways: [CableQueue; 2],
+    /// Indexed by sender.
+    directions: [CableQueue; 2],
     stopped: bool,
 }
 
-/// One direction.
+/// The bytes in transit in one direction.
 #[derive(Debug)]
 struct CableQueue {
     queue: VecDeque<u8>,
-    /// Until when the line is busy with what was delivered.
+    /// When the line finishes transmitting the last chunk.
     busy_until: Instant,
     carried: u64,
 }
@@ -81,14 +81,14 @@ impl Default for CableQueue {
 }
 
 impl NullModem {
-    /// Joins two devices that will be found at `paths`. `baud` limits the speed as a real line
-    /// does, at ten bits per byte; `None` does not.
+    /// Creates two connected devices at `paths`. `baud`, if given, limits the speed at ten bits per
+    /// byte.
     pub fn new(paths: [PathBuf; 2], baud: Option<u32>) -> LabResult<NullModem> {
-        let bell = || {
+        let eventfd = || {
             let flags = EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK;
             rustix::event::eventfd(0, flags).map(Arc::new).doing("creating a cable")
         };
-        let wakes = [bell()?, bell()?, bell()?];
+        let wakes = [eventfd()?, eventfd()?, eventfd()?];
         let masters = [Some(pseudo_terminal(&paths[0])?), Some(pseudo_terminal(&paths[1])?)];
         let state = Arc::new(Mutex::new(CableState {
             speed: baud.map(|baud| f64::from(baud) / 10.0),
@@ -96,17 +96,20 @@ impl NullModem {
             masters,
             open: [false; 2],
             lost: [false; 2],
-            ways: Default::default(),
+            directions: Default::default(),
             stopped: false,
         }));
-        let mut cable = NullModem { state, fetching: Arc::default(), wakes, threads: Vec::new() };
+        let mut cable = NullModem { state, read_lock: Arc::default(), wakes, threads: Vec::new() };
         for end in [None, Some(0), Some(1)] {
-            let (state, [pumps, fetches @ ..]) = (Arc::clone(&cable.state), cable.wakes.clone());
-            let fetching = Arc::clone(&cable.fetching);
+            let (state, [delivery_wake, reader_wakes @ ..]) =
+                (Arc::clone(&cable.state), cable.wakes.clone());
+            let read_lock = Arc::clone(&cable.read_lock);
             let thread =
                 std::thread::Builder::new().name("null-modem".into()).spawn(move || match end {
-                    None => pump(&state, &pumps),
-                    Some(end) => fetch(&state, end, &fetching[end], &fetches[end], &pumps),
+                    None => deliver_loop(&state, &delivery_wake),
+                    Some(end) => {
+                        read_loop(&state, end, &read_lock[end], &reader_wakes[end], &delivery_wake)
+                    }
                 });
             cable.threads.push(thread.doing("starting the cable's threads")?);
         }
@@ -118,11 +121,11 @@ impl NullModem {
         self.lock().paths[end.index()].clone()
     }
 
-    /// Whether what an end sends arrives. `set(First, false)` and `set(Second, false)` together
-    /// are a cut cable, one alone is a broken wire. What was written before a repair never arrives.
+    /// Connects or breaks the wire from `sender`; break both wires to cut the cable. Bytes written
+    /// while a wire is broken never arrive.
     pub fn set(&self, sender: CableEnd, arrives: bool) {
         let end = sender.index();
-        let fetching = lock(&self.fetching[end]);
+        let read_lock = lock(&self.read_lock[end]);
         let (was_lost, master) = {
             let state = self.lock();
             (state.lost[end], state.masters[end].clone())
@@ -133,19 +136,19 @@ impl NullModem {
         let mut state = self.lock();
         state.lost[end] = !arrives;
         if was_lost || !arrives {
-            state.ways[end].queue.clear();
+            state.directions[end].queue.clear();
         }
-        drop((state, fetching));
+        drop((state, read_lock));
         self.wake();
     }
 
-    /// Pulls a USB adapter out: the device vanishes under whoever has it open.
+    /// Simulates unplugging a USB adapter: the device disappears, even if it is open.
     pub fn unplug(&self, end: CableEnd) {
         let mut state = self.lock();
         let _ = fs::remove_file(&state.paths[end.index()]);
         state.masters[end.index()] = None;
         state.open[end.index()] = false;
-        state.ways.iter_mut().for_each(|way| way.queue.clear());
+        state.directions.iter_mut().for_each(|direction| direction.queue.clear());
         drop(state);
         self.wake();
     }
@@ -161,20 +164,20 @@ impl NullModem {
         Ok(())
     }
 
-    /// Lets bytes arrive at an end that nobody has sent: noise, or what a test makes up. More than
-    /// the line can hold is lost.
+    /// Delivers arbitrary bytes, such as noise, to `receiver`. Bytes that overflow the buffer are
+    /// dropped.
     pub fn inject(&self, receiver: CableEnd, bytes: &[u8]) {
         let mut state = self.lock();
-        let queue = &mut state.ways[1 - receiver.index()].queue;
+        let queue = &mut state.directions[1 - receiver.index()].queue;
         let room = BUFFER_MAX.saturating_sub(queue.len());
         queue.extend(bytes.iter().take(room));
         drop(state);
         self.wake();
     }
 
-    /// Bytes that an end has sent and that arrived.
+    /// The number of bytes delivered from `sender`.
     pub fn carried(&self, sender: CableEnd) -> u64 {
-        self.lock().ways[sender.index()].carried
+        self.lock().directions[sender.index()].carried
     }
 
     fn lock(&self) -> MutexGuard<'_, CableState> {
@@ -205,7 +208,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A new pseudo-terminal, raw from the start, linked to from `path`.
+/// Creates a pseudo-terminal in raw mode, and a symlink to it at `path`.
 fn pseudo_terminal(path: &Path) -> LabResult<Arc<OwnedFd>> {
     let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
     let make = || {
@@ -215,7 +218,7 @@ fn pseudo_terminal(path: &Path) -> LabResult<Arc<OwnedFd>> {
         rustix::fs::fcntl_setfl(&master, nonblocking)?;
         let name = rustix::pty::ptsname(&master, Vec::new())?;
         let name = PathBuf::from(name.to_string_lossy().into_owned());
-        // Until a process has set it up a terminal echoes; an idle UART does not.
+        // A terminal echoes by default, unlike an idle UART.
         let slave = fs::File::options()
             .read(true)
             .write(true)
@@ -230,10 +233,10 @@ fn pseudo_terminal(path: &Path) -> LabResult<Arc<OwnedFd>> {
     make().doing(format!("making the serial device {}", path.display()))
 }
 
-/// Delivers bytes until told to stop. Never asks a terminal whether there is anything to read: that
-/// waits for a kernel thread without priority, and would hold up the other direction.
-fn pump(state: &Mutex<CableState>, wake: &OwnedFd) {
-    super::machine_of_its_own();
+/// Delivers queued bytes until stopped. Reading is left to other threads, because polling a
+/// terminal waits for a low-priority kernel thread and would delay the other direction.
+fn deliver_loop(state: &Mutex<CableState>, wake: &OwnedFd) {
+    super::raise_priority();
     loop {
         let pause = {
             let mut state = lock(state);
@@ -250,24 +253,24 @@ fn pump(state: &Mutex<CableState>, wake: &OwnedFd) {
     }
 }
 
-/// Takes what an end sends until told to stop.
-fn fetch(
+/// Reads from one end into its queue until stopped.
+fn read_loop(
     state: &Mutex<CableState>,
     end: usize,
-    fetching: &Mutex<()>,
+    read_lock: &Mutex<()>,
     wake: &OwnedFd,
-    pump: &OwnedFd,
+    delivery_wake: &OwnedFd,
 ) {
-    super::machine_of_its_own();
+    super::raise_priority();
     let mut buffer = [0; BUFFER_MAX];
     loop {
-        let fetching = lock(fetching);
+        let read_lock = lock(read_lock);
         let (master, room) = {
             let state = lock(state);
             if state.stopped {
                 return;
             }
-            let room = BUFFER_MAX.saturating_sub(state.ways[end].queue.len());
+            let room = BUFFER_MAX.saturating_sub(state.directions[end].queue.len());
             (state.masters[end].clone(), room)
         };
         let read = match &master {
@@ -283,13 +286,13 @@ fn fetch(
             if let Ok(length @ 1..) = read
                 && same
             {
-                state.ways[end].queue.extend(&buffer[..length]);
-                let _ = rustix::io::write(pump, &1_u64.to_ne_bytes());
+                state.directions[end].queue.extend(&buffer[..length]);
+                let _ = rustix::io::write(delivery_wake, &1_u64.to_ne_bytes());
                 continue;
             }
         }
-        drop(fetching);
-        // An end that nobody has open, or a full line: look now and then.
+        drop(read_lock);
+        // If the end is closed or the queue is full, retry after a pause.
         let (line, pause) =
             if open { (master.as_deref(), None) } else { (None, Some(CLOSED_PAUSE)) };
         if !wait(line, wake, pause) {
@@ -309,30 +312,31 @@ fn wait(line: Option<&OwnedFd>, wake: &OwnedFd, pause: Option<Duration>) -> bool
 }
 
 impl CableState {
-    /// Moves what can be moved now. Returns after how long there is more to do by itself.
+    /// Delivers the bytes that are due. Returns the time until the next chunk is due.
     fn deliver(&mut self, sender: usize, now: Instant) -> Option<Duration> {
-        let way = &mut self.ways[sender];
-        while !way.queue.is_empty() {
-            if way.busy_until > now {
-                return Some(way.busy_until - now);
+        let direction = &mut self.directions[sender];
+        while !direction.queue.is_empty() {
+            if direction.busy_until > now {
+                return Some(direction.busy_until - now);
             }
             let length = if self.speed.is_some() { FIFO } else { BUFFER_MAX };
-            let piece: Vec<u8> = way.queue.drain(..length.min(way.queue.len())).collect();
+            let chunk: Vec<u8> =
+                direction.queue.drain(..length.min(direction.queue.len())).collect();
             if let Some(speed) = self.speed {
-                let time = Duration::from_secs_f64(piece.len() as f64 / speed);
-                // From when the line was last free, so that late wake-ups do not slow it down;
-                // but an idle line saves nothing up.
-                let free = way.busy_until.max(now.checked_sub(CLOSED_PAUSE).unwrap_or(now));
-                way.busy_until = free + time;
+                let time = Duration::from_secs_f64(chunk.len() as f64 / speed);
+                // Count from the end of the previous chunk, so that late wake-ups do not reduce the
+                // speed. Limit the credit that an idle line can build up.
+                let free = direction.busy_until.max(now.checked_sub(CLOSED_PAUSE).unwrap_or(now));
+                direction.busy_until = free + time;
             }
             let open = self.open[1 - sender];
             let Some(master) = self.masters[1 - sender].as_ref().filter(|_| !self.lost[sender])
             else {
                 continue;
             };
-            // A receiver that does not read loses bytes: a UART overruns.
+            // If the receiver does not read, bytes are lost, as in a UART overrun.
             if open || is_open(master) {
-                way.carried += rustix::io::write(master, &piece).unwrap_or(0) as u64;
+                direction.carried += rustix::io::write(master, &chunk).unwrap_or(0) as u64;
             }
         }
         None
@@ -341,9 +345,9 @@ impl CableState {
 
 /// Whether a process has the other side of the pseudo-terminal open.
 fn is_open(master: &OwnedFd) -> bool {
-    let mut look = [PollFd::new(master, PollFlags::empty())];
-    let _ = rustix::event::poll(&mut look, Some(&Timespec::default()));
-    !look[0].revents().contains(PollFlags::HUP)
+    let mut fds = [PollFd::new(master, PollFlags::empty())];
+    let _ = rustix::event::poll(&mut fds, Some(&Timespec::default()));
+    !fds[0].revents().contains(PollFlags::HUP)
 }
 
 #[cfg(test)]
@@ -354,16 +358,16 @@ mod tests {
     use std::io::{Read, Write};
 
     /// A cable in a directory of its own, removed with it.
-    struct Bench {
+    struct Fixture {
         cable: NullModem,
         _dir: TempDir,
     }
 
-    impl Bench {
-        fn new(baud: Option<u32>) -> Bench {
+    impl Fixture {
+        fn new(baud: Option<u32>) -> Fixture {
             let dir = TempDir::new();
             let cable = NullModem::new([dir.join("one"), dir.join("two")], baud).unwrap();
-            Bench { cable, _dir: dir }
+            Fixture { cable, _dir: dir }
         }
 
         fn open(&self, end: CableEnd) -> File {
@@ -395,8 +399,8 @@ mod tests {
 
     #[test]
     fn bytes_cross_unchanged_both_ways() {
-        let bench = Bench::new(None);
-        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
+        let fixture = Fixture::new(None);
+        let (mut one, mut two) = (fixture.open(CableEnd::First), fixture.open(CableEnd::Second));
         let all: Vec<u8> = (0..=255).collect();
         one.write_all(&all).unwrap();
         assert_eq!(read(&mut two, 256), all);
@@ -405,51 +409,51 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_line_takes_its_time() {
-        let bench = Bench::new(Some(9600));
-        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
+    fn the_baud_rate_limits_throughput() {
+        let fixture = Fixture::new(Some(9600));
+        let (mut one, mut two) = (fixture.open(CableEnd::First), fixture.open(CableEnd::Second));
         let start = Instant::now();
         one.write_all(&[0x55; 480]).unwrap();
         assert_eq!(read(&mut two, 480).len(), 480);
-        // 480 bytes at 960 bytes a second; the last piece arrives as its time begins.
+        // 480 bytes at 960 bytes per second, less the last chunk, which is delivered early.
         let took = start.elapsed();
         assert!(took >= Duration::from_millis(450), "{took:?}");
     }
 
     #[test]
     fn a_broken_wire_loses_one_direction_only() {
-        let bench = Bench::new(None);
-        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
-        bench.cable.set(CableEnd::First, false);
+        let fixture = Fixture::new(None);
+        let (mut one, mut two) = (fixture.open(CableEnd::First), fixture.open(CableEnd::Second));
+        fixture.cable.set(CableEnd::First, false);
         one.write_all(b"lost").unwrap();
         two.write_all(b"kept").unwrap();
         assert_eq!(read(&mut one, 4), b"kept");
-        bench.cable.set(CableEnd::First, true);
+        fixture.cable.set(CableEnd::First, true);
         one.write_all(b"again").unwrap();
         assert_eq!(read(&mut two, 5), b"again");
     }
 
     #[test]
-    fn what_was_written_just_before_a_repair_is_lost() {
-        let bench = Bench::new(None);
-        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
+    fn bytes_written_before_a_repair_are_lost() {
+        let fixture = Fixture::new(None);
+        let (mut one, mut two) = (fixture.open(CableEnd::First), fixture.open(CableEnd::Second));
         for _ in 0..100 {
-            bench.cable.set(CableEnd::First, false);
+            fixture.cable.set(CableEnd::First, false);
             one.write_all(b"lost").unwrap();
-            bench.cable.set(CableEnd::First, true);
+            fixture.cable.set(CableEnd::First, true);
             one.write_all(b"again").unwrap();
-            // Repairing what is whole loses nothing.
-            bench.cable.set(CableEnd::First, true);
+            // Repairing an intact wire must not drop bytes.
+            fixture.cable.set(CableEnd::First, true);
             assert_eq!(read(&mut two, 5), b"again");
         }
     }
 
     #[test]
     fn an_unplugged_adapter_is_gone_and_comes_back() {
-        let bench = Bench::new(None);
-        let (mut one, mut two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
-        bench.cable.unplug(CableEnd::First);
-        assert!(!bench.cable.path(CableEnd::First).exists());
+        let fixture = Fixture::new(None);
+        let (mut one, mut two) = (fixture.open(CableEnd::First), fixture.open(CableEnd::Second));
+        fixture.cable.unplug(CableEnd::First);
+        assert!(!fixture.cable.path(CableEnd::First).exists());
         let gone = super::super::wait::until(
             Duration::from_secs(5),
             "the end of the device",
@@ -460,16 +464,16 @@ mod tests {
             },
         );
         gone.unwrap();
-        bench.cable.plug(CableEnd::First).unwrap();
-        let mut one = bench.open(CableEnd::First);
+        fixture.cable.plug(CableEnd::First).unwrap();
+        let mut one = fixture.open(CableEnd::First);
         two.write_all(b"hello").unwrap();
         assert_eq!(read(&mut one, 5), b"hello");
     }
 
     #[test]
     fn a_sender_faster_than_the_line_has_to_wait() {
-        let bench = Bench::new(Some(1200));
-        let (mut one, _two) = (bench.open(CableEnd::First), bench.open(CableEnd::Second));
+        let fixture = Fixture::new(Some(1200));
+        let (mut one, _two) = (fixture.open(CableEnd::First), fixture.open(CableEnd::Second));
         let full = super::super::wait::until(Duration::from_secs(5), "a full line", || {
             one.write(&[0; 1024]).err().map(|why| why.kind())
         });
@@ -477,11 +481,11 @@ mod tests {
     }
 
     #[test]
-    fn what_is_injected_arrives() {
-        let bench = Bench::new(None);
-        let mut two = bench.open(CableEnd::Second);
-        let _one = bench.open(CableEnd::First);
-        bench.cable.inject(CableEnd::Second, b"\xff\x00noise");
+    fn injected_bytes_arrive() {
+        let fixture = Fixture::new(None);
+        let mut two = fixture.open(CableEnd::Second);
+        let _one = fixture.open(CableEnd::First);
+        fixture.cable.inject(CableEnd::Second, b"\xff\x00noise");
         assert_eq!(read(&mut two, 7), b"\xff\x00noise");
     }
 }

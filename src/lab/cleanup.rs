@@ -9,7 +9,7 @@ use std::process::{Child, ChildStdin, Command, ExitCode, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 /// Lines shown of each log when a test has failed.
-const SHOWN: usize = 80;
+const LOG_TAIL_LINES: usize = 80;
 
 /// A temporary directory, removed on drop or when the process is killed: the sweeper detects EOF on
 /// its standard input.
@@ -17,7 +17,7 @@ const SHOWN: usize = 80;
 pub(super) struct ScratchDir {
     path: PathBuf,
     sweeper: Child,
-    lifeline: Option<ChildStdin>,
+    sweeper_stdin: Option<ChildStdin>,
 }
 
 impl ScratchDir {
@@ -38,8 +38,8 @@ impl ScratchDir {
             .spawn();
         match started {
             Ok(mut sweeper) => {
-                let lifeline = sweeper.stdin.take();
-                Ok(ScratchDir { path, sweeper, lifeline })
+                let sweeper_stdin = sweeper.stdin.take();
+                Ok(ScratchDir { path, sweeper, sweeper_stdin })
             }
             Err(why) => {
                 let _ = fs::remove_dir_all(&path);
@@ -61,7 +61,7 @@ impl ScratchDir {
                 let text = String::from_utf8_lossy(&text);
                 let lines: Vec<&str> = text.lines().collect();
                 let _ = writeln!(stderr, "--- {}", log.path().display());
-                for line in lines.iter().skip(lines.len().saturating_sub(SHOWN)) {
+                for line in lines.iter().skip(lines.len().saturating_sub(LOG_TAIL_LINES)) {
                     let _ = writeln!(stderr, "{line}");
                 }
             }
@@ -71,7 +71,7 @@ impl ScratchDir {
 
 impl Drop for ScratchDir {
     fn drop(&mut self) {
-        self.lifeline = None;
+        self.sweeper_stdin = None;
         let _ = self.sweeper.wait();
     }
 }

@@ -1,4 +1,5 @@
-//! A client that asks an address, through its own stack and ARP cache, every millisecond.
+//! A client that measures outages by sending frequent requests through its own network stack and
+//! ARP cache.
 use super::error::{ErrorContext, LabResult};
 use super::namespace::Namespace;
 use super::record::{AnsweredRequest, Attempt, ClientLog, Missed};
@@ -15,11 +16,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// Requests in the air; with more the oldest counts as unanswered.
+/// The limit on pending requests. Beyond it, the oldest counts as unanswered.
 const OUTSTANDING_MAX: usize = 512;
 const TICK: u64 = u64::MAX;
 
-/// How the client asks.
+/// The kind of request that the client sends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Probe {
     /// `GET / HTTP/1.0` on a new TCP connection each time.
@@ -28,21 +29,21 @@ pub enum Probe {
     Udp,
 }
 
-/// What the client asks, and how patiently.
+/// A client's target and timing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClientPlan {
-    /// How.
+    /// The kind of request.
     pub probe: Probe,
-    /// Whom.
+    /// The server's address.
     pub target: SocketAddr,
-    /// Between two requests; 1 ms is the laboratory's measure.
+    /// The time between requests, normally 1 ms.
     pub interval: Duration,
     /// How long a request may take before it counts as unanswered.
     pub patience: Duration,
 }
 
 impl ClientPlan {
-    /// Asks `target` every millisecond and waits 250 ms for each answer.
+    /// Sends a request to `target` every millisecond, with a timeout of 250 ms.
     pub fn every_millisecond(probe: Probe, target: SocketAddr) -> ClientPlan {
         ClientPlan {
             probe,
@@ -53,7 +54,7 @@ impl ClientPlan {
     }
 }
 
-/// A running client. It stops asking when dropped.
+/// A running client. It stops when dropped.
 #[derive(Debug)]
 pub struct LabClient {
     record: Arc<Mutex<ClientLog>>,
@@ -62,40 +63,40 @@ pub struct LabClient {
 }
 
 impl LabClient {
-    /// Begins to ask, from inside `namespace`.
-    pub fn start(namespace: &Namespace, question: ClientPlan) -> LabResult<LabClient> {
+    /// Starts sending requests from inside `namespace`.
+    pub fn start(namespace: &Namespace, plan: ClientPlan) -> LabResult<LabClient> {
         let record = Arc::new(Mutex::new(ClientLog::default()));
         let stop = Arc::new(AtomicBool::new(false));
         let shared = (Arc::clone(&record), Arc::clone(&stop));
-        // A thread starts in the namespace of the one that starts it.
+        // A thread inherits its parent's namespace.
         let thread = namespace.run(move || {
             let (record, stop) = shared;
-            let asker = ClientLoop::new(question, record).doing("starting the client")?;
+            let client = ClientLoop::new(plan, record).doing("starting the client")?;
             std::thread::Builder::new()
                 .name("client".into())
-                .spawn(move || asker.run(&stop))
+                .spawn(move || client.run(&stop))
                 .doing("starting the client's thread")
         })?;
         Ok(LabClient { record, stop, thread: Some(thread) })
     }
 
-    /// What was missed from `from` until `to`. Requests of the last [`ClientPlan::patience`] before
-    /// `to` may still be in the air when asked too early; they are not counted then.
+    /// Outage statistics between `from` and `to`. Pending requests are not counted, so wait
+    /// [`ClientPlan::patience`] after `to` for complete figures.
     pub fn missed(&self, from: Instant, to: Instant) -> Missed {
         self.lock().missed(from, to)
     }
 
-    /// Who answered last, and when.
+    /// The server and time of the latest answer.
     pub fn last_answer(&self) -> Option<(String, Instant)> {
         self.lock().last_answer()
     }
 
-    /// The answers that came from `from` until `to`, as they came.
+    /// The answers received between `from` and `to`, in order of arrival.
     pub fn answers(&self, from: Instant, to: Instant) -> Vec<AnsweredRequest> {
         self.lock().answers(from, to)
     }
 
-    /// Everything up to now.
+    /// A copy of the log so far.
     pub fn record(&self) -> ClientLog {
         self.lock().clone()
     }
@@ -119,7 +120,7 @@ impl Drop for LabClient {
     }
 }
 
-/// A connection on its way.
+/// An HTTP request in progress.
 struct OpenRequest {
     stream: TcpStream,
     sent: bool,
@@ -127,92 +128,84 @@ struct OpenRequest {
 }
 
 struct ClientLoop {
-    question: ClientPlan,
+    plan: ClientPlan,
     record: Arc<Mutex<ClientLog>>,
     poll: OwnedFd,
     timer: OwnedFd,
     /// The socket of [`Probe::Udp`].
     datagrams: Option<UdpSocket>,
-    /// Requests in the air, oldest first, by number, with the time of asking.
-    waiting: VecDeque<(u64, Instant, Option<OpenRequest>)>,
+    /// Pending requests, oldest first: number, send time and connection.
+    pending: VecDeque<(u64, Instant, Option<OpenRequest>)>,
     next: u64,
 }
 
 impl ClientLoop {
-    fn new(question: ClientPlan, record: Arc<Mutex<ClientLog>>) -> std::io::Result<ClientLoop> {
+    fn new(plan: ClientPlan, record: Arc<Mutex<ClientLog>>) -> std::io::Result<ClientLoop> {
         let poll = epoll::create(CreateFlags::CLOEXEC)?;
         let flags = TimerfdFlags::CLOEXEC | TimerfdFlags::NONBLOCK;
         let timer = rustix::time::timerfd_create(TimerfdClockId::Monotonic, flags)?;
-        let interval = Timespec::try_from(question.interval)
+        let interval = Timespec::try_from(plan.interval)
             .map_err(|_| std::io::Error::other("the interval is too long"))?;
         let each = Itimerspec { it_interval: interval, it_value: interval };
         rustix::time::timerfd_settime(&timer, TimerfdTimerFlags::empty(), &each)?;
         epoll::add(&poll, &timer, EventData::new_u64(TICK), EventFlags::IN)?;
-        let datagrams = match question.probe {
+        let datagrams = match plan.probe {
             Probe::Http => None,
-            Probe::Udp => Some(udp(&poll, question.target)?),
+            Probe::Udp => Some(udp(&poll, plan.target)?),
         };
-        Ok(ClientLoop {
-            question,
-            record,
-            poll,
-            timer,
-            datagrams,
-            waiting: VecDeque::new(),
-            next: 0,
-        })
+        Ok(ClientLoop { plan, record, poll, timer, datagrams, pending: VecDeque::new(), next: 0 })
     }
 
     fn run(mut self, stop: &AtomicBool) {
-        super::machine_of_its_own();
+        super::raise_priority();
         while !stop.load(Ordering::Relaxed) {
             let mut events = Vec::with_capacity(256);
             match epoll::wait(&self.poll, rustix::buffer::spare_capacity(&mut events), None) {
                 Ok(_) | Err(rustix::io::Errno::INTR) => {}
                 Err(_) => return,
             }
-            // Answers first: they have waited for us, and their time is now.
+            // Handle answers before the timer, to keep their timestamps accurate.
             for event in &events {
                 let data = event.data;
                 if data.u64() != TICK {
-                    self.progress(data.u64());
+                    self.handle_event(data.u64());
                 }
             }
             if events.iter().any(|event| { event.data }.u64() == TICK) {
                 let mut count = [0; 8];
                 let _ = rustix::io::read(&self.timer, &mut count);
-                self.give_up();
-                self.ask();
+                self.expire_requests();
+                self.send_request();
             }
         }
     }
 
-    /// Asks once more, however many turns the timer has missed: each counts as one late request.
-    fn ask(&mut self) {
-        if self.waiting.len() >= OUTSTANDING_MAX {
-            self.lose_oldest();
+    /// Sends one request, even if several timer ticks were missed.
+    fn send_request(&mut self) {
+        if self.pending.len() >= OUTSTANDING_MAX {
+            self.expire_oldest();
         }
         let (number, now) = (self.next, Instant::now());
         self.next += 1;
         let open = match &self.datagrams {
             Some(socket) => {
-                // Refused earlier or no route: this one is unanswered, as recorded in time.
+                // If sending fails, the request times out and counts as unanswered.
                 let _ = socket.send(&number.to_be_bytes());
                 None
             }
             None => self.connect(number).ok(),
         };
-        self.waiting.push_back((number, now, open));
+        self.pending.push_back((number, now, open));
     }
 
     fn connect(&self, number: u64) -> std::io::Result<OpenRequest> {
-        let domain = Domain::for_address(self.question.target);
+        let domain = Domain::for_address(self.plan.target);
         let socket = Socket::new(domain, Type::STREAM, Some(Protocol::TCP))?;
         socket.set_nonblocking(true)?;
-        // Closing resets: there is no TIME_WAIT to run out of ports with.
+        // Close with a reset, so that TIME_WAIT does not exhaust the ports.
         socket.set_linger(Some(Duration::ZERO))?;
         socket.set_tcp_nodelay(true)?;
-        match socket.connect(&self.question.target.into()) {
+        match socket.connect(&self.plan.target.into()) {
             Err(why) if why.raw_os_error() != Some(IN_PROGRESS) => return Err(why),
             _ => {}
         }
@@ -221,20 +214,20 @@ impl ClientLoop {
         Ok(OpenRequest { stream: socket.into(), sent: false, reply: Vec::new() })
     }
 
-    /// Something has happened to request `number` (to the datagram socket: to any).
-    fn progress(&mut self, number: u64) {
+    /// Handles an epoll event for request `number`, or for the shared UDP socket.
+    fn handle_event(&mut self, number: u64) {
         if self.datagrams.is_some() {
             return self.read_datagrams();
         }
         let Some(index) = self.index(number) else { return };
-        let Some((_, asked, open)) = self.waiting.get_mut(index) else { return };
+        let Some((_, asked, open)) = self.pending.get_mut(index) else { return };
         let asked = *asked;
         match open.as_mut().map(advance) {
             Some(RequestState::Answered(server)) => {
-                self.waiting.remove(index);
+                self.pending.remove(index);
                 self.note(asked, Some(&server));
             }
-            // Recorded as unanswered when its time is over, as if it had never come.
+            // The request stays pending until it times out.
             Some(RequestState::Failed) => *open = None,
             Some(RequestState::Waiting) | None => {}
         }
@@ -255,25 +248,25 @@ impl ClientLoop {
             };
             let server = String::from_utf8_lossy(server).into_owned();
             let Some(index) = self.index(u64::from_be_bytes(*number)) else { continue };
-            if let Some((_, asked, _)) = self.waiting.remove(index) {
+            if let Some((_, asked, _)) = self.pending.remove(index) {
                 self.note(asked, Some(&server));
             }
         }
     }
 
     fn index(&self, number: u64) -> Option<usize> {
-        self.waiting.binary_search_by_key(&number, |waiting| waiting.0).ok()
+        self.pending.binary_search_by_key(&number, |pending| pending.0).ok()
     }
 
-    /// Records the requests whose time is over.
-    fn give_up(&mut self) {
-        while self.waiting.front().is_some_and(|one| one.1.elapsed() > self.question.patience) {
-            self.lose_oldest();
+    /// Records timed-out requests as unanswered.
+    fn expire_requests(&mut self) {
+        while self.pending.front().is_some_and(|one| one.1.elapsed() > self.plan.patience) {
+            self.expire_oldest();
         }
     }
 
-    fn lose_oldest(&mut self) {
-        if let Some((_, asked, _)) = self.waiting.pop_front() {
+    fn expire_oldest(&mut self) {
+        if let Some((_, asked, _)) = self.pending.pop_front() {
             self.note(asked, None);
         }
     }
@@ -286,7 +279,6 @@ impl ClientLoop {
     }
 }
 
-/// `EINPROGRESS`: the connection is being made.
 const IN_PROGRESS: i32 = rustix::io::Errno::INPROGRESS.raw_os_error();
 
 fn udp(poll: &OwnedFd, target: SocketAddr) -> std::io::Result<UdpSocket> {
@@ -303,7 +295,7 @@ enum RequestState {
     Answered(String),
 }
 
-/// Takes a connection as far as it goes without waiting.
+/// Sends the request and reads the reply as far as possible without blocking.
 fn advance(open: &mut OpenRequest) -> RequestState {
     if !open.sent {
         match open.stream.write(b"GET / HTTP/1.0\r\n\r\n") {

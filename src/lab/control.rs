@@ -6,10 +6,11 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
-/// Bytes of the longest reply.
+/// The maximum size of a reply, in bytes.
 const REPLY_MAX: u64 = 1 << 20;
-/// A command waits for its outcome; a handover may take as long as its slowest script.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Long, because a command is answered only when it finishes, and a switchover may run slow
+/// scripts.
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Node {
     /// Sends a request to the daemon's control socket and returns its reply.
@@ -20,8 +21,8 @@ impl Node {
         let path = self.runtime_dir().join("control.sock");
         let doing = || format!("asking the daemon of {}", self.name());
         let mut stream = UnixStream::connect(&path).doing(doing())?;
-        stream.set_read_timeout(Some(PATIENCE)).doing(doing())?;
-        stream.set_write_timeout(Some(PATIENCE)).doing(doing())?;
+        stream.set_read_timeout(Some(TIMEOUT)).doing(doing())?;
+        stream.set_write_timeout(Some(TIMEOUT)).doing(doing())?;
         let mut line = request.to_string();
         line.push('\n');
         stream.write_all(line.as_bytes()).doing(doing())?;
@@ -30,7 +31,7 @@ impl Node {
         serde_json::from_str(&reply).doing(format!("{}: reply {reply:?}", doing()))
     }
 
-    /// What the daemon says about everything, as `latido status --json` does.
+    /// The daemon's status, as printed by `latido status --json`.
     ///
     /// # Errors
     /// As [`Node::ask`].
@@ -44,7 +45,8 @@ impl Node {
         }
     }
 
-    /// Owner of a group, as this node sees it; `None`: nobody, or no answer.
+    /// The owner of a group according to this node; `None` if there is none or the daemon does not
+    /// answer.
     pub fn owner(&self, group: &str) -> Option<String> {
         let status = self.status().ok()?;
         let groups = status.get("groups")?.as_array()?;

@@ -9,9 +9,9 @@ pub struct LabError(String);
 pub type LabResult<T> = std::result::Result<T, LabError>;
 
 impl LabError {
-    /// An error of these words.
-    pub fn new(words: impl Into<String>) -> LabError {
-        LabError(words.into())
+    /// Creates an error with this message.
+    pub fn new(message: impl Into<String>) -> LabError {
+        LabError(message.into())
     }
 }
 
@@ -23,7 +23,7 @@ impl fmt::Display for LabError {
 
 impl std::error::Error for LabError {}
 
-/// Puts what was being done in front of why it failed.
+/// Prefixes an error with the operation that failed.
 pub trait ErrorContext<T> {
     /// `doing` is a phrase such as `creating the bridge lan`.
     fn doing(self, doing: impl fmt::Display) -> LabResult<T>;

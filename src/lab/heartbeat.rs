@@ -18,14 +18,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 const FILES: [&str; 3] = ["ha.cf", "haresources", "authkeys"];
-/// Bytes of the longest file read.
+/// The maximum size of a file, in bytes.
 const FILE_MAX: u64 = 1 << 20;
-/// Where the scripts of a node are recorded, below its directory.
+/// The file in a node's directory that records script calls.
 const RECORD: &str = "record";
 /// The dead time in fast mode.
 const FAST_DEAD: Duration = Duration::from_secs(1);
 
-/// What the laboratory needs of a pair's Heartbeat files.
+/// A pair's Heartbeat files, and the network layout derived from them.
 #[derive(Clone, Debug)]
 pub struct HeartbeatFiles {
     /// For each node: the texts of [`FILES`].
@@ -34,7 +34,7 @@ pub struct HeartbeatFiles {
     nodes: [String; 2],
     /// Interfaces that heartbeats use.
     heard: Vec<String>,
-    /// Interface with the address first, then those of heartbeats alone.
+    /// The LAN interface, followed by the heartbeat-only interfaces.
     interfaces: Vec<String>,
     address: (Ipv4Addr, u8),
     own: [Ipv4Addr; 2],
@@ -48,15 +48,15 @@ pub struct HeartbeatFiles {
 }
 
 impl HeartbeatFiles {
-    /// Reads `dir`, or two directories in it that have an `ha.cf` each: one for each node.
-    /// `fast` replaces the times: 100 ms, dead after 1 s.
+    /// Reads the files in `dir`, or in one subdirectory per node. `fast` overrides the timing with
+    /// a keepalive of 100 ms and a dead time of 1 s.
     ///
     /// # Errors
-    /// When the files cannot be read, or name no two nodes or no IPv4 address.
+    /// The files cannot be read, do not name exactly two nodes, or contain no IPv4 address.
     pub fn of(dir: &Path, fast: bool) -> LabResult<HeartbeatFiles> {
         let dirs = directories(dir)?;
         let texts = read(&dirs)?;
-        let configs = [understand(&dirs[0])?, understand(dirs.last().unwrap_or(&dirs[0]))?];
+        let configs = [parse_config(&dirs[0])?, parse_config(dirs.last().unwrap_or(&dirs[0]))?];
         let config = &configs[0];
         let nodes = preferred_first(config).ok_or_else(|| {
             let count = config.nodes.len();
@@ -103,7 +103,7 @@ impl HeartbeatFiles {
         })
     }
 
-    /// The same with the first node's haresources on both: what Heartbeat demanded.
+    /// Uses the first node's haresources on both nodes. Heartbeat required identical files.
     #[deprecated(note = "copy the file: `latido check` names what differs")]
     #[must_use]
     pub fn with_agreed_resources(mut self) -> HeartbeatFiles {
@@ -233,14 +233,14 @@ impl HeartbeatFiles {
         fs::create_dir_all(&scripts).doing(format!("creating {}", scripts.display()))?;
         for (name, text) in FILES.iter().zip(texts) {
             let text = if *name == "ha.cf" {
-                mapped(text, serial, &node.dir().join("log"), self.fast)
+                rewrite_ha_cf(text, serial, &node.dir().join("log"), self.fast)
             } else {
                 text.clone()
             };
             write_file(&dir.join(name), &text, 0o600)?;
         }
         for script in &self.scripts {
-            let text = recording(script, &node.dir().join(RECORD), &node.runtime_dir());
+            let text = stub_script(script, &node.dir().join(RECORD), &node.runtime_dir());
             write_file(&scripts.join(script), &text, 0o755)?;
         }
         Ok(())
@@ -271,7 +271,7 @@ fn write_file(path: &Path, text: &str, mode: u32) -> LabResult<()> {
         .doing(format!("writing {}", path.display()))
 }
 
-/// The texts of [`FILES`] for each node: one directory is for both.
+/// Reads [`FILES`] for each node. A single directory serves both nodes.
 fn read(dirs: &[PathBuf]) -> LabResult<[[String; 3]; 2]> {
     let read_one = |dir: &Path| -> LabResult<[String; 3]> {
         let mut texts: [String; 3] = Default::default();
@@ -293,7 +293,7 @@ fn read(dirs: &[PathBuf]) -> LabResult<[[String; 3]; 2]> {
 }
 
 /// Parses a directory as the daemon does. Key file permissions are ignored: the copy is private.
-fn understand(dir: &Path) -> LabResult<NodeConfig> {
+fn parse_config(dir: &Path) -> LabResult<NodeConfig> {
     let loaded = latido_import::load_without_keys(&ConfigSource::Heartbeat(dir.to_owned()));
     loaded.config.ok_or_else(|| {
         let found = loaded.diagnostics.into_iter().find(Diagnostic::is_error);
@@ -312,7 +312,7 @@ fn preferred_first(config: &NodeConfig) -> Option<[String; 2]> {
 /// The directories with an `ha.cf`: `dir` itself, or two in it, one for each node.
 ///
 /// # Errors
-/// When it is neither.
+/// `dir` cannot be read or has neither layout.
 pub fn directories(dir: &Path) -> LabResult<Vec<PathBuf>> {
     if dir.join("ha.cf").exists() {
         return Ok(vec![dir.to_path_buf()]);
@@ -339,11 +339,11 @@ fn heartbeat_interfaces(config: &NodeConfig) -> Vec<String> {
     found
 }
 
-/// The interface of the clients' network first, then those of heartbeats alone.
+/// The LAN interface, followed by the heartbeat-only interfaces.
 fn interfaces(config: &NodeConfig, named: Option<&str>) -> Vec<String> {
     let mut links = heartbeat_interfaces(config);
-    // If not named, it is a shared interface (unicast, multicast) or the machine's first; a second
-    // interface with only broadcast is a direct cable.
+    // If haresources names no interface, prefer one with unicast or multicast heartbeats, then the
+    // machine's first. Other interfaces are taken to be direct cables.
     let on = |wanted: fn(&Medium) -> bool| {
         let link = config.links.iter().find(|link| wanted(&link.medium));
         link.and_then(|link| link.medium.interface())
@@ -358,8 +358,8 @@ fn interfaces(config: &NodeConfig, named: Option<&str>) -> Vec<String> {
     links
 }
 
-/// Addresses of the two nodes and of the client, beside the virtual one. A node's unicast line
-/// names the other node's address.
+/// Chooses addresses for the nodes and the client in the floating address's subnet. A node's
+/// `ucast` line gives its peer's address.
 fn own_addresses(
     configs: &[NodeConfig; 2],
     virtual_address: (Ipv4Addr, u8),
@@ -408,8 +408,8 @@ fn scripts(config: &NodeConfig) -> Vec<String> {
     names
 }
 
-/// `ha.cf` with everything inside the laboratory.
-fn mapped(text: &str, serial: &Path, logs: &Path, fast: bool) -> String {
+/// Rewrites `ha.cf` so that its paths point into the laboratory.
+fn rewrite_ha_cf(text: &str, serial: &Path, logs: &Path, fast: bool) -> String {
     const TIMES: [(&str, &str); 4] =
         [("keepalive", "100ms"), ("warntime", "300ms"), ("deadtime", "1"), ("initdead", "5")];
     let mut result = String::new();
@@ -434,7 +434,7 @@ fn mapped(text: &str, serial: &Path, logs: &Path, fast: bool) -> String {
 }
 
 /// A stub script that records its calls and keeps its state until the next power cut.
-fn recording(name: &str, record: &Path, run: &Path) -> String {
+fn stub_script(name: &str, record: &Path, run: &Path) -> String {
     format!(
         "#!/bin/sh\n\
          # Stands in for {name}: records what it is called for.\n\
@@ -493,7 +493,7 @@ mod tests {
     fn the_lan_is_the_interface_that_clients_can_use() {
         let of =
             |hacf: &str, address: &str| copy_of(&[(hacf, &format!("one {address}\n"))]).interfaces;
-        // web-mail-dns: a serial cable and a private Ethernet; the address finds its own way.
+        // web-mail-dns: a serial cable and a private Ethernet; the address names no interface.
         assert_eq!(of("serial /dev/ttyS0\nbcast eth1\n", "10.0.0.100"), ["eth0", "eth1"]);
         // web-two-routers: two devices on one line, the address names one.
         assert_eq!(of("bcast eth0 eth2 # both\n", "10.0.0.100/24/eth0"), ["eth0", "eth2"]);
@@ -516,18 +516,16 @@ mod tests {
     }
 
     #[test]
-    fn nothing_of_the_copy_reaches_out() {
+    fn rewritten_paths_stay_inside_the_lab() {
         let text = "keepalive 2\nserial /dev/ttyS0\nlogfile /var/log/ha-log # why\nnode a b\n";
-        let mapped = mapped(text, Path::new("/lab/tty"), Path::new("/lab/log"), true);
-        assert!(
-            mapped.contains("serial /lab/tty\n") && mapped.contains("logfile /lab/log/ha-log\n")
-        );
-        assert!(mapped.contains("keepalive 100ms\n") && !mapped.contains("keepalive 2\n"));
-        assert!(mapped.contains("node a b\n"));
+        let copy = rewrite_ha_cf(text, Path::new("/lab/tty"), Path::new("/lab/log"), true);
+        assert!(copy.contains("serial /lab/tty\n") && copy.contains("logfile /lab/log/ha-log\n"));
+        assert!(copy.contains("keepalive 100ms\n") && !copy.contains("keepalive 2\n"));
+        assert!(copy.contains("node a b\n"));
     }
 
     #[test]
-    fn scripts_are_what_is_neither_node_nor_address() {
+    fn scripts_exclude_nodes_and_addresses() {
         let resources = "one IPaddr2::192.168.2.10/24/eth0:0 apache2 drbddisk::data \
                          Filesystem::/dev/drbd0::/data::ext3\ntwo 192.168.2.11 apache2\n";
         let copy = copy_of(&[("bcast eth0\n", resources)]);

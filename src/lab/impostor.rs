@@ -19,7 +19,7 @@ const LENGTH: usize = 42;
 const SENDER: std::ops::Range<usize> = 22..32;
 const TARGET: std::ops::Range<usize> = 32..42;
 
-/// It answers until it is dropped.
+/// An ARP responder that runs until dropped.
 #[derive(Debug)]
 pub struct Impostor {
     end: Arc<AtomicBool>,
@@ -27,11 +27,11 @@ pub struct Impostor {
 }
 
 impl Impostor {
-    /// Lets `machine` answer every ARP request on its `interface` but those for its own addresses,
-    /// which its kernel answers.
+    /// Makes `machine` answer every ARP request on `interface`. Requests for its own addresses are
+    /// left to its kernel.
     ///
     /// # Errors
-    /// Without that interface, or CAP_NET_RAW.
+    /// The interface or CAP_NET_RAW is missing.
     pub fn start(machine: &Namespace, interface: &str) -> LabResult<Impostor> {
         let name = interface.to_owned();
         let opened = machine.run(move || {

@@ -16,7 +16,7 @@ use std::process::{Command, ExitCode, Stdio};
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Bytes of the longest message in either direction.
+/// The maximum size of a message in either direction, in bytes.
 pub(super) const MESSAGE_MAX: usize = 64 * 1024;
 
 /// The environment that a node's processes see.
@@ -39,19 +39,19 @@ pub(super) struct LabLaunch {
     pub(super) log: PathBuf,
 }
 
-/// From the laboratory.
+/// A request from the laboratory to process 1.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum InitOrder {
     /// Start a process.
     Start(LabLaunch),
 }
 
-/// To the laboratory.
+/// A message from process 1 to the laboratory.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum InitReport {
     /// The node is set up, with a warning for each unavailable feature.
     Ready { warnings: Vec<String> },
-    /// It cannot be set up.
+    /// The node's setup failed.
     Unfit { why: String },
     /// The process was started.
     Started { id: u64, pid: i32 },
@@ -88,7 +88,7 @@ fn run(mut args: impl Iterator<Item = String>) -> LabResult<()> {
     std::thread::Builder::new()
         .name("reaper".into())
         .spawn(move || {
-            // Without children there is nothing to wait for until the next one was started.
+            // `waitid` fails at once without children, so block until one is started.
             while wake.recv().is_ok() {
                 reap_all(&lock);
             }
@@ -163,12 +163,12 @@ fn reap_all(starting: &Mutex<()>) {
         let ended = rustix::process::wait(WaitOptions::NOHANG);
         drop(guard);
         let Ok(Some((pid, status))) = ended else { continue };
-        let told = report(&InitReport::Ended {
+        let sent = report(&InitReport::Ended {
             pid: pid.as_raw_nonzero().get(),
             code: status.exit_status(),
             signal: status.terminating_signal(),
         });
-        if told.is_err() {
+        if sent.is_err() {
             return;
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! Both `latido demo` and the tests of the whole program work in it:
+//! `latido demo` and the system tests both use it:
 //!
 //! ```text
 //!    pi ──eth0──┐        ┌──eth0── laptop        each machine: its own network, processes,
@@ -11,11 +11,11 @@
 //!     └──────── null-modem ─────────────┘        client: asks an address every millisecond
 //! ```
 //!
-//! Nothing of it has a name in the system. When the laboratory ends, in whatever way, the kernel
-//! takes it all away; only its directory needs a sweeper, and has one.
+//! The namespaces are anonymous, so the kernel removes them however the laboratory exits. A helper
+//! process removes the temporary directory.
 //!
-//! A thread or process of the laboratory is never needed to carry a frame over a
-//! [`Switch::Bridge`]; a [`Switch::Relay`] adds some tens of microseconds.
+//! A [`Switch::Bridge`] forwards frames entirely in the kernel; a [`Switch::Relay`] adds some tens
+//! of microseconds.
 pub mod cable;
 mod cleanup;
 pub mod client;
@@ -58,31 +58,31 @@ use std::process::ExitCode;
 use std::sync::{Arc, OnceLock};
 use trunk::{CableCutter, CableDirection, LabTrunk, SwitchCable};
 
-/// A built laboratory. Dropping it ends and removes everything.
+/// A running laboratory. Dropping it kills its processes and removes everything.
 #[derive(Debug)]
 pub struct Lab {
-    // The order of dropping: processes before the cables they use, the directory last.
+    // Fields are in drop order: processes before the cables they use, the directory last.
     nodes: Vec<Node>,
     clients: BTreeMap<String, Namespace>,
     cables: Vec<Arc<NullModem>>,
     networks: Vec<Arc<LabNetwork>>,
     trunks: Vec<LabTrunk>,
     hub: Arc<Hub>,
-    scissors: OnceLock<CableCutter>,
+    cutter: OnceLock<CableCutter>,
     ownership: Ownership,
-    workplace: ScratchDir,
+    scratch_dir: ScratchDir,
 }
 
 impl Lab {
-    /// Builds what the plan says. All nodes are off.
+    /// Builds the laboratory, with all nodes powered off.
     ///
     /// # Errors
     /// When the kernel refuses (see [`permission::acquire`]) or the plan is impossible.
     pub fn new(plan: &LabPlan) -> LabResult<Lab> {
         permission::acquire()?;
-        let workplace = ScratchDir::new(&plan.program)?;
+        let scratch_dir = ScratchDir::new(&plan.program)?;
         for part in [node::DEV, node::ETC] {
-            std::fs::create_dir(workplace.path().join(part)).doing("creating a directory")?;
+            std::fs::create_dir(scratch_dir.path().join(part)).doing("creating a directory")?;
         }
         let hub = Arc::new(Hub::new()?);
         let mut networks = Vec::new();
@@ -93,7 +93,7 @@ impl Lab {
         let mut cables = Vec::new();
         for (number, cable) in plan.cables.iter().enumerate() {
             let device = |node: &String| {
-                let path = workplace.path().join(node).join(node::DEV).join(device_name(number));
+                let path = scratch_dir.path().join(node).join(node::DEV).join(device_name(number));
                 std::fs::create_dir_all(path.parent().unwrap_or(&path)).map(|()| path)
             };
             let paths = (|| Ok([device(&cable.between[0])?, device(&cable.between[1])?]))();
@@ -107,7 +107,7 @@ impl Lab {
                 name: machine.name.clone(),
                 number,
                 program: plan.program.clone(),
-                dir: workplace.path().join(&machine.name),
+                dir: scratch_dir.path().join(&machine.name),
                 plugs: plugs(machine, number, &networks)?,
                 cables: ends(machine, plan, &cables),
                 ownership: ownership.clone(),
@@ -122,13 +122,13 @@ impl Lab {
             }
             clients.insert(machine.name.clone(), namespace);
         }
-        let scissors = OnceLock::new();
-        Ok(Lab { nodes, clients, cables, networks, trunks, hub, scissors, ownership, workplace })
+        let cutter = OnceLock::new();
+        Ok(Lab { nodes, clients, cables, networks, trunks, hub, cutter, ownership, scratch_dir })
     }
 
     /// The laboratory's directory.
     pub fn dir(&self) -> &Path {
-        self.workplace.path()
+        self.scratch_dir.path()
     }
 
     /// All nodes, in the order of the plan.
@@ -145,7 +145,7 @@ impl Lab {
         found.unwrap_or_else(|| panic!("the laboratory has no node {name}"))
     }
 
-    /// The names of all networks, the clients' first as in the plan.
+    /// The names of all networks, in the order of the plan.
     pub fn networks(&self) -> Vec<&str> {
         self.networks.iter().map(|network| network.name()).collect()
     }
@@ -158,10 +158,10 @@ impl Lab {
         self.clients.get(name).unwrap_or_else(|| panic!("the laboratory has no client {name}"))
     }
 
-    /// A network's switch in user space, to lose, record and repeat frames.
+    /// A network's user-space switch, which can drop, capture and inject frames.
     ///
     /// # Errors
-    /// When there is no such network or it has the kernel's bridge.
+    /// The network does not exist or uses a kernel bridge.
     pub fn relay(&self, network: &str) -> LabResult<&RelaySwitch> {
         self.network(network)?.relay()
     }
@@ -176,7 +176,7 @@ impl Lab {
         self.network(network)?.split(&names, split)
     }
 
-    /// Pulls the cables of all nodes in a network, or plugs them in: a crossover that is cut.
+    /// Unplugs or plugs in the cables of all nodes in a network, for example to cut a crossover.
     ///
     /// # Errors
     /// When there is no such network.
@@ -187,8 +187,8 @@ impl Lab {
             .try_for_each(|node| node.set_cable(network, plugged))
     }
 
-    /// From now on this network is one cable from machine to machine: when one end is pulled or
-    /// loses its power, the other one has no carrier either.
+    /// Makes this network behave like a direct cable: if one end is unplugged or loses power, the
+    /// other loses its carrier.
     ///
     /// # Errors
     /// When there is no such network.
@@ -197,37 +197,44 @@ impl Lab {
         Ok(())
     }
 
-    /// Cuts one direction of a cable, or mends it. No carrier is lost: only silence tells. It is
-    /// done at once, except for the first time, which takes some milliseconds.
+    /// Cuts or repairs one direction of a cable, leaving the carrier up. The first call for each
+    /// direction takes a few milliseconds; later ones are immediate.
     ///
     /// # Errors
     /// When there is no such cable, or the kernel refuses (it must be Linux 6.6 or newer).
-    pub fn set_cut(&self, wire: &SwitchCable, way: CableDirection, cut: bool) -> LabResult<()> {
+    pub fn set_cut(
+        &self,
+        wire: &SwitchCable,
+        direction: CableDirection,
+        cut: bool,
+    ) -> LabResult<()> {
         let end = match wire {
             SwitchCable::Port { machine, network } => {
-                trunk::port_end(self.network(network)?, machine, way)?
+                trunk::port_end(self.network(network)?, machine, direction)?
             }
             SwitchCable::Trunk(name) => {
                 let found = self.trunks.iter().find(|trunk| trunk.name() == name);
-                found.ok_or_else(|| LabError::new(format!("there is no trunk {name}")))?.end(way)
+                found
+                    .ok_or_else(|| LabError::new(format!("there is no trunk {name}")))?
+                    .end(direction)
             }
         };
-        let scissors = match self.scissors.get() {
-            Some(scissors) => scissors,
+        let cutter = match self.cutter.get() {
+            Some(cutter) => cutter,
             None => {
                 let new = CableCutter::new()?;
-                self.scissors.get_or_init(|| new)
+                self.cutter.get_or_init(|| new)
             }
         };
-        scissors.set(&self.hub, end, cut)
+        cutter.set(&self.hub, end, cut)
     }
 
-    /// The serial cable of this number, from 0, as in the plan.
+    /// The serial cable at this index in the plan.
     pub fn cable(&self, number: usize) -> Option<&NullModem> {
         self.cables.get(number).map(|cable| &**cable)
     }
 
-    /// The serial device of this number, from 0, as every node sees its own.
+    /// The device path of the serial cable at this index, as seen inside a node.
     pub fn serial_device(&self, number: usize) -> PathBuf {
         self.dir().join(node::DEV).join(device_name(number))
     }
@@ -248,7 +255,7 @@ impl Lab {
 impl Drop for Lab {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            self.workplace.show_logs();
+            self.scratch_dir.show_logs();
         }
         for node in self.nodes.iter().filter(|node| node.is_on()) {
             let _ = node.power_cut();
@@ -256,13 +263,13 @@ impl Drop for Lab {
     }
 }
 
-/// Real-time priority of what would not share a processor with the daemons in reality: client,
-/// service, switches and cables. Below the daemons', which must not wait for their measurement.
+/// The real-time priority of the client, service, switches and cables, which would be separate
+/// hardware in reality. It is lower than the daemons', so that measuring does not delay them.
 const PRIORITY: u8 = 1;
 
-/// Lets the calling thread measure the pair instead of the processor's other work. Where that is
-/// not permitted, the client's own pauses say how far its figures can be trusted.
-fn machine_of_its_own() {
+/// Gives the calling thread real-time priority, so that other load does not distort measurements.
+/// If that is not permitted, `Missed::own_pause` shows the error.
+fn raise_priority() {
     let _ = latido_platform::sched::realtime(PRIORITY);
 }
 
@@ -322,8 +329,8 @@ fn ends(
     ends
 }
 
-/// Runs a hidden subcommand of the laboratory: `lab-init`, `lab-outlet`, `lab-serve`, `lab-sweep`
-/// or `lab-root`. `None`: it is none of these. `args` are the program's, without its own name.
+/// Runs a hidden subcommand: `lab-init`, `lab-outlet`, `lab-serve`, `lab-sweep` or `lab-root`.
+/// Returns `None` for any other. `args` excludes the program's name.
 pub fn subcommand(args: &[String]) -> Option<ExitCode> {
     let (name, rest) = args.split_first()?;
     let rest = rest.iter().cloned();

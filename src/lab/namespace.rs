@@ -8,11 +8,11 @@ use std::thread::JoinHandle;
 
 type NamespaceJob = Box<dyn FnOnce() + Send>;
 
-/// A network namespace of its own. It has no name in the file system, so it vanishes with the last
-/// process and descriptor in it, whatever becomes of the laboratory.
+/// An anonymous network namespace. The kernel removes it with its last process and descriptor, even
+/// if the laboratory crashes.
 ///
-/// A socket belongs for ever to the namespace of the thread that opened it: [`Namespace::run`]
-/// opens sockets here that any thread can use.
+/// A socket stays in the namespace in which it was opened, so any thread can use a socket opened
+/// through [`Namespace::run`].
 #[derive(Debug)]
 pub struct Namespace {
     file: File,

@@ -11,14 +11,14 @@ use std::os::fd::AsFd;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The namespace in which all switches are; no machine can look into it.
+/// The namespace that contains all switches, hidden from the machines.
 #[derive(Debug)]
 pub(super) struct Hub {
     namespace: Namespace,
     netlink: Mutex<Netlink>,
 }
 
-/// A netlink socket that can be printed.
+/// A wrapper that implements `Debug`.
 pub(super) struct Netlink(pub(super) NetlinkSocket);
 
 impl std::fmt::Debug for Netlink {
@@ -34,7 +34,7 @@ impl Hub {
         Ok(Hub { namespace, netlink })
     }
 
-    /// Runs `job` where the switches are.
+    /// Runs `job` in the switches' namespace.
     pub(super) fn run<T: Send + 'static>(&self, job: impl FnOnce() -> T + Send + 'static) -> T {
         self.namespace.run(job)
     }
@@ -44,12 +44,11 @@ impl Hub {
     }
 }
 
-/// A netlink socket of this namespace.
 pub(super) fn open_netlink(namespace: &Namespace) -> LabResult<Netlink> {
     namespace.run(NetlinkSocket::open).map(Netlink).doing("opening a netlink socket")
 }
 
-/// A machine's interface to be.
+/// The settings of an interface to create on a machine.
 #[derive(Clone, Debug)]
 pub(super) struct Plug {
     pub(super) interface: String,
@@ -64,7 +63,7 @@ pub(super) struct LabNetwork {
     number: usize,
     hub: Arc<Hub>,
     kind: SwitchBackend,
-    /// It is one cable from machine to machine: when one end goes dark, so does the other.
+    /// Whether the network simulates a direct cable, whose ends lose the carrier together.
     direct: AtomicBool,
     ports: Mutex<BTreeMap<String, SwitchPort>>,
 }
@@ -78,10 +77,10 @@ enum SwitchBackend {
 #[derive(Debug)]
 struct SwitchPort {
     index: u32,
-    /// Counts the cables plugged in here, so that no two bear the same name.
+    /// How many veth pairs were created for this port. Keeps their names unique.
     plugged: u32,
-    /// Its machine has power, and the cable is in.
-    lit: bool,
+    /// Whether the machine has power and its cable is plugged in.
+    connected: bool,
 }
 
 impl LabNetwork {
@@ -108,7 +107,6 @@ impl LabNetwork {
         Ok(LabNetwork { name, number, hub, kind, direct, ports })
     }
 
-    /// From now on it is one cable from machine to machine.
     pub(super) fn set_direct(&self) {
         self.direct.store(true, Ordering::Relaxed);
     }
@@ -154,8 +152,8 @@ impl LabNetwork {
             let tap = self.hub.run(move || Tap::open(&name)).doing(doing())?;
             relay.connect(machine, tap)?;
         }
-        ports.insert(machine.to_owned(), SwitchPort { index, plugged, lit: true });
-        self.share_light(&ports);
+        ports.insert(machine.to_owned(), SwitchPort { index, plugged, connected: true });
+        self.propagate_carrier(&ports);
         Ok(())
     }
 
@@ -163,31 +161,31 @@ impl LabNetwork {
     pub(super) fn set_cable(&self, machine: &str, plugged: bool) -> LabResult<()> {
         let index = self.port(machine)?;
         let mut ports = self.ports();
-        ports.get_mut(machine).into_iter().for_each(|port| port.lit = plugged);
-        let carrier = plugged && (!self.is_direct() || ports.values().all(|port| port.lit));
+        ports.get_mut(machine).into_iter().for_each(|port| port.connected = plugged);
+        let carrier = plugged && (!self.is_direct() || ports.values().all(|port| port.connected));
         self.hub
             .netlink()
             .0
             .set_up(index, carrier)
             .doing(format!("the cable of {machine} in {}", self.name))?;
-        self.share_light(&ports);
+        self.propagate_carrier(&ports);
         Ok(())
     }
 
     /// A cable from machine to machine has a carrier at both ends, or at none.
-    fn share_light(&self, ports: &BTreeMap<String, SwitchPort>) {
+    fn propagate_carrier(&self, ports: &BTreeMap<String, SwitchPort>) {
         if !self.is_direct() {
             return;
         }
-        let lit = ports.values().all(|port| port.lit);
+        let connected = ports.values().all(|port| port.connected);
         for port in ports.values() {
-            // The end of a machine without power has vanished.
-            let _ = self.hub.netlink().0.set_up(port.index, lit);
+            // This fails for a powered-off machine, whose veth pair no longer exists.
+            let _ = self.hub.netlink().0.set_up(port.index, connected);
         }
     }
 
-    /// Separates machines from each other while all others still reach every one of them and no
-    /// carrier is lost: a split as a bad switch makes it.
+    /// Isolates `machines` from each other, as a faulty switch would. They keep their carrier, and
+    /// other machines still reach them.
     pub(super) fn split(&self, machines: &[String], split: bool) -> LabResult<()> {
         match &self.kind {
             SwitchBackend::Bridge { .. } => {
@@ -201,10 +199,11 @@ impl LabNetwork {
                 }
             }
             SwitchBackend::Relay(relay) => {
-                let fate = if split { super::relay::Impairment::LOST } else { Default::default() };
+                let impairment =
+                    if split { super::relay::Impairment::LOST } else { Default::default() };
                 for one in machines {
                     for other in machines.iter().filter(|other| *other != one) {
-                        relay.set(one, other, fate);
+                        relay.set(one, other, impairment);
                     }
                 }
             }
@@ -212,7 +211,6 @@ impl LabNetwork {
         Ok(())
     }
 
-    /// The switch in user space.
     pub(super) fn relay(&self) -> LabResult<&RelaySwitch> {
         match &self.kind {
             SwitchBackend::Relay(relay) => Ok(relay),
@@ -224,7 +222,7 @@ impl LabNetwork {
         }
     }
 
-    /// The kernel's bridge.
+    /// The interface index of the kernel bridge.
     pub(super) fn bridge(&self) -> LabResult<u32> {
         match &self.kind {
             SwitchBackend::Bridge { index } => Ok(*index),
@@ -235,7 +233,7 @@ impl LabNetwork {
         }
     }
 
-    /// The switch's end of a machine's cable.
+    /// The interface index of a machine's switch port.
     pub(super) fn port(&self, machine: &str) -> LabResult<u32> {
         let unknown =
             || LabError::new(format!("{machine} has no cable in the network {}", self.name));
@@ -247,7 +245,7 @@ impl LabNetwork {
     }
 }
 
-/// Names, addresses and switches on the machine's end of a new cable.
+/// Assigns the MAC and IP addresses of a machine's new interface, and brings it up.
 fn set_up_machine(namespace: &Namespace, plug: &Plug) -> LabResult<()> {
     let mut netlink = open_netlink(namespace)?;
     let found = netlink.0.link(&plug.interface).doing("its interface")?;

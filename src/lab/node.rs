@@ -25,7 +25,7 @@ const START_MAX: Duration = Duration::from_secs(20);
 /// A node's subdirectory for serial devices. The node sees it directly under the laboratory's
 /// directory, so that all nodes can use the same configuration.
 pub(super) const DEV: &str = "dev";
-/// The same for configurations.
+/// A node's subdirectory for configuration files, mounted like [`DEV`].
 pub(super) const ETC: &str = "etc";
 
 /// A node of the laboratory. It is off until [`Node::power_on`].
@@ -65,9 +65,9 @@ struct ProcessTable {
 /// How a process ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
-    /// By itself, with this code.
+    /// It exited with this code.
     Code(i32),
-    /// By this signal.
+    /// It was killed by this signal.
     Signal(i32),
 }
 
@@ -118,8 +118,8 @@ impl Node {
         self.lock().is_some()
     }
 
-    /// Switches the power on: a fresh start with a new boot id, nothing running, all cables
-    /// plugged in. Returns what the kernel did not permit, one line for each.
+    /// Boots the node with a new boot id, no processes and all cables plugged in. Returns a warning
+    /// for each isolation feature that the kernel refused.
     ///
     /// # Errors
     /// The node is already on, or its setup fails.
@@ -278,7 +278,7 @@ impl Node {
         rustix::process::kill_process(pid, signal).doing(format!("signalling {}", self.name))
     }
 
-    /// Sends a signal to these processes and all their descendants, parents first.
+    /// Sends a signal to a process and all its descendants, parents first.
     pub fn signal_family(&self, pid: i32, signal: Signal) {
         let family = process::descendants(pid);
         for pid in std::iter::once(pid).chain(family.iter().map(|one| one.pid)) {
@@ -291,16 +291,16 @@ impl Node {
     /// Returns the time at which the last process stopped.
     pub fn freeze(&self) -> Instant {
         loop {
-            let moving: Vec<i32> = self
+            let running: Vec<i32> = self
                 .processes()
                 .iter()
                 .filter(|process| !matches!(process.state, 'T' | 'Z' | 'X'))
                 .map(|process| process.pid)
                 .collect();
-            if moving.is_empty() {
+            if running.is_empty() {
                 return Instant::now();
             }
-            for pid in moving {
+            for pid in running {
                 let _ = self.signal(pid, Signal::STOP);
             }
         }
@@ -341,8 +341,8 @@ impl Node {
         network.connect(&self.name, self.number, &boot.namespace, plug)
     }
 
-    /// The device of its first serial cable, seen from outside. The node itself, and every other
-    /// node, finds its own as [`Lab::serial_device`](super::Lab::serial_device).
+    /// The device of its first serial cable, as seen from outside. Inside the node, the path is
+    /// [`Lab::serial_device`](super::Lab::serial_device).
     pub fn serial_device(&self) -> Option<PathBuf> {
         self.cables.first().map(|(cable, end)| cable.path(*end))
     }
@@ -387,9 +387,9 @@ impl Boot {
         let argument = serde_json::to_string(machine).doing(doing())?;
         let mut command = Command::new(program);
         command.args(["lab-init", &argument]).stdin(theirs).stdout(Stdio::null());
-        // Ctrl-C is for the laboratory; the nodes then lose their power with it.
+        // Only the laboratory should receive Ctrl-C; it then shuts the nodes down.
         command.process_group(0);
-        // The child is killed when the thread that started it ends: the namespace's, not ours.
+        // Spawn from the namespace's thread: the child is killed when its parent thread exits.
         let child = namespace
             .run(move || {
                 latido_platform::namespace::new_pids_for_children()?;
@@ -430,11 +430,11 @@ impl Boot {
         self.wait(|table| table.answers.remove(&id))?.map_err(LabError::new)
     }
 
-    fn wait<T>(&self, mut look: impl FnMut(&mut ProcessTable) -> Option<T>) -> LabResult<T> {
+    fn wait<T>(&self, mut check: impl FnMut(&mut ProcessTable) -> Option<T>) -> LabResult<T> {
         let deadline = Instant::now() + START_MAX;
         let mut table = self.table();
         loop {
-            if let Some(found) = look(&mut table) {
+            if let Some(found) = check(&mut table) {
                 return Ok(found);
             }
             let left = deadline.saturating_duration_since(Instant::now());

@@ -1,8 +1,7 @@
-//! A strip of power outlets that a node's fence command can switch: the laboratory then cuts the
-//! power of that node.
+//! A simulated power strip, with which a fence command cuts a node's power.
 //!
-//! The command is the hidden subcommand `lab-outlet SOCKET` of the program. It speaks the contract
-//! of docs/fencing.md: the action and the node from the environment, the outcome as exit code.
+//! The fence command is the hidden subcommand `lab-outlet SOCKET`. As docs/fencing.md specifies, it
+//! reads the action and the node from the environment and reports through its exit code.
 use super::error::{ErrorContext, LabError, LabResult};
 use std::io::{BufRead, BufReader, Write, stderr, stdout};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -12,49 +11,49 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 
-/// What an outlet answers: a word, or why not.
+/// An outlet's reply: the text to print, or an error message.
 pub type OutletAnswer = std::result::Result<String, String>;
 
-/// The strip. Dropping it ends its thread; whoever asks then gets no answer.
+/// The power strip's server. It stops when dropped.
 #[derive(Debug)]
 pub struct Outlets {
     path: PathBuf,
-    end: Arc<AtomicBool>,
+    stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Outlets {
-    /// Answers every question (an action and a node) by `switch`, one after the other.
+    /// Listens on `path`, and calls `switch(action, node)` for one request at a time.
     ///
     /// # Errors
-    /// When the socket or the thread is not to be had.
+    /// The socket or the thread cannot be created.
     pub fn serve(
         path: &Path,
         mut switch: impl FnMut(&str, &str) -> OutletAnswer + Send + 'static,
     ) -> LabResult<Outlets> {
         let doing = || format!("opening {}", path.display());
         let listener = UnixListener::bind(path).doing(doing())?;
-        let end = Arc::new(AtomicBool::new(false));
-        let ending = Arc::clone(&end);
+        let stop = Arc::new(AtomicBool::new(false));
+        let stopping = Arc::clone(&stop);
         let thread = std::thread::Builder::new()
             .name("outlets".into())
             .spawn(move || {
-                for visitor in listener.incoming().flatten() {
-                    if ending.load(Ordering::Acquire) {
+                for stream in listener.incoming().flatten() {
+                    if stopping.load(Ordering::Acquire) {
                         return;
                     }
-                    // Who hangs up before the answer does not want it.
-                    let _ = attend(&visitor, &mut switch);
+                    // Ignore clients that disconnect early.
+                    let _ = handle_request(&stream, &mut switch);
                 }
             })
             .doing(doing())?;
-        Ok(Outlets { path: path.to_owned(), end, thread: Some(thread) })
+        Ok(Outlets { path: path.to_owned(), stop, thread: Some(thread) })
     }
 }
 
 impl Drop for Outlets {
     fn drop(&mut self) {
-        self.end.store(true, Ordering::Release);
+        self.stop.store(true, Ordering::Release);
         let _ = UnixStream::connect(&self.path);
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();
@@ -62,13 +61,13 @@ impl Drop for Outlets {
     }
 }
 
-fn attend(
-    mut visitor: &UnixStream,
+fn handle_request(
+    mut stream: &UnixStream,
     switch: &mut impl FnMut(&str, &str) -> OutletAnswer,
 ) -> std::io::Result<()> {
     let mut line = String::new();
-    BufReader::new(visitor).read_line(&mut line)?;
-    // The power of whoever asked may have been cut in the middle of the question.
+    BufReader::new(stream).read_line(&mut line)?;
+    // The request is incomplete if its sender lost power while writing it.
     let Some((action, node)) = line.strip_suffix('\n').and_then(|line| line.split_once(' ')) else {
         return Ok(());
     };
@@ -76,12 +75,12 @@ fn attend(
         Ok(word) => format!("ok {word}\n"),
         Err(why) => format!("no {why}\n"),
     };
-    visitor.write_all(reply.as_bytes())
+    stream.write_all(reply.as_bytes())
 }
 
 /// Runs the command. `args` are those after the hidden subcommand: the socket comes first.
 pub fn main(mut args: impl Iterator<Item = String>) -> ExitCode {
-    match ask(args.next()) {
+    match send_request(args.next()) {
         Ok(word) => {
             let _ = writeln!(stdout(), "{word}");
             ExitCode::SUCCESS
@@ -93,12 +92,12 @@ pub fn main(mut args: impl Iterator<Item = String>) -> ExitCode {
     }
 }
 
-fn ask(socket: Option<String>) -> LabResult<String> {
+fn send_request(socket: Option<String>) -> LabResult<String> {
     let socket = socket.ok_or_else(|| LabError::new("usage: lab-outlet SOCKET"))?;
     let word = |name: &str| std::env::var(name).doing(format!("reading {name}"));
-    let question = format!("{} {}\n", word("LATIDO_ACTION")?, word("LATIDO_NODE")?);
+    let request = format!("{} {}\n", word("LATIDO_ACTION")?, word("LATIDO_NODE")?);
     let mut stream = UnixStream::connect(&socket).doing(format!("asking {socket}"))?;
-    stream.write_all(question.as_bytes()).doing("asking")?;
+    stream.write_all(request.as_bytes()).doing("asking")?;
     let mut reply = String::new();
     BufReader::new(stream).read_line(&mut reply).doing("waiting for the answer")?;
     match reply.trim_end().split_once(' ') {

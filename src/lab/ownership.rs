@@ -98,7 +98,7 @@ impl Ownership {
     }
 
     fn listen(&self, socket: &OwnedFd, stop: &OwnedFd) {
-        super::machine_of_its_own();
+        super::raise_priority();
         loop {
             let mut fds = [PollFd::new(socket, PollFlags::IN), PollFd::new(stop, PollFlags::IN)];
             match rustix::event::poll(&mut fds, None) {
@@ -112,11 +112,11 @@ impl Ownership {
         }
     }
 
-    /// Reads the sockets of all nodes until none has more, and gives their changes one time.
+    /// Drains the sockets of all nodes, and gives all the changes the same timestamp.
     ///
-    /// The kernel's messages have no timestamps. If each thread read only its own node, a late one
-    /// would date a removal after the addition that followed it elsewhere: a false second owner.
-    /// An overlap that has ended before any of the threads wakes up is not seen.
+    /// Netlink messages have no timestamps. If each thread read only its own node, a delayed thread
+    /// could record a removal after the addition on another node, which would look like two owners.
+    /// The drawback: an overlap that ends before any thread wakes up is missed.
     fn read_changes(&self) {
         let mut monitors = lock(&self.monitors);
         let next = || monitors.iter_mut().find_map(|(node, it)| Some((it.next()?, node.clone())));
@@ -124,12 +124,12 @@ impl Ownership {
         let (now, mut holdings) = (Instant::now(), self.lock());
         for (change, node) in changes {
             if let NetChange::Address { index, address, prefix, added, .. } = change {
-                Self::note(&mut holdings, &node, address, (index, prefix), added, now);
+                Self::record_change(&mut holdings, &node, address, (index, prefix), added, now);
             }
         }
     }
 
-    fn note(
+    fn record_change(
         holdings: &mut Vec<Holding>,
         node: &str,
         address: IpAddr,
@@ -227,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_and_nobody_are_counted_to_the_moment() {
+    fn overlaps_and_gaps_are_measured_exactly() {
         let start = Instant::now();
         let at = |ms| start + Duration::from_millis(ms);
         let address = IpAddr::from([10, 0, 0, 1]);
@@ -276,7 +276,7 @@ mod as_root {
             wait_for(Duration::from_secs(20), "the holders", is_so);
             history.held(place.address, begun, Instant::now()).both
         };
-        // Like a daemon, this thread goes before the watchers.
+        // Run at a higher priority than the watchers, as a daemon does.
         let _ = latido_platform::sched::realtime(crate::PRIORITY + 1);
         for to in [0, 1].repeat(200) {
             sockets[1 - to].delete_address(&place).expect("removed");

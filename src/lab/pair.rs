@@ -14,33 +14,32 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// The group of a configuration made here.
+/// The name of the group in the generated configuration.
 pub const GROUP: &str = "web";
 /// Allowance for delays on a busy machine.
 const SLACK: Duration = Duration::from_secs(20);
 /// Margin of a step's window before the action and after its effect.
-const PRELUDE: Duration = Duration::from_millis(100);
-const FINALE: Duration = Duration::from_millis(500);
+const MARGIN_BEFORE: Duration = Duration::from_millis(100);
+const MARGIN_AFTER: Duration = Duration::from_millis(500);
 /// Time after recovery by which all earlier requests have a result.
 const SETTLE: Duration = Duration::from_millis(300);
 
-/// What the pair's configuration says.
+/// The settings from which the pair's configuration is generated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PairSettings {
     /// Names of the nodes; the first is preferred.
     pub nodes: [String; 2],
-    /// Between two heartbeats.
+    /// The heartbeat interval.
     pub interval: Duration,
     /// Silence after which a node is dead.
     pub dead: Duration,
     /// How long a starting node waits for its peer.
     pub initial_dead: Duration,
-    /// How long the preferred node must have been stable before the group returns to it; `None`:
-    /// it does not return by itself.
+    /// How long the preferred node must be stable before failback; `None` for manual failback.
     pub failback_delay: Option<Duration>,
     /// The heartbeat links.
     pub links: Vec<PairLink>,
-    /// What joins the networks' cables.
+    /// The kind of switch.
     pub switch: Switch,
     /// The client's probe; `None`: no client.
     pub probe: Option<Probe>,
@@ -59,7 +58,7 @@ pub enum PairLink {
     Lan,
     /// UDP broadcast on the crossover.
     Crossover,
-    /// Raw Ethernet on the crossover, with a VLAN's tag or without.
+    /// Raw Ethernet on the crossover, with an optional VLAN tag.
     Ethernet(Option<u16>),
     /// The null-modem cable.
     Serial,
@@ -85,8 +84,8 @@ impl Default for PairSettings {
 }
 
 impl PairSettings {
-    /// Silence after which a node is late, as docs/configuration.md has it; `None`: for that there
-    /// are too few heartbeats in `dead`.
+    /// The silence after which a node is late (see docs/configuration.md); `None` if it would be
+    /// two heartbeat intervals or less.
     pub fn warn(&self) -> Option<Duration> {
         Some(self.dead * 3 / 10).filter(|warn| *warn > self.interval * 2)
     }
@@ -148,7 +147,7 @@ impl PairSettings {
 pub(super) enum ConfigFormat {
     /// One `latido.toml` for all.
     Toml(PathBuf),
-    /// A directory of Heartbeat's files, which every node sees as its own.
+    /// A directory of Heartbeat files. Each node has its own copy mounted at this path.
     Heartbeat(PathBuf),
 }
 
@@ -172,7 +171,7 @@ pub struct Pair {
 /// What happened in one step of an experiment.
 #[derive(Clone, Debug, PartialEq)]
 pub struct StepResult {
-    /// What was done.
+    /// The step's name.
     pub name: String,
     /// Owner before and after.
     pub owners: [Option<String>; 2],
@@ -235,8 +234,8 @@ impl Pair {
     /// Starts the client's requests to the floating address.
     pub fn ask(&mut self, probe: Probe) -> LabResult<()> {
         let target = SocketAddr::new(self.address, self.port);
-        let question = ClientPlan::every_millisecond(probe, target);
-        self.client = Some(LabClient::start(self.lab.client(CLIENT), question)?);
+        let plan = ClientPlan::every_millisecond(probe, target);
+        self.client = Some(LabClient::start(self.lab.client(CLIENT), plan)?);
         Ok(())
     }
 
@@ -267,11 +266,11 @@ impl Pair {
         node.spawn("daemon", command)
     }
 
-    /// Waits until the address is at the preferred node, the client (if any) is answered by it,
-    /// and both daemons agree about that. Returns the owner.
+    /// Waits until the preferred node has the address and answers the client (if any), and both
+    /// daemons report it as the owner. Returns its name.
     ///
     /// # Errors
-    /// After `limit`, with what the daemons last wrote.
+    /// Timed out after `limit`. The message includes the tails of the daemons' logs.
     pub fn ready(&self, limit: Duration) -> LabResult<String> {
         let owner = self.names[0].clone();
         let at = Instant::now();
@@ -297,11 +296,11 @@ impl Pair {
         self.names[usize::from(self.names[0] == name)].clone()
     }
 
-    /// Waits until `name` alone has the address and the client was answered by it after `since`.
-    /// Returns when the address had arrived.
+    /// Waits until only `name` has the address and has answered the client after `since`. Returns
+    /// the time at which it became the only holder.
     ///
     /// # Errors
-    /// After `limit`, with what the daemons last wrote.
+    /// Timed out after `limit`. The message includes the tails of the daemons' logs.
     pub fn await_owner(&self, name: &str, since: Instant, limit: Duration) -> LabResult<Instant> {
         let what = format!("{} to be only on {name}", self.address);
         let arrived =
@@ -319,28 +318,28 @@ impl Pair {
     /// Performs an action and measures its effect.
     ///
     /// # Errors
-    /// When it cannot be done, or when what is expected does not come in time; the message then
-    /// has the ends of the daemons' logs.
+    /// The action fails, or the expectation is not met. In the latter case the message includes the
+    /// tails of the daemons' logs.
     pub fn step(
         &self,
         name: &str,
         expect: &Expect,
-        deed: impl FnOnce(&Pair) -> LabResult<()>,
+        action: impl FnOnce(&Pair) -> LabResult<()>,
     ) -> LabResult<StepResult> {
         let before = self.owner();
         let begin = Instant::now();
-        std::thread::sleep(PRELUDE);
-        let deed_at = Instant::now();
-        deed(self)?;
+        std::thread::sleep(MARGIN_BEFORE);
+        let action_at = Instant::now();
+        action(self)?;
         let mut moved_after = None;
         match expect {
             Expect::Owner(owner) => {
-                let arrived = self.await_owner(owner, deed_at, self.dead * 10 + SLACK)?;
+                let arrived = self.await_owner(owner, action_at, self.dead * 10 + SLACK)?;
                 if before.as_ref() != Some(owner) {
-                    moved_after = Some(arrived.saturating_duration_since(deed_at));
+                    moved_after = Some(arrived.saturating_duration_since(action_at));
                 }
-                // A wrong neighbour entry or a relapse shows soon after.
-                std::thread::sleep(FINALE);
+                // Keep measuring, to catch a stale ARP entry or a move back.
+                std::thread::sleep(MARGIN_AFTER);
             }
             Expect::Nothing(period) => {
                 let moved = || {
@@ -353,7 +352,7 @@ impl Pair {
         }
         let end = Instant::now();
         let missed = self.missed(begin, end);
-        let held = self.lab.ownership().held(self.address, deed_at, end);
+        let held = self.lab.ownership().held(self.address, action_at, end);
         let owners = [before, self.owner()];
         Ok(StepResult { name: name.to_owned(), owners, moved_after, missed, held })
     }
@@ -368,7 +367,7 @@ impl Pair {
     /// Gives a command to a node's daemon and waits for its outcome.
     ///
     /// # Errors
-    /// When it is refused; with the daemon's reason.
+    /// The daemon is unreachable or refuses the command.
     pub fn command(&self, node: &str, command: &str) -> LabResult<Value> {
         let request = json!({ "command": command, "groups": [self.group] });
         let reply = self.lab.node(node).ask(&request)?;
@@ -407,7 +406,7 @@ impl Pair {
         self.client.as_ref()
     }
 
-    /// The end of a node's daemon's log.
+    /// The log of a node's daemon.
     pub fn log(&self, name: &str) -> String {
         fs::read_to_string(self.lab.node(name).log("daemon")).unwrap_or_default()
     }
@@ -426,7 +425,7 @@ impl Pair {
     }
 }
 
-/// A key file with a new random key, readable by its owner only.
+/// Writes a key file with a random key and mode 0600.
 pub fn write_keys(path: &Path) -> LabResult<()> {
     let mut key = [0; 32];
     rustix::rand::getrandom(&mut key, rustix::rand::GetRandomFlags::empty())

@@ -1,4 +1,4 @@
-//! Permission to make namespaces: as root directly, else inside a user namespace of its own.
+//! Privileges for creating namespaces: root, or else a user namespace.
 use super::error::{LabError, LabResult};
 use latido_platform::namespace;
 use std::fs;
@@ -6,8 +6,8 @@ use std::io::{Write, stderr};
 use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitCode};
 
-/// What to do where the kernel gives neither.
-const CURE: &str = "\
+/// Advice for when neither is available.
+const REMEDY: &str = "\
 run it as root (`sudo target/release/latido demo`), or allow user namespaces:
   Debian:           sysctl kernel.unprivileged_userns_clone=1
   Ubuntu 23.10 on:  sysctl kernel.apparmor_restrict_unprivileged_userns=0
@@ -16,12 +16,12 @@ run it as root (`sudo target/release/latido demo`), or allow user namespaces:
 
 /// Makes sure that this process may create network namespaces.
 ///
-/// Root is left as it is. Anybody else is moved into a new user namespace as its root, which only a
-/// process with a single thread can do: call this first in `main`. `latido lab-root -- COMMAND…`
-/// does it for programs that have threads, such as test runners.
+/// An unprivileged process becomes root in a new user namespace. That requires a single thread, so
+/// call this first in `main`. Multi-threaded programs, such as test runners, can be started through
+/// `latido lab-root COMMAND…` instead.
 ///
 /// # Errors
-/// Where neither root nor user namespaces are to be had; the message says how to get them.
+/// The process is unprivileged and user namespaces are disabled. The message explains the fix.
 pub fn acquire() -> LabResult<()> {
     let (uid, gid) = (rustix::process::geteuid(), rustix::process::getegid());
     let capable =
@@ -35,20 +35,20 @@ pub fn acquire() -> LabResult<()> {
         let who = if uid.is_root() { "root without CAP_SYS_ADMIN" } else { "not root" };
         LabError::new(format!(
             "the laboratory needs network namespaces, but this process is {who} and the kernel \
-             refused a user namespace ({why}); {CURE}"
+             refused a user namespace ({why}); {REMEDY}"
         ))
     })?;
     let mapped = fs::write("/proc/self/setgroups", "deny")
         .and_then(|()| fs::write("/proc/self/uid_map", format!("0 {} 1\n", uid.as_raw())))
         .and_then(|()| fs::write("/proc/self/gid_map", format!("0 {} 1\n", gid.as_raw())));
     mapped.map_err(|why| {
-        LabError::new(format!("becoming root of a user namespace was refused ({why}); {CURE}"))
+        LabError::new(format!("becoming root of a user namespace was refused ({why}); {REMEDY}"))
     })?;
     if capable() {
         return Ok(());
     }
     Err(LabError::new(format!(
-        "a user namespace was granted, but no network namespace inside it; {CURE}"
+        "a user namespace was granted, but no network namespace inside it; {REMEDY}"
     )))
 }
 
@@ -66,8 +66,7 @@ fn retry_while_thread_ends(attempt: fn() -> std::io::Result<()>) -> std::io::Res
     outcome
 }
 
-/// `lab-root COMMAND…`: becomes root of a user namespace where needed, then runs the command in
-/// its place. For test runners, which have threads.
+/// `lab-root COMMAND…`: calls [`acquire`], then executes the command.
 pub(super) fn main(mut args: impl Iterator<Item = String>) -> ExitCode {
     let why = match (acquire(), args.next()) {
         (Err(why), _) => why.to_string(),

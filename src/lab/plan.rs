@@ -9,11 +9,11 @@ pub struct LabPlan {
     pub program: PathBuf,
     /// The networks.
     pub networks: Vec<Network>,
-    /// Cables between their switches: what they join is one network. No rings.
+    /// Cables between switches. They must not form a loop.
     pub trunks: Vec<Trunk>,
     /// Machines that have processes and can lose power.
     pub nodes: Vec<Machine>,
-    /// Machines for sockets of the laboratory's own: clients, strangers.
+    /// Machines without processes, in which the laboratory opens sockets.
     pub clients: Vec<Machine>,
     /// Serial cables.
     pub cables: Vec<Cable>,
@@ -24,11 +24,11 @@ pub struct LabPlan {
 pub struct Network {
     /// Its name.
     pub name: String,
-    /// What joins its cables.
+    /// The kind of switch.
     pub switch: Switch,
 }
 
-/// A cable between the switches of two networks; both have the kernel's bridge.
+/// A cable between the switches of two networks. Both must be kernel bridges.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trunk {
     /// Its name.
@@ -37,12 +37,12 @@ pub struct Trunk {
     pub between: [String; 2],
 }
 
-/// What joins the cables of a network.
+/// The implementation of a network's switch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Switch {
-    /// The kernel's bridge: fastest, loses nothing. For measuring.
+    /// A kernel bridge: fast and lossless, for measurements.
     Bridge,
-    /// A switch in user space: loses, delays, doubles, records and repeats frames. For faults.
+    /// A user-space switch that can drop, delay, duplicate, capture and inject frames.
     Relay,
 }
 
@@ -60,7 +60,7 @@ pub struct Machine {
 pub struct MachinePort {
     /// The network.
     pub network: String,
-    /// How the machine calls its interface: at most 15 bytes.
+    /// The interface name, at most 15 bytes.
     pub interface: String,
     /// Its addresses with prefix lengths.
     pub addresses: Vec<(IpAddr, u8)>,
@@ -71,7 +71,7 @@ pub struct MachinePort {
 pub struct Cable {
     /// The nodes that it joins.
     pub between: [String; 2],
-    /// Its speed; `None`: as fast as bytes come.
+    /// The baud rate, or `None` for no limit.
     pub baud: Option<u32>,
 }
 
@@ -105,7 +105,7 @@ impl LabPlan {
         }
     }
 
-    /// The same with no address on any node's interface.
+    /// Removes the addresses from all nodes' interfaces.
     #[must_use]
     pub fn without_addresses(mut self) -> LabPlan {
         let ports = self.nodes.iter_mut().flat_map(|node| &mut node.ports);
@@ -113,7 +113,7 @@ impl LabPlan {
         self
     }
 
-    /// The same with this switch in every network.
+    /// Uses this kind of switch in every network.
     #[must_use]
     pub fn with_switch(mut self, switch: Switch) -> LabPlan {
         self.networks.iter_mut().for_each(|network| network.switch = switch);
@@ -121,9 +121,9 @@ impl LabPlan {
     }
 }
 
-/// The pair's network with clients.
+/// The network that the pair shares with clients.
 pub const LAN: &str = "lan";
-/// The pair's network of its own.
+/// The private network between the two nodes.
 pub const CROSSOVER: &str = "crossover";
 /// The pair's client.
 pub const CLIENT: &str = "client";

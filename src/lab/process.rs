@@ -68,8 +68,8 @@ pub struct Usage {
     pub pss_kib: u64,
 }
 
-/// What a process has used until now. CPU time in steps of 1 ns where the kernel accounts for it
-/// so (`/proc/PID/schedstat`), else of 10 ms.
+/// A process's resource usage so far. CPU time has a resolution of 1 ns with `/proc/PID/schedstat`,
+/// otherwise 10 ms.
 ///
 /// # Errors
 /// When it has ended or `/proc` hides it.
@@ -96,8 +96,8 @@ pub fn usage(pid: i32) -> LabResult<Usage> {
     Ok(Usage { cpu, pss_kib })
 }
 
-/// Fields 14 and 15 of `/proc/PID/stat` (proc(5)), in ticks of 10 ms; the name before them may
-/// hold anything, closing brackets included.
+/// Sums fields 14 and 15 of `/proc/PID/stat` (proc(5)), which are in ticks of 10 ms. The process
+/// name before them may contain parentheses.
 fn cpu_of_stat(stat: &str) -> Option<Duration> {
     let mut fields = stat.get(stat.rfind(')')? + 1..)?.split_whitespace().skip(11);
     let ticks = fields.next()?.parse::<u64>().ok()? + fields.next()?.parse::<u64>().ok()?;
@@ -119,7 +119,7 @@ mod tests {
         let mut child = std::process::Command::new("sleep").arg("60").spawn().unwrap();
         let pid = i32::try_from(child.id()).unwrap();
         let me = i32::try_from(std::process::id()).unwrap();
-        // The command line is the parent's own until the child has executed.
+        // The child shows its parent's command line until it calls exec.
         let found = super::super::wait::until(Duration::from_secs(5), "sleep to show", || {
             descendants(me).into_iter().find(|one| one.pid == pid && one.command == ["sleep", "60"])
         });

@@ -1,8 +1,8 @@
-//! Analysis of a client's record: silences, unanswered requests, who served.
+//! A client's request log and its outage statistics.
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// Requests kept: over half an hour at one each millisecond; older ones are forgotten.
+/// The maximum number of logged requests: over half an hour at one per millisecond.
 const KEPT_MAX: usize = 2_000_000;
 
 /// One request.
@@ -10,55 +10,55 @@ const KEPT_MAX: usize = 2_000_000;
 pub(super) struct Attempt {
     /// When it was sent.
     pub(super) asked: Instant,
-    /// When it was answered, and by which of the record's servers; `None`: never in time.
+    /// The time of the answer and the server's index; `None` if the request timed out.
     pub(super) answer: Option<(Instant, u8)>,
 }
 
-/// Everything that a client has seen.
+/// The results of a client's requests.
 #[derive(Clone, Debug, Default)]
 pub struct ClientLog {
     servers: Vec<String>,
-    /// In the order of their ends.
+    /// In order of completion.
     attempts: Vec<Attempt>,
 }
 
 /// A request that was answered.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AnsweredRequest {
-    /// When it was sent: the answer was given after that.
+    /// When the request was sent.
     pub asked: Instant,
-    /// When the answer came: it was given before that.
+    /// When the answer was received.
     pub at: Instant,
-    /// Who answered.
+    /// The name of the node that answered.
     pub server: String,
 }
 
-/// What a client missed in some period.
+/// A client's outage statistics for a period.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Missed {
     /// Requests sent in the period whose outcome is known.
     pub asked: u64,
-    /// Those that were never answered, or too late.
+    /// Requests that failed or timed out.
     pub unanswered: u64,
-    /// The longest time without any answer; it began in the period. The outage, if there was one.
+    /// The longest gap between answers that began in the period: the outage, if there was one.
     pub silence: Duration,
-    /// The longest time between two requests: silences up to that are the client's own doing.
+    /// The longest gap between requests. A `silence` up to this length may be caused by the client.
     pub own_pause: Duration,
     /// Answers to requests of the period, by server.
     pub served: BTreeMap<String, u64>,
-    /// Who served, in order of first answers, the same name again only after another's.
+    /// The servers that answered, in request order, without consecutive duplicates.
     pub order: Vec<String>,
-    /// From the first answer of one server to the last of another that had answered before it:
-    /// zero after a clean handover, else both served at once.
+    /// How long two servers overlapped, from the new one's first answer to the old one's last. Zero
+    /// after a clean switchover.
     pub both: Duration,
 }
 
 impl ClientLog {
-    /// The number of a server's name.
+    /// Returns the server's index, adding the name if it is new.
     pub(super) fn server(&mut self, name: &str) -> u8 {
         let known = self.servers.iter().position(|server| server == name);
         let index = known.unwrap_or_else(|| {
-            // Names come from the network: 255 of them are enough for anybody.
+            // Names come from the network, so limit their number.
             if self.servers.len() < usize::from(u8::MAX) {
                 self.servers.push(name.to_owned());
             }
@@ -75,12 +75,12 @@ impl ClientLog {
     }
 
     pub(super) fn last_answer(&self) -> Option<(String, Instant)> {
-        // Ends are recorded in order, and so answers are, too.
+        // Attempts are in order of completion, so the last answer is the latest.
         let last = self.attempts.iter().rev().find_map(|attempt| attempt.answer)?;
         Some((self.servers.get(usize::from(last.1))?.clone(), last.0))
     }
 
-    /// The answers that came from `from` until `to`, as they came.
+    /// The answers received between `from` and `to`, in order of arrival.
     pub fn answers(&self, from: Instant, to: Instant) -> Vec<AnsweredRequest> {
         let answer = |attempt: &Attempt| {
             let (at, server) = attempt.answer.filter(|(at, _)| (from..to).contains(at))?;
@@ -90,7 +90,7 @@ impl ClientLog {
         self.attempts.iter().filter_map(answer).collect()
     }
 
-    /// What was missed from `from` until `to`.
+    /// Outage statistics between `from` and `to`.
     pub fn missed(&self, from: Instant, to: Instant) -> Missed {
         let mut asked: Vec<Attempt> = self
             .attempts
@@ -116,7 +116,7 @@ impl ClientLog {
             if missed.order.last() != Some(name) {
                 missed.order.push(name.clone());
             }
-            // By the times of asking: an answer may have been long on its way.
+            // A span starts when the request was sent, because the answer may have been delayed.
             let span = &mut spans[server];
             *span = (span.0.min(when_asked), span.1.max(at));
         }
@@ -133,7 +133,7 @@ impl ClientLog {
             if let Some(before) = last.filter(|before| (from..to).contains(before)) {
                 longest = longest.max(at.saturating_duration_since(before));
             }
-            // The silence into which the period began counts from the period's beginning.
+            // A gap that began before the period counts from `from`.
             if last.is_none_or(|before| before < from) && at >= from {
                 longest = longest.max(at.min(to).saturating_duration_since(from));
             }
@@ -156,7 +156,7 @@ fn longest_gap(times: impl Iterator<Item = Instant>) -> Duration {
     longest
 }
 
-/// How long the spans of any two overlap, at most.
+/// The longest overlap between any two spans.
 fn overlap(spans: &[(Instant, Instant)]) -> Duration {
     let mut longest = Duration::ZERO;
     for (index, one) in spans.iter().enumerate() {
@@ -176,7 +176,7 @@ mod tests {
         start + Duration::from_millis(ms)
     }
 
-    /// A request each millisecond from 0 to `end`, answered at once by what `server` says.
+    /// A log with one request per millisecond until `end`, answered immediately by `server(ms)`.
     fn record(start: Instant, end: u64, server: impl Fn(u64) -> Option<&'static str>) -> ClientLog {
         let mut record = ClientLog::default();
         for ms in 0..end {

@@ -1,7 +1,7 @@
-//! A switch in user space: it loses, delays, doubles, records and repeats frames as told.
+//! A user-space switch that can drop, delay, duplicate, capture and inject frames.
 //!
-//! It learns addresses as a switch does. A frame takes some tens of microseconds longer through it
-//! than through the kernel's bridge.
+//! It learns MAC addresses like a real switch, and is some tens of microseconds slower than a
+//! kernel bridge.
 use super::error::{ErrorContext, LabResult};
 use latido_platform::tap::{OFFLOAD_HEADER, TAP_FRAME_MAX, Tap};
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-/// Frames that wait for their time; a further one is lost.
+/// The capacity of the delay queue. Further frames are dropped.
 const DELAYED_MAX: usize = 65_536;
 /// Frames kept by a recording; later ones are not recorded.
 const RECORDED_MAX: usize = 262_144;
@@ -20,16 +20,16 @@ const WAKE: u64 = u64::MAX;
 /// Frames taken from one port before the others have their turn.
 const BURST: usize = 64;
 
-/// What happens to frames from one port to another.
+/// Faults applied to the frames from one port to another.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Impairment {
-    /// Share that is lost, 0 to 1, each by itself at random.
+    /// The probability that a frame is dropped, 0 to 1.
     pub loss: f64,
-    /// Share that arrives twice, 0 to 1.
+    /// The probability that a frame is duplicated, 0 to 1.
     pub doubled: f64,
-    /// How much later all of them arrive.
+    /// The delay added to every frame.
     pub delay: Duration,
-    /// Up to how much later still, evenly at random; they overtake each other then.
+    /// The maximum extra delay, uniformly distributed. It can reorder frames.
     pub jitter: Duration,
 }
 
@@ -38,18 +38,18 @@ impl Impairment {
     pub const LOST: Impairment =
         Impairment { loss: 1.0, doubled: 0.0, delay: Duration::ZERO, jitter: Duration::ZERO };
 
-    /// This share, 0 to 1, is lost.
+    /// Drops frames with the probability `share`, 0 to 1.
     pub fn loss(share: f64) -> Impairment {
         Impairment { loss: share, ..Impairment::default() }
     }
 }
 
-/// A frame that came by.
+/// A frame captured by the switch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CapturedFrame {
-    /// When.
+    /// The time of capture.
     pub at: Instant,
-    /// Who sent it.
+    /// The sending machine.
     pub from: String,
     /// The frame, from its Ethernet header on.
     pub frame: Vec<u8>,
@@ -68,10 +68,10 @@ pub struct RelaySwitch {
 struct RelayState {
     ports: BTreeMap<u64, RelayPort>,
     next_port: u64,
-    /// Behind which port an Ethernet address was last seen.
+    /// The port on which each MAC address was last seen.
     learned: BTreeMap<[u8; 6], u64>,
-    fates: BTreeMap<(String, String), Impairment>,
-    fate_of_all: Impairment,
+    impairments: BTreeMap<(String, String), Impairment>,
+    default_impairment: Impairment,
     delayed: BinaryHeap<Delayed>,
     recording: Option<Vec<CapturedFrame>>,
     random: u64,
@@ -92,7 +92,7 @@ struct Delayed {
 }
 
 impl Ord for Delayed {
-    /// The earliest is the greatest: the heap gives it first.
+    /// Reversed, so that the max-heap yields the earliest frame first.
     fn cmp(&self, other: &Delayed) -> std::cmp::Ordering {
         other.at.cmp(&self.at).then(other.to.cmp(&self.to))
     }
@@ -119,8 +119,8 @@ impl RelaySwitch {
             ports: BTreeMap::new(),
             next_port: 0,
             learned: BTreeMap::new(),
-            fates: BTreeMap::new(),
-            fate_of_all: Impairment::default(),
+            impairments: BTreeMap::new(),
+            default_impairment: Impairment::default(),
             delayed: BinaryHeap::new(),
             recording: None,
             random: 0x9e37_79b9_7f4a_7c15,
@@ -147,24 +147,24 @@ impl RelaySwitch {
         Ok(())
     }
 
-    /// Decides over all frames between machines that have no fate of their own.
-    pub fn set_all(&self, fate: Impairment) {
-        self.lock().fate_of_all = fate;
+    /// Sets the default impairment.
+    pub fn set_all(&self, impairment: Impairment) {
+        self.lock().default_impairment = impairment;
     }
 
-    /// Decides over the frames that go from one machine to another, in this direction only.
-    pub fn set(&self, from: &str, to: &str, fate: Impairment) {
-        self.lock().fates.insert((from.to_owned(), to.to_owned()), fate);
+    /// Sets the impairment for one direction between two machines, overriding the default.
+    pub fn set(&self, from: &str, to: &str, impairment: Impairment) {
+        self.lock().impairments.insert((from.to_owned(), to.to_owned()), impairment);
     }
 
-    /// Everything gets through again.
+    /// Removes all impairments.
     pub fn heal(&self) {
         let mut state = self.lock();
-        state.fates.clear();
-        state.fate_of_all = Impairment::default();
+        state.impairments.clear();
+        state.default_impairment = Impairment::default();
     }
 
-    /// Begins to record every frame, from the beginning.
+    /// Starts capturing frames, and discards any earlier capture.
     pub fn record(&self) {
         self.lock().recording = Some(Vec::new());
     }
@@ -174,14 +174,13 @@ impl RelaySwitch {
         self.lock().recording.take().unwrap_or_default()
     }
 
-    /// Sends a frame to the machine `to`, or to all: what a stranger on the LAN could send. Its
-    /// sender's address is not learned.
+    /// Sends a frame to the machine `to`, or to all machines, without learning its source address.
     pub fn inject(&self, to: Option<&str>, frame: &[u8]) {
         let state = self.lock();
         let mut whole = vec![0; OFFLOAD_HEADER];
         whole.extend_from_slice(frame);
         for port in state.ports.values().filter(|port| to.is_none_or(|to| to == port.name)) {
-            // A port that is down loses it, as cables do.
+            // A port that is down drops the frame.
             let _ = port.tap.send(&whole);
         }
     }
@@ -206,10 +205,10 @@ fn lock(state: &Mutex<RelayState>) -> MutexGuard<'_, RelayState> {
 }
 
 fn switch(state: &Mutex<RelayState>, poll: &OwnedFd, wake: &OwnedFd) {
-    super::machine_of_its_own();
+    super::raise_priority();
     let mut buffer = vec![0; TAP_FRAME_MAX];
     loop {
-        let timeout = lock(state).release(Instant::now());
+        let timeout = lock(state).send_due(Instant::now());
         let timeout = timeout.and_then(|timeout| Timespec::try_from(timeout).ok());
         let mut events = Vec::with_capacity(64);
         let spare = rustix::buffer::spare_capacity(&mut events);
@@ -231,7 +230,7 @@ fn switch(state: &Mutex<RelayState>, poll: &OwnedFd, wake: &OwnedFd) {
                 continue;
             };
             for _ in 0..BURST {
-                // "Network is down" is reported once when the port goes down, and cleared by it.
+                // A port that goes down reports "Network is down" once; reading clears the error.
                 let Ok(length) = tap.receive(&mut buffer) else { break };
                 state.forward(data.u64(), &buffer[..length]);
             }
@@ -272,14 +271,18 @@ impl RelayState {
     fn pass(&mut self, from: &str, target: u64, frame: &[u8]) {
         let Some(port) = self.ports.get(&target) else { return };
         let (to, tap) = (port.name.clone(), Arc::clone(&port.tap));
-        let own = self.fates.get(&(from.to_owned(), to)).copied();
-        let fate = own.unwrap_or(self.fate_of_all);
-        if fate.loss > 0.0 && self.chance() < fate.loss {
+        let own = self.impairments.get(&(from.to_owned(), to)).copied();
+        let impairment = own.unwrap_or(self.default_impairment);
+        if impairment.loss > 0.0 && self.random_fraction() < impairment.loss {
             return;
         }
-        let copies = if fate.doubled > 0.0 && self.chance() < fate.doubled { 2 } else { 1 };
+        let copies = if impairment.doubled > 0.0 && self.random_fraction() < impairment.doubled {
+            2
+        } else {
+            1
+        };
         for _ in 0..copies {
-            let delay = fate.delay + fate.jitter.mul_f64(self.chance());
+            let delay = impairment.delay + impairment.jitter.mul_f64(self.random_fraction());
             if delay.is_zero() {
                 let _ = tap.send(frame);
             } else if self.delayed.len() < DELAYED_MAX {
@@ -289,8 +292,8 @@ impl RelayState {
         }
     }
 
-    /// Sends what is due. Returns after how long something else will be.
-    fn release(&mut self, now: Instant) -> Option<Duration> {
+    /// Sends the delayed frames that are due. Returns the time until the next one.
+    fn send_due(&mut self, now: Instant) -> Option<Duration> {
         while let Some(first) = self.delayed.peek() {
             if first.at > now {
                 return Some(first.at - now);
@@ -303,8 +306,8 @@ impl RelayState {
         None
     }
 
-    /// Evenly from 0 to 1 (xorshift64*): the laboratory's losses need no better randomness.
-    fn chance(&mut self) -> f64 {
+    /// A uniform random number from 0 to 1 (xorshift64*).
+    fn random_fraction(&mut self) -> f64 {
         self.random ^= self.random >> 12;
         self.random ^= self.random << 25;
         self.random ^= self.random >> 27;

@@ -1,8 +1,7 @@
-//! The service that the laboratory's client asks for: it answers with the name of its node.
+//! The laboratory's test service, which answers with its node's name.
 //!
-//! HTTP over TCP on every address of the node, and echo over UDP on the addresses named. It leaves
-//! closing to the client, which resets: neither side keeps connections in `TIME_WAIT`, although
-//! there is a new one every millisecond.
+//! It serves HTTP on all of the node's addresses, and UDP echo on the given ones. The client closes
+//! each connection with a reset, so that none accumulate in `TIME_WAIT`.
 use super::error::{ErrorContext, LabError, LabResult};
 use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use socket2::{Domain, Protocol, Socket, Type};
@@ -12,7 +11,8 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, TcpStream, UdpSocket};
 use std::os::fd::OwnedFd;
 use std::process::ExitCode;
 
-/// Open connections; a further one closes the oldest. Fewer than the usual limit of descriptors.
+/// The limit on open connections, below the usual descriptor limit. Beyond it, the oldest is
+/// closed.
 const OPEN_MAX: usize = 512;
 const LISTENER: u64 = u64::MAX;
 const UDP_FIRST: u64 = 1 << 32;
@@ -54,9 +54,9 @@ fn serve(mut args: impl Iterator<Item = String>) -> LabResult<std::convert::Infa
         ),
         name,
     };
-    super::machine_of_its_own();
+    super::raise_priority();
     loop {
-        service.turn()?;
+        service.poll_once()?;
     }
 }
 
@@ -92,7 +92,7 @@ struct DemoService {
 }
 
 impl DemoService {
-    fn turn(&mut self) -> LabResult<()> {
+    fn poll_once(&mut self) -> LabResult<()> {
         let mut events = Vec::with_capacity(64);
         match epoll::wait(&self.poll, rustix::buffer::spare_capacity(&mut events), None) {
             Ok(_) | Err(rustix::io::Errno::INTR) => {}
@@ -109,7 +109,6 @@ impl DemoService {
         Ok(())
     }
 
-    /// Takes every waiting connection.
     fn accept(&mut self) {
         while let Ok((stream, _)) = self.listener.accept() {
             let slot = match self.open.iter().position(Option::is_none) {
@@ -126,7 +125,7 @@ impl DemoService {
         }
     }
 
-    /// Answers whatever was asked; forgets the connection when the client has closed it.
+    /// Answers any request, and frees the slot when the client has closed the connection.
     fn answer(&mut self, slot: usize) {
         let Some(stream) = self.open.get_mut(slot).and_then(Option::as_mut) else { return };
         let mut request = [0; 1024];
@@ -141,7 +140,7 @@ impl DemoService {
         }
     }
 
-    /// Returns each datagram with the node's name behind it.
+    /// Echoes each datagram with the node's name appended.
     fn echo(&mut self, index: usize) {
         let Some(socket) = self.echoes.get(index) else { return };
         let mut buffer = [0; 64];

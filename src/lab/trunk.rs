@@ -11,14 +11,14 @@ use std::sync::{Mutex, PoisonError};
 /// A cable of a switch.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SwitchCable {
-    /// A machine's, in a network. It is whole again after the machine's next start.
+    /// The cable between a machine and a network's switch. Rebooting the machine repairs a cut.
     Port {
         /// The machine.
         machine: String,
         /// The network.
         network: String,
     },
-    /// Between two switches; its name.
+    /// The named cable between two switches.
     Trunk(String),
 }
 
@@ -36,11 +36,11 @@ impl CableDirection {
     pub const BOTH: [CableDirection; 2] = [CableDirection::There, CableDirection::Back];
 }
 
-/// A cable between the kernel's bridges of two networks, which thereby are one.
+/// A veth pair that joins the bridges of two networks.
 #[derive(Debug)]
 pub(super) struct LabTrunk {
     name: String,
-    /// Its end at the first of the two.
+    /// The interface index of the end at the first bridge.
     index: u32,
 }
 
@@ -70,9 +70,9 @@ impl LabTrunk {
         &self.name
     }
 
-    /// Its end's interface, and the side of it where the frames of this direction pass.
-    pub(super) fn end(&self, way: CableDirection) -> (u32, BpfDirection) {
-        let side = match way {
+    /// The interface and hook that frames in this direction pass through.
+    pub(super) fn end(&self, direction: CableDirection) -> (u32, BpfDirection) {
+        let side = match direction {
             CableDirection::There => BpfDirection::Egress,
             CableDirection::Back => BpfDirection::Ingress,
         };
@@ -80,28 +80,28 @@ impl LabTrunk {
     }
 }
 
-/// The same for a machine's port.
+/// Like [`LabTrunk::end`], for a machine's port.
 pub(super) fn port_end(
     network: &LabNetwork,
     machine: &str,
-    way: CableDirection,
+    direction: CableDirection,
 ) -> LabResult<(u32, BpfDirection)> {
-    let side = match way {
+    let side = match direction {
         CableDirection::There => BpfDirection::Ingress,
         CableDirection::Back => BpfDirection::Egress,
     };
     Ok((network.port(machine)?, side))
 }
 
-/// Ends of cables that can be cut in one laboratory; each of a machine's starts makes new ones.
+/// The maximum number of cable ends that can be cut. Each boot of a machine creates new ends.
 const ENDS_MAX: usize = 1024;
 
-/// Loses the frames that pass at the ends of cables. Everything that takes time is done before the
-/// first cut of an end: to cut or mend is to store a word that the kernel's program looks at.
+/// Drops frames at cable ends with eBPF. The first cut of an end attaches a program; after that,
+/// cutting or repairing only sets a flag in shared memory.
 pub(super) struct CableCutter {
     map: Map,
     words: SharedWords,
-    /// The word of each end.
+    /// The index into `words` for each (interface, is ingress).
     known: Mutex<BTreeMap<(u32, bool), usize>>,
 }
 
@@ -119,10 +119,10 @@ impl CableCutter {
         Ok(CableCutter { map, words, known: Mutex::default() })
     }
 
-    /// Cuts there, or mends.
+    /// Cuts or repairs a cable end.
     ///
     /// # Errors
-    /// The kernel's, when an end is cut for the first time; it must be Linux 6.6 or newer.
+    /// The program cannot be loaded or attached. This needs Linux 6.6 or newer.
     pub(super) fn set(&self, hub: &Hub, end: (u32, BpfDirection), cut: bool) -> LabResult<()> {
         let key = (end.0, end.1 == BpfDirection::Ingress);
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
@@ -130,7 +130,7 @@ impl CableCutter {
             Some(word) => *word,
             None => {
                 let word = known.len();
-                self.put(hub, end, word)?;
+                self.attach_program(hub, end, word)?;
                 known.insert(key, word);
                 word
             }
@@ -139,7 +139,7 @@ impl CableCutter {
         Ok(())
     }
 
-    fn put(&self, hub: &Hub, end: (u32, BpfDirection), word: usize) -> LabResult<()> {
+    fn attach_program(&self, hub: &Hub, end: (u32, BpfDirection), word: usize) -> LabResult<()> {
         let offset = i32::try_from(word * 4).ok().filter(|_| word < ENDS_MAX);
         let offset = offset.ok_or_else(|| LabError::new("too many ends of cables were cut"))?;
         let code = code(self.map.as_fd().as_raw_fd(), offset);
@@ -150,7 +150,7 @@ impl CableCutter {
     }
 }
 
-/// Frames are lost while the word at `offset` of the map's value is not 0 (RFC 9669).
+/// An eBPF program (RFC 9669) that drops frames while the word at `offset` in the map is not 0.
 fn code(map: i32, offset: i32) -> [[u8; 8]; 7] {
     let instruction = |code: u8, to: u8, from: u8, jump: i16, number: i32| {
         let registers =

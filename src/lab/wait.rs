@@ -23,7 +23,7 @@ pub fn is_interrupted() -> bool {
     INTERRUPTED.load(Ordering::SeqCst)
 }
 
-fn go_on() -> LabResult<()> {
+fn check_interrupt() -> LabResult<()> {
     if is_interrupted() { Err(LabError::new("interrupted")) } else { Ok(()) }
 }
 
@@ -35,44 +35,44 @@ pub fn pass(period: Duration) -> LabResult<()> {
     never(period, "", || None::<()>)
 }
 
-/// Calls `look` every 1 to 20 ms until it returns a value.
+/// Calls `check` every 1 to 20 ms until it returns a value.
 ///
 /// # Errors
 /// Timed out after `limit` (the error names `what`), or interrupted.
 pub fn until<T>(
     limit: Duration,
     what: impl std::fmt::Display,
-    mut look: impl FnMut() -> Option<T>,
+    mut check: impl FnMut() -> Option<T>,
 ) -> LabResult<T> {
     let start = Instant::now();
     loop {
-        if let Some(found) = look() {
+        if let Some(found) = check() {
             return Ok(found);
         }
         if start.elapsed() >= limit {
             return Err(LabError::new(format!("timed out after {limit:?} waiting for {what}")));
         }
-        go_on()?;
+        check_interrupt()?;
         std::thread::sleep((start.elapsed() / 50).clamp(PAUSE, LONGEST_PAUSE));
     }
 }
 
-/// Makes sure that `look` finds nothing for as long as `period`.
+/// Checks that `check` returns `None` throughout `period`.
 ///
 /// # Errors
-/// As soon as it finds something, with what it found; when interrupted.
+/// `check` returned a value, which the message includes, or the wait was interrupted.
 pub fn never<T: std::fmt::Debug>(
     period: Duration,
     what: impl std::fmt::Display,
-    mut look: impl FnMut() -> Option<T>,
+    mut check: impl FnMut() -> Option<T>,
 ) -> LabResult<()> {
     let start = Instant::now();
     while start.elapsed() < period {
-        if let Some(found) = look() {
+        if let Some(found) = check() {
             let after = start.elapsed();
             return Err(LabError::new(format!("{what} after {after:?}: {found:?}")));
         }
-        go_on()?;
+        check_interrupt()?;
         std::thread::sleep(PAUSE);
     }
     Ok(())
