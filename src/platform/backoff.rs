@@ -6,7 +6,7 @@ use std::time::Duration;
 pub struct Backoff {
     /// The first pause.
     pub first: Duration,
-    /// No pause is longer.
+    /// The upper limit.
     pub longest: Duration,
 }
 
@@ -21,7 +21,7 @@ impl Backoff {
         pause.saturating_mul(2).min(self.longest)
     }
 
-    /// The pause after so many earlier ones; 0 gives the first.
+    /// The pause after `earlier` previous pauses; 0 gives the first.
     pub fn nth(self, earlier: u32) -> Duration {
         self.first.saturating_mul(2u32.saturating_pow(earlier)).min(self.longest)
     }

@@ -1,8 +1,7 @@
-//! Programs and maps in the kernel: bpf(2), as much of it as the lease gate needs.
+//! A minimal wrapper of bpf(2): the programs and maps that the lease gate needs.
 //!
-//! Every call has its arguments in one block of bytes, `union bpf_attr` of `linux/bpf.h`; the
-//! offsets stand beside each call. A block longer than an old kernel's is accepted as long as the
-//! rest is zero.
+//! Each command takes a `union bpf_attr` (`linux/bpf.h`), built here by byte offset, with the field
+//! names in a comment. Old kernels accept a longer union if the excess is zero.
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd};
 use rustix::mm::{MapFlags, ProtFlags, mmap, munmap};
 use std::io;
@@ -29,13 +28,13 @@ const ATTACH_BEFORE: u32 = 1 << 3;
 const ATTACH_AFTER: u32 = 1 << 4;
 const ATTACH_BY_ID: u32 = 1 << 5;
 const ATTACH_REPLACE: u32 = 1 << 2;
-/// Programs on one side of one interface that a query can tell of; the kernel allows 64.
+/// The kernel's limit on programs per interface and direction.
 const QUERY_MAX: usize = 64;
-/// Maps of one program that are looked at.
+/// The maximum number of maps listed for a program.
 const MAPS_MAX: usize = 8;
 /// Bytes of an object's name, with its final NUL.
 const NAME: usize = 16;
-/// Bytes of the verifier's explanation that are kept.
+/// The size of the buffer for the verifier's log.
 const LOG: usize = 64 * 1024;
 
 /// `union bpf_attr`.
@@ -90,7 +89,7 @@ impl BpfAttr {
 #[allow(unsafe_code)]
 unsafe fn bpf(command: i32, attributes: &mut BpfAttr) -> io::Result<i32> {
     loop {
-        // SAFETY: the block is as long as said; what it points to is the caller's promise.
+        // SAFETY: the size passed is that of `attributes`; the caller guarantees its pointers.
         let result = unsafe {
             libc::syscall(
                 libc::SYS_bpf,
@@ -116,9 +115,9 @@ unsafe fn bpf(command: i32, attributes: &mut BpfAttr) -> io::Result<i32> {
 /// As [`bpf`].
 #[allow(unsafe_code)]
 unsafe fn bpf_open(command: i32, attributes: &mut BpfAttr) -> io::Result<OwnedFd> {
-    // SAFETY: the caller's promise.
+    // SAFETY: guaranteed by the caller.
     let fd = unsafe { bpf(command, attributes)? };
-    // SAFETY: these commands return a new descriptor (close-on-exec) that nobody else knows.
+    // SAFETY: these commands return a new close-on-exec descriptor that has no other owner.
     Ok(unsafe { OwnedFd::from_raw_fd(fd) })
 }
 
@@ -129,15 +128,15 @@ impl Map {
     /// A hash table with 16-byte keys and 32-bit values.
     ///
     /// # Errors
-    /// bpf(2)'s: `PERM` without CAP_BPF (also when memory may not be locked, before Linux 5.11).
+    /// `EPERM` without CAP_BPF or, before Linux 5.11, if the locked-memory limit is too low.
     pub fn hash(name: &str, entries: u32) -> io::Result<Map> {
         Self::create(TYPE_HASH, 16, 4, entries, 0, name)
     }
 
-    /// One value of so many bytes that can be mapped into memory (Linux 5.5).
+    /// An array with a single value of `bytes` bytes that can be memory-mapped.
     ///
     /// # Errors
-    /// bpf(2)'s; `INVAL` from an older kernel.
+    /// bpf(2) fails, with `EINVAL` before Linux 5.5.
     pub fn shared(name: &str, bytes: u32) -> io::Result<Map> {
         Self::create(TYPE_ARRAY, 4, bytes, 1, FLAG_MMAPABLE, name)
     }
@@ -173,7 +172,7 @@ impl Map {
     /// Sets the value of a key in a [`hash`](Self::hash).
     ///
     /// # Errors
-    /// bpf(2)'s: `2BIG` if it is full.
+    /// bpf(2) fails, with `E2BIG` if the map is full.
     #[allow(unsafe_code)]
     pub fn insert(&self, key: &[u8; 16], value: u32) -> io::Result<()> {
         // map_fd, key, value, flags
@@ -186,24 +185,24 @@ impl Map {
     /// The value of a key in a [`hash`](Self::hash).
     ///
     /// # Errors
-    /// bpf(2)'s, but not that there is none.
+    /// bpf(2) fails. A missing key is not an error.
     pub fn get(&self, key: &[u8; 16]) -> io::Result<Option<u32>> {
         let mut value = [0; 4];
         Ok(self.look_up(key, &mut value)?.then(|| u32::from_ne_bytes(value)))
     }
 
-    /// The bytes of a [`shared`](Self::shared) value; `INVAL` if they are not that many.
+    /// Copies the value of a [`shared`](Self::shared) map.
     ///
     /// # Errors
-    /// bpf(2)'s.
+    /// bpf(2) fails, or the value's size is not `N`.
     pub fn read<const N: usize>(&self) -> io::Result<[u8; N]> {
         let mut value = [0; N];
         self.look_up(&[0; 4], &mut value)?;
         Ok(value)
     }
 
-    /// Copies the value of `key` if there is one. The kernel's word on the sizes is asked first:
-    /// the map may be another program's.
+    /// Copies the value of `key`, if present. Checks the key and value sizes first, because another
+    /// program may have created the map.
     #[allow(unsafe_code)]
     fn look_up(&self, key: &[u8], value: &mut [u8]) -> io::Result<bool> {
         let info = self.info()?;
@@ -224,7 +223,7 @@ impl Map {
     /// The name it was given.
     ///
     /// # Errors
-    /// bpf(2)'s.
+    /// bpf(2) fails.
     pub fn name(&self) -> io::Result<String> {
         Ok(self.info()?.text(24))
     }
@@ -236,7 +235,7 @@ impl Map {
     /// Maps a [`shared`](Self::shared) value of `words` 32-bit words into this process.
     ///
     /// # Errors
-    /// mmap(2)'s.
+    /// mmap(2) fails.
     pub fn words(&self, words: usize) -> io::Result<SharedWords> {
         SharedWords::map(&self.0, words)
     }
@@ -248,11 +247,11 @@ impl AsFd for Map {
     }
 }
 
-/// `struct bpf_prog_info` or `struct bpf_map_info`, as much of it as is looked at.
+/// The first 128 bytes of `struct bpf_prog_info` or `struct bpf_map_info`.
 struct BpfInfo([u64; 16]);
 
 impl BpfInfo {
-    /// `maps`: room for the numbers of a program's maps.
+    /// Queries a program or map. `maps` receives the ids of a program's maps.
     #[allow(unsafe_code)]
     fn of(fd: BorrowedFd<'_>, maps: Option<&mut [u32; MAPS_MAX]>) -> io::Result<BpfInfo> {
         let mut info = BpfAttr::new();
@@ -266,8 +265,8 @@ impl BpfInfo {
             .fd(0, fd)
             .number(4, size_of_val(&info.0) as u32)
             .pointer(8, info.0.as_mut_ptr());
-        // SAFETY: the block is as long as said, and the only pointer in it that is not null has
-        // room for as many numbers as stand beside it.
+        // SAFETY: `info_len` is the size of `info`. Its only non-null pointer, `map_ids`, has room
+        // for `nr_map_ids` entries.
         unsafe { bpf(INFO, &mut attributes)? };
         Ok(info)
     }
@@ -291,10 +290,10 @@ pub struct SharedWords {
 }
 
 #[allow(unsafe_code)]
-// SAFETY: the words are only reached as atomics.
+// SAFETY: the words are only accessed atomically.
 unsafe impl Send for SharedWords {}
 #[allow(unsafe_code)]
-// SAFETY: the words are only reached as atomics.
+// SAFETY: the words are only accessed atomically.
 unsafe impl Sync for SharedWords {}
 
 impl SharedWords {
@@ -337,7 +336,7 @@ impl Drop for SharedWords {
     }
 }
 
-/// Which way the packets go that a program sees.
+/// The direction of the packets that a program sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BpfDirection {
     /// Arriving.
@@ -367,7 +366,7 @@ pub struct BpfProgram(OwnedFd);
 pub struct LoadError {
     /// The kernel's error.
     pub error: io::Error,
-    /// The end of what the verifier said.
+    /// The last lines of the verifier's log.
     pub log: String,
 }
 
@@ -376,8 +375,8 @@ impl BpfProgram {
     /// may call.
     ///
     /// # Errors
-    /// `PERM` without CAP_BPF and CAP_NET_ADMIN (CAP_SYS_ADMIN before Linux 5.8) in the first user
-    /// namespace; `INVAL` or `ACCES` from the verifier, with what it said.
+    /// `EPERM` without CAP_BPF and CAP_NET_ADMIN (CAP_SYS_ADMIN before Linux 5.8) in the initial
+    /// user namespace; `EINVAL` or `EACCES` if the verifier rejects the program.
     #[allow(unsafe_code)]
     pub fn load(
         name: &str,
@@ -393,7 +392,8 @@ impl BpfProgram {
                 .pointer(16, licence.as_ptr())
                 .name(48, name)
         };
-        // SAFETY: as many instructions as said, a licence that ends with NUL; both live on.
+        // SAFETY: `insn_cnt` matches `code`, `licence` is NUL-terminated, and both outlive the
+        // call.
         let error = match unsafe { bpf_open(PROG_LOAD, &mut attributes()) } {
             Ok(program) => return Ok(BpfProgram(program)),
             Err(error) => error,
@@ -402,7 +402,7 @@ impl BpfProgram {
         // log_level, log_size, log_buf
         let mut again =
             attributes().number(24, 1).number(28, LOG as u32).pointer(32, log.as_mut_ptr());
-        // SAFETY: as above, and a log of the length said.
+        // SAFETY: as above, and `log` has `log_size` bytes.
         if let Ok(program) = unsafe { bpf_open(PROG_LOAD, &mut again) } {
             return Ok(BpfProgram(program));
         }
@@ -420,10 +420,10 @@ impl BpfProgram {
         unsafe { bpf_open(PROG_BY_ID, &mut attributes) }.map(BpfProgram)
     }
 
-    /// Its number, unique on this machine while it is loaded.
+    /// The program's id, unique on this machine while it is loaded.
     ///
     /// # Errors
-    /// bpf(2)'s.
+    /// bpf(2) fails.
     pub fn id(&self) -> io::Result<u32> {
         Ok(BpfInfo::of(self.0.as_fd(), None)?.word(4))
     }
@@ -431,12 +431,12 @@ impl BpfProgram {
     /// When it was loaded: nanoseconds of the kernel's own `CLOCK_BOOTTIME`.
     ///
     /// # Errors
-    /// bpf(2)'s.
+    /// bpf(2) fails.
     pub fn loaded_at(&self) -> io::Result<u64> {
         Ok(BpfInfo::of(self.0.as_fd(), None)?.0[40 / 8])
     }
 
-    /// The loaded program of this number; `None` if it has gone.
+    /// Opens the program with this id; `None` if it is no longer loaded.
     ///
     /// # Errors
     /// `PERM` without CAP_SYS_ADMIN.
@@ -451,7 +451,7 @@ impl BpfProgram {
     /// The name it was given.
     ///
     /// # Errors
-    /// bpf(2)'s.
+    /// bpf(2) fails.
     pub fn name(&self) -> io::Result<String> {
         Ok(BpfInfo::of(self.0.as_fd(), None)?.text(64))
     }
@@ -459,7 +459,7 @@ impl BpfProgram {
     /// The maps it works with, eight at most.
     ///
     /// # Errors
-    /// bpf(2)'s; `PERM` without CAP_SYS_ADMIN.
+    /// bpf(2) fails, with `EPERM` without CAP_SYS_ADMIN.
     pub fn maps(&self) -> io::Result<Vec<Map>> {
         let mut ids = [0; MAPS_MAX];
         let info = BpfInfo::of(self.0.as_fd(), Some(&mut ids))?;
@@ -467,10 +467,10 @@ impl BpfProgram {
         ids[..count].iter().map(|id| Map::by_id(*id)).collect()
     }
 
-    /// Runs it on a frame `repeat` times; what it returned, and nanoseconds for one run.
+    /// Runs the program on `frame` `repeat` times. Returns its result and the nanoseconds per run.
     ///
     /// # Errors
-    /// bpf(2)'s.
+    /// bpf(2) fails.
     #[allow(unsafe_code)]
     pub fn run(&self, frame: &[u8], repeat: u32) -> io::Result<(i32, u32)> {
         // prog_fd, retval, data_size_in, data_size_out, data_in, data_out, repeat, duration
@@ -479,16 +479,16 @@ impl BpfProgram {
             .number(8, u32::try_from(frame.len()).unwrap_or(u32::MAX))
             .pointer(16, frame.as_ptr())
             .number(32, repeat);
-        // SAFETY: the frame is as long as said and lives on; nothing is to be written back.
+        // SAFETY: `data_size_in` matches `frame`, which outlives the call; `data_out` is null.
         unsafe { bpf(PROG_TEST_RUN, &mut attributes)? };
         Ok((attributes.read(4) as i32, attributes.read(36)))
     }
 
-    /// Attaches it to one side of an interface (tcx, Linux 6.6), before all others or in the place
-    /// of `old`, in one step. No process holds it: it stays until it is detached.
+    /// Attaches the program to an interface with tcx (Linux 6.6): atomically replacing `old`, or
+    /// else at the head of the list. It stays attached after this process exits.
     ///
     /// # Errors
-    /// bpf(2)'s: `EXIST` if it is there already.
+    /// bpf(2) fails, with `EEXIST` if the program is already attached.
     #[allow(unsafe_code)]
     pub fn attach(
         &self,
@@ -507,10 +507,10 @@ impl BpfProgram {
         unsafe { bpf(PROG_ATTACH, &mut attributes) }.map(|_| ())
     }
 
-    /// Takes it off one side of an interface (tcx). That it is not there is no error.
+    /// Detaches the program from an interface (tcx). Succeeds if it was not attached.
     ///
     /// # Errors
-    /// bpf(2)'s.
+    /// bpf(2) fails.
     #[allow(unsafe_code)]
     pub fn detach(&self, index: u32, direction: BpfDirection) -> io::Result<()> {
         let mut attributes =
@@ -531,19 +531,19 @@ impl AsFd for BpfProgram {
     }
 }
 
-/// Numbers of the programs on one side of an interface (tcx), in the order in which they run.
+/// The ids of an interface's tcx programs for one direction, in execution order.
 ///
 /// # Errors
-/// bpf(2)'s: `INVAL` before Linux 6.6, `NODEV` without the interface.
+/// bpf(2) fails, with `EINVAL` before Linux 6.6 or `ENODEV` if the interface is missing.
 pub fn attached(index: u32, direction: BpfDirection) -> io::Result<Vec<u32>> {
     query(index, direction).map(|(ids, _)| ids)
 }
 
-/// Takes the program of this number off one side of an interface (tcx), also for those who may not
-/// open it: by its place in the list. False: it was not there.
+/// Detaches the tcx program `id` by its position in the list, which needs no permission to open it.
+/// Returns false if it was not attached.
 ///
 /// # Errors
-/// bpf(2)'s: `STALE` if somebody has just changed the list.
+/// bpf(2) fails, with `ESTALE` if the list changed concurrently.
 #[allow(unsafe_code)]
 pub fn detach_by_id(index: u32, direction: BpfDirection, id: u32) -> io::Result<bool> {
     let (ids, revision) = query(index, direction)?;
@@ -552,7 +552,7 @@ pub fn detach_by_id(index: u32, direction: BpfDirection, id: u32) -> io::Result<
     let attributes = BpfAttr::new().number(0, index).number(8, direction.tcx());
     let mut attributes = match place.checked_sub(1).and_then(|before| ids.get(before)) {
         Some(before) => attributes.number(12, ATTACH_AFTER | ATTACH_BY_ID).number(20, *before),
-        // Before nothing is the first.
+        // Without a relative program, `BPF_F_BEFORE` selects the head of the list.
         None => attributes.number(12, ATTACH_BEFORE),
     };
     attributes.0[3] = revision;
@@ -560,7 +560,7 @@ pub fn detach_by_id(index: u32, direction: BpfDirection, id: u32) -> io::Result<
     unsafe { bpf(PROG_DETACH, &mut attributes) }.map(|_| true)
 }
 
-/// The numbers, and the revision of the list.
+/// Returns the ids of the attached programs and the list's revision.
 #[allow(unsafe_code)]
 fn query(index: u32, direction: BpfDirection) -> io::Result<(Vec<u32>, u64)> {
     let mut ids = [0u32; QUERY_MAX];
@@ -570,7 +570,7 @@ fn query(index: u32, direction: BpfDirection) -> io::Result<(Vec<u32>, u64)> {
         .number(4, direction.tcx())
         .pointer(16, ids.as_mut_ptr())
         .number(24, QUERY_MAX as u32);
-    // SAFETY: the array has room for as many numbers as said.
+    // SAFETY: `ids` has room for `count` entries.
     match unsafe { bpf(PROG_QUERY, &mut attributes) } {
         Ok(_) => {
             let count = (attributes.read(24) as usize).min(QUERY_MAX);

@@ -27,7 +27,7 @@ pub struct Calendar {
     pub millis: u32,
 }
 
-/// The wall clock reads less than this (2024-01-01) only while nobody has set it.
+/// 2024-01-01. An earlier time means that the wall clock has not been set.
 const PLAUSIBLE_S: u64 = 1_704_067_200;
 
 /// The zone of `TZ` or `/etc/localtime`, or else UTC. Read once, as localtime_r(3) does.
@@ -41,38 +41,38 @@ static ZONE: LazyLock<TimeZone> = LazyLock::new(|| {
     reader.map_or_else(|_| read(), |reader| reader.join().ok()?).unwrap_or(TimeZone::UTC)
 });
 
-/// A zone by its name, path or POSIX rule. jiff's own look-up would list all files of zones first.
+/// Loads a zone by name, path or POSIX rule. jiff's own lookup would first list every zone file.
 fn read_zone(name: &str) -> Option<TimeZone> {
     let dir = std::env::var_os("TZDIR").unwrap_or_else(|| "/usr/share/zoneinfo".into());
     let offsets = name.split(',').next()?.trim();
     match std::fs::read(Path::new(&dir).join(name)) {
         Ok(data) => TimeZone::tzif(name, &data).ok(),
-        // Where daylight saving time has no dates, as in `CET-1CEST`, glibc takes those of the USA.
+        // Like glibc, use the US dates if the rule has none, as in `CET-1CEST`.
         Err(_) => TimeZone::posix(name.trim())
             .or_else(|_| TimeZone::posix(&format!("{offsets},M3.2.0,M11.1.0")))
             .ok(),
     }
 }
 
-/// Whether somebody has set a clock that reads so long after 1970.
+/// Whether a clock that reads `since` after the Unix epoch has plausibly been set.
 pub fn is_set(since: Duration) -> bool {
     since.as_secs() >= PLAUSIBLE_S
 }
 
-/// The local time so many seconds after 1970; `None` while the wall clock is not set.
+/// Converts Unix time to local time; `None` if it comes from a clock that was not set.
 pub fn local_time(seconds: u64) -> Option<DateTime> {
     let at = Timestamp::from_second(seconds.try_into().ok()?).ok()?;
     is_set(Duration::from_secs(seconds)).then(|| ZONE.to_datetime(at))
 }
 
-/// When the local day of this moment began, in seconds since 1970; where nobody has set the clock,
-/// the moment itself.
+/// The start of the local day that contains `seconds`, both in Unix time. Returns `seconds` if the
+/// clock was not set.
 pub fn midnight(seconds: f64) -> f64 {
     day_start(seconds, 0)
 }
 
-/// When the local day begins that is so many `days` after this moment's. A day may have 23 or 25
-/// hours; where nobody has set the clock it has 24, counted from the moment.
+/// The start of the local day `days` days after `seconds`, allowing for days of 23 or 25 hours. If
+/// the clock was not set, adds 24 hours per day.
 pub fn day_start(seconds: f64, days: i32) -> f64 {
     let later = SignedDuration::from_hours(24 * i64::from(days));
     let start =
@@ -80,13 +80,13 @@ pub fn day_start(seconds: f64, days: i32) -> f64 {
     start.unwrap_or(seconds + later.as_secs_f64())
 }
 
-/// The year and the month of a moment, in seconds since 1970.
+/// The local year and month of a Unix time.
 pub fn month_of(seconds: f64) -> (i32, u32) {
     local_time(seconds as u64)
         .map_or((1970, 1), |at| (at.year().into(), at.month().unsigned_abs().into()))
 }
 
-/// When a month begins here, in seconds since 1970.
+/// The start of a month in the local time zone, as Unix time.
 pub fn first_of(year: i32, month: u32) -> f64 {
     let months = i64::from(year) * 12 + i64::from(month) - 1;
     let date = |year| Date::new(year, (months % 12) as i8 + 1, 1).ok();

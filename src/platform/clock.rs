@@ -1,8 +1,8 @@
-//! The clock of everything: `CLOCK_BOOTTIME`, so that a machine's sleep counts as time.
+//! The clock for all timing: `CLOCK_BOOTTIME`, which keeps running during suspend.
 use latido_core::time::Instant;
 use rustix::time::{ClockId, clock_gettime};
 
-/// Now, in microseconds since the machine's start. Never goes back; it is not set by anybody.
+/// The monotonic time since boot, in microseconds.
 pub fn now() -> Instant {
     let time = clock_gettime(ClockId::Boottime);
     let seconds = u64::try_from(time.tv_sec).unwrap_or(0);
@@ -10,10 +10,10 @@ pub fn now() -> Instant {
     Instant::from_micros(seconds.saturating_mul(1_000_000).saturating_add(nanos / 1000))
 }
 
-/// Where the kernel tells one boot of the machine from another.
+/// The file that contains the kernel's boot id.
 pub const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 
-/// Tells one boot of the machine from another.
+/// The boot id, which changes on every boot.
 ///
 /// # Errors
 /// `/proc` is not mounted.

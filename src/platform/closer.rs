@@ -1,10 +1,9 @@
-//! Closing, in the supervisor, of the packet sockets of an engine that has ended.
+//! Deferred closing of the engine's packet sockets in the supervisor.
 //!
-//! Closing a packet socket takes the kernel 13 ms and more, and a process has ended only when all
-//! of its sockets are closed. The next engine would have to wait for that, and a peer that counts
-//! in milliseconds would take this node for dead. So the supervisor has a copy of the descriptor of
-//! each such socket. Then an engine ends at once, and the supervisor closes the sockets while the
-//! next engine is at work already. It does nothing else with them.
+//! Closing a packet socket takes 13 ms or more, and a process exits only when all its sockets are
+//! closed. That would delay the engine's restart, and a peer with a short dead time would declare
+//! this node dead. So the supervisor holds a duplicate of each packet socket, and closes it while
+//! the next engine is already running.
 use super::sched;
 use crate::thread;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, IntoRawFd, OwnedFd, RawFd};
@@ -26,42 +25,42 @@ use std::sync::mpsc::{Receiver, sync_channel};
 
 /// The engine finds its end of the connection by this environment variable.
 const ENV: &str = "LATIDO_ESTATE";
-/// Bytes of a message: a number that stands for a descriptor. With the number comes the descriptor
-/// that the supervisor is to hold; the number alone says that the engine has closed it.
+/// The size of a message, which is a socket's id. With a descriptor attached it means "hold this";
+/// without, "release it".
 const MESSAGE: usize = 8;
 const STACK: usize = 64 << 10;
 
 /// The engine's end of the connection; `None`: the engine closes its sockets itself.
 static CLOSER: OnceLock<Option<OwnedFd>> = OnceLock::new();
 
-/// The connection to an engine that is being started; the supervisor has it until then.
+/// The supervisor's handle on the connection while it spawns an engine.
 pub struct Closer {
     /// The engine's end, which it inherits.
     _theirs: OwnedFd,
     ours: Option<OwnedFd>,
     /// Whether the closing thread has a table of descriptors of its own.
-    apart: Receiver<bool>,
+    unshared: Receiver<bool>,
 }
 
-/// For the supervisor: prepares the command of an engine, and starts the thread that will close the
-/// engine's sockets. To be dropped when the engine was started.
+/// Called by the supervisor: passes the connection to `command`, and starts the thread that will
+/// close the engine's sockets. Drop the result after spawning the engine.
 ///
 /// # Errors
-/// No descriptor or no thread is to be had.
+/// The socket pair or the thread cannot be created.
 #[allow(unsafe_code)]
 pub fn prepare(command: &mut Command) -> io::Result<Closer> {
     let (ours, theirs) =
         socketpair(AddressFamily::UNIX, SocketType::STREAM, SocketFlags::CLOEXEC, None)?;
-    let (say, apart) = sync_channel(1);
+    let (report, unshared) = sync_channel(1);
     let engine = ours.as_raw_fd();
     let closer = move || {
-        let _ = say.send(keep_only(engine));
+        let _ = report.send(keep_only(engine));
         sched::ordinary();
-        // SAFETY: open, and from now on this thread's: either in a table of its own, or the other
-        // owner forgets it (see below).
+        // SAFETY: the descriptor is open and now owned by this thread: either its table is
+        // unshared, or `Closer::drop` gives up the other owner.
         hold(&unsafe { OwnedFd::from_raw_fd(engine) });
     };
-    // The supervisor waits for its word.
+    // Keep the priority, because the supervisor waits for the thread's first message.
     sched::inherited(|| thread::start("closer", STACK, closer))?;
     let number = theirs.as_raw_fd();
     command.env(ENV, number.to_string());
@@ -72,25 +71,26 @@ pub fn prepare(command: &mut Command) -> io::Result<Closer> {
     };
     // SAFETY: between fork and exec the closure makes one system call.
     unsafe { command.pre_exec(keep) };
-    Ok(Closer { _theirs: theirs, ours: Some(ours), apart })
+    Ok(Closer { _theirs: theirs, ours: Some(ours), unshared })
 }
 
 impl Drop for Closer {
     fn drop(&mut self) {
-        // Without an answer the thread has ended, and nobody else closes it.
+        // If the descriptor table is still shared, the thread owns `ours`. Otherwise, or if the
+        // thread has died, close it here.
         if let Some(ours) = self.ours.take()
-            && self.apart.recv() == Ok(false)
+            && self.unshared.recv() == Ok(false)
         {
             let _ = ours.into_raw_fd();
         }
     }
 }
 
-/// Gives this thread a table of descriptors of its own, with this one and the standard ones.
-/// Otherwise the next engine would inherit the sockets, and it would be the one that closes them.
+/// Unshares this thread's descriptor table, keeping only `fd` and the standard streams. Otherwise
+/// the next engine would inherit the sockets and be delayed by closing them.
 #[allow(unsafe_code)]
 fn keep_only(fd: RawFd) -> bool {
-    // SAFETY: descriptors are only used by the threads that know them, and this one knows no other.
+    // SAFETY: this thread uses no other descriptor, and passes none to other threads.
     if unsafe { rustix::thread::unshare_unsafe(UnshareFlags::FILES) }.is_err() {
         return false;
     }
@@ -98,7 +98,7 @@ fn keep_only(fd: RawFd) -> bool {
         // SAFETY: as above, in this thread's own table.
         let done = unsafe { libc::syscall(libc::SYS_close_range, first, last, 0) == 0 };
         for number in (first..1024).take_while(|number| !done && *number as libc::c_uint <= last) {
-            // SAFETY: the same for kernels before 5.9; the supervisor has few of them.
+            // SAFETY: as above. A fallback before Linux 5.9; the supervisor has few descriptors.
             unsafe { libc::close(number) };
         }
     };
@@ -141,12 +141,12 @@ fn receive(engine: &OwnedFd) -> Option<(u64, Option<OwnedFd>)> {
     Some((u64::from_ne_bytes(number), fd))
 }
 
-/// A descriptor that the supervisor holds as well, until this is dropped. To be dropped after it.
+/// A guard for the supervisor's duplicate of a descriptor. Drop it after the descriptor.
 #[derive(Debug)]
 pub(super) struct HeldFd(u64);
 
 impl HeldFd {
-    /// `None`: there is no supervisor, or it does not keep up; then closing takes its time here.
+    /// Returns `None` if there is no supervisor or its queue is full. Closing is then slow.
     pub(super) fn new(fd: impl AsFd) -> Option<HeldFd> {
         static NEXT: AtomicU64 = AtomicU64::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
@@ -156,7 +156,7 @@ impl HeldFd {
 
 impl Drop for HeldFd {
     fn drop(&mut self) {
-        // If it cannot be told, it is closed with the rest.
+        // If this fails, the duplicate is closed when the engine exits.
         send(self.0, None);
     }
 }
@@ -174,8 +174,8 @@ fn send(number: u64, fd: Option<BorrowedFd<'_>>) -> bool {
     sendmsg(inherited, &[IoSlice::new(&bytes)], &mut control, flags) == Ok(MESSAGE)
 }
 
-/// For the engine: takes over its end of the connection. To be called before it starts other
-/// threads or processes, which must not have that descriptor.
+/// Called by the engine: adopts its end of the connection. Call it before starting threads or
+/// processes, which must not inherit the descriptor.
 pub fn connect() {
     CLOSER.get_or_init(inherited);
 }
@@ -183,9 +183,9 @@ pub fn connect() {
 #[allow(unsafe_code)]
 fn inherited() -> Option<OwnedFd> {
     let number = std::env::var(ENV).ok()?.parse().ok().filter(|number| *number > 2)?;
-    // SAFETY: only looked at: if it is no descriptor, the kernel says so.
+    // SAFETY: the descriptor is only queried, and the kernel rejects an invalid one.
     let fd = unsafe { BorrowedFd::borrow_raw(number) };
-    // Whatever somebody has written into our environment, only such a socket is meant.
+    // The variable may be stale or wrong, so accept only a Unix socket.
     let kind = rustix::net::sockopt::socket_domain(fd).ok()?;
     if kind != AddressFamily::UNIX {
         return None;

@@ -1,11 +1,11 @@
-//! Echo requests, and the replies that count.
+//! Encoding of ICMP echo requests and parsing of their replies.
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{
     Icmpv4Packet, Icmpv4Repr, Icmpv6Packet, Icmpv6Repr, IpProtocol, Ipv4Packet, Ipv6Address,
 };
 use std::net::IpAddr;
 
-/// Of the payload: a random number of this process, and the time of sending.
+/// The payload's size: the process's random cookie and the send time.
 const PAYLOAD: usize = 16;
 /// Bytes of the longest request or reply.
 pub const MESSAGE_MAX: usize = 64;
@@ -15,7 +15,7 @@ pub const MESSAGE_MAX: usize = 64;
 pub struct EchoId {
     /// The ICMP identifier.
     pub identifier: u16,
-    /// Tells our replies from those to another program with the same identifier.
+    /// Distinguishes our replies from those to another program with the same identifier.
     pub cookie: [u8; 8],
 }
 
@@ -28,7 +28,8 @@ pub struct EchoReply {
     pub sent: u64,
 }
 
-/// An echo request. The kernel fills in the checksum of ICMPv6, which it alone knows the source of.
+/// Builds an echo request. The kernel adds the ICMPv6 checksum, which depends on the source
+/// address.
 pub fn request(
     buffer: &mut [u8; MESSAGE_MAX],
     to: IpAddr,
@@ -131,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_reply_or_a_request_is_none() {
+    fn damaged_replies_and_requests_are_ignored() {
         let host = "192.168.0.1".parse().unwrap();
         let mut packet = answered(host);
         packet[43] ^= 1;

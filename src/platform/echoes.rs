@@ -1,14 +1,14 @@
-//! Echo requests to one address, as often as the caller wants.
+//! A non-blocking ping of one address.
 use super::echo::{self, EchoId, EchoReply, MESSAGE_MAX};
 use crate::icmp::IcmpSocket;
 use std::io;
 use std::net::IpAddr;
 use std::os::fd::{AsFd, BorrowedFd};
 
-/// Bytes of a reply that matter: IP header with all options, and the message.
+/// The largest relevant reply: an IP header with all options, plus the message.
 const PACKET_MAX: usize = 60 + MESSAGE_MAX;
 
-/// Sends echo requests (ICMP) to one address, and hears its replies.
+/// Sends ICMP echo requests to one address and receives the replies.
 pub struct Echoes {
     socket: IcmpSocket,
     address: IpAddr,
@@ -17,10 +17,10 @@ pub struct Echoes {
 }
 
 impl Echoes {
-    /// Asks nothing yet.
+    /// Opens the socket without sending anything.
     ///
     /// # Errors
-    /// `PERM` without CAP_NET_RAW; no random numbers.
+    /// `EPERM` without CAP_NET_RAW, or getrandom(2) fails.
     pub fn open(address: IpAddr) -> io::Result<Echoes> {
         let mut random = [0; 10];
         rustix::rand::getrandom(&mut random, rustix::rand::GetRandomFlags::empty())?;
@@ -30,7 +30,7 @@ impl Echoes {
         Ok(Echoes { socket, address, mark, sequence: 0 })
     }
 
-    /// Asks once; never waits. What cannot be sent now (no route, nobody there) is not answered.
+    /// Sends one request without blocking. A send error counts as a missing reply.
     pub fn ask(&mut self) {
         self.sequence = self.sequence.wrapping_add(1);
         let mut buffer = [0; MESSAGE_MAX];

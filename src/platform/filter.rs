@@ -1,47 +1,47 @@
-//! A kernel filter for a link's socket: only what looks like one of our frames reaches us.
+//! A socket filter that drops everything that does not look like a Latido frame.
 //!
-//! Without it a flood of junk would fill the socket's buffer and crowd out a peer's heartbeat, and
-//! every junk datagram would wake the engine. Classic BPF (`SO_ATTACH_FILTER`, socket(7); the
-//! kernel's `networking/filter.rst`) runs before a datagram is charged to the buffer. It is a
-//! sieve, not a proof: who sent a frame is known only when its seal is opened.
+//! Without it, a flood of junk would fill the socket's buffer, crowd out heartbeats and keep waking
+//! the engine. Classic BPF (`SO_ATTACH_FILTER`, socket(7); the kernel's `networking/filter.rst`)
+//! runs before a datagram is charged to the buffer. It checks only the cleartext header, so frames
+//! must still be authenticated.
 use latido_core::limits::FRAME_MAX;
 use latido_core::wire;
 use rustix::fd::{AsFd, AsRawFd};
 use rustix::io;
 use socket2::SockFilter;
 
-/// Of the frames of unknown clusters one in so many is let through, a power of two.
+/// One in this many frames from other clusters is accepted. Must be a power of two.
 const TRICKLE: u32 = 16;
 /// Bytes of the shortest frame.
 pub const FRAME_MIN: u32 = wire::FRAME_MIN as u32;
-/// Where a frame has its version, as [`wire::Header::encode`] writes it.
+/// The offset of the version, as [`wire::Header::encode`] writes it.
 const VERSION_AT: u32 = 0;
-/// Where it has the cluster's tag, 32 bits, little endian.
+/// The offset of the cluster's tag: 32 bits, little endian.
 const TAG_AT: u32 = 2;
-/// A packet socket's filter sees the Ethernet header, without the tag.
+/// A packet socket's filter sees the Ethernet header without the VLAN tag.
 const ETHERTYPE_AT: u32 = 12;
 const ETHERNET_HEADER_LEN: u32 = 14;
 /// A UDP socket's filter sees the UDP header first.
 const UDP_HEADER_LEN: u32 = 8;
 
-/// Clusters whose frames one socket may be there for.
+/// The maximum number of cluster tags in a filter.
 pub const TAGS_MAX: usize = 16;
 
-/// What the clear header of our clusters' frames looks like.
+/// The cleartext header values that a frame must have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HeaderFilter {
     /// The frame format's version, byte 0.
     version: u8,
-    /// The clusters' tags, bytes 2 to 5, little endian: so many of them.
+    /// The accepted cluster tags (bytes 2 to 5, little endian). The first `count` are valid.
     tags: [u32; TAGS_MAX],
     count: usize,
-    /// A few frames of other clusters too.
-    strangers: bool,
+    /// Whether to accept a sample of other clusters' frames.
+    sample_others: bool,
     /// The tag is not tested.
     any_cluster: bool,
 }
 
-/// Which datagrams a UDP socket is there for; three links on one port must not mix.
+/// The datagrams that a UDP socket accepts. Keeps links that share a port apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cast {
     /// Addressed to this host alone.
@@ -50,28 +50,27 @@ pub enum Cast {
     Many,
 }
 
-/// How our frames lie in an Ethernet frame.
+/// The encapsulation of a Latido frame in an Ethernet frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EthernetForm {
-    /// The EtherType behind the tag.
+    /// The EtherType after any VLAN tag.
     pub ethertype: u16,
     /// The VLAN; `None`: no tag.
     pub vlan: Option<u16>,
     /// The two bytes after the EtherType.
     pub mark: [u8; 2],
-    /// Where our frame begins.
+    /// The offset of the Latido frame.
     pub frame_at: u32,
 }
 
 impl HeaderFilter {
-    /// Frames of this version of the format and of the clusters with these tags, of which those
-    /// beyond [`TAGS_MAX`] are left out.
+    /// Accepts frames with this version and one of the first [`TAGS_MAX`] of `tags`.
     pub const fn new(version: u8, tags: &[u32]) -> HeaderFilter {
         let mut filter = HeaderFilter {
             version,
             tags: [0; TAGS_MAX],
             count: 0,
-            strangers: false,
+            sample_others: false,
             any_cluster: false,
         };
         while filter.count < tags.len() && filter.count < TAGS_MAX {
@@ -86,25 +85,26 @@ impl HeaderFilter {
         HeaderFilter { any_cluster: true, ..HeaderFilter::new(version, &[]) }
     }
 
-    /// The same, and now and then a frame of another cluster: a peer whose cluster has another
-    /// name is told from one that is silent. A busy neighbour costs next to nothing.
+    /// Also accepts a sample of other clusters' frames, so that a peer with the wrong cluster name
+    /// can be distinguished from a silent one. Sampling limits the cost of a busy neighbour.
     #[must_use]
     pub const fn with_strangers(mut self) -> HeaderFilter {
-        self.strangers = true;
+        self.sample_others = true;
         self
     }
 
-    /// Makes the kernel drop everything on a UDP `socket` but datagrams of `cast` that carry a
-    /// frame's length and header, and locks that in: not even we can take it off again.
+    /// Attaches the filter to a UDP socket and locks it. Only datagrams of the kind `cast` with a
+    /// valid length and header pass.
     ///
-    /// Errors as in socket(7); a kernel without `CONFIG_NET` filters does not exist any more.
+    /// For errors, see socket(7).
     pub fn attach(&self, socket: &socket2::Socket, cast: Cast) -> std::io::Result<()> {
         socket.attach_filter(&self.program(cast))?;
         Ok(lock(socket)?)
     }
 
-    /// The same for a packet socket on the interface of this `index`, before it is bound: frames of
-    /// `form` to this machine or to everybody, and without any other VLAN's tag.
+    /// Attaches the filter to a packet socket, before it is bound to the interface `index`. Only
+    /// frames that match `form`, including its VLAN, and are broadcast or addressed to this host
+    /// pass.
     ///
     /// # Errors
     /// As in socket(7).
@@ -120,11 +120,11 @@ impl HeaderFilter {
 
     fn ethernet_program(&self, index: u32, form: &EthernetForm) -> Vec<SockFilter> {
         let mut code = FilterBuilder::default();
-        // First what tells other traffic apart, in the fewest steps.
+        // Test the EtherType first, because it rejects most traffic.
         code.load(HALF, ETHERTYPE_AT);
         code.drop_unless(JEQ, u32::from(form.ethertype));
         code.drop_unless_vlan(form.vlan);
-        // Of a VLAN that has an interface of its own here, which was given the frame.
+        // Drop frames that the kernel delivered to a VLAN interface on top of this one.
         code.load(WORD, AUX_OFF + AUX_INTERFACE);
         code.drop_unless(JEQ, index);
         // Neither our own frames nor those for others.
@@ -145,7 +145,7 @@ impl HeaderFilter {
             code.load(WORD, frame_at + TAG_AT);
             // Loads are big endian, the tag is little endian.
             let tags = self.tags.iter().take(self.count).map(|tag| tag.swap_bytes());
-            code.drop_unless_any(tags, self.strangers);
+            code.drop_unless_any(tags, self.sample_others);
         }
     }
 
@@ -159,7 +159,7 @@ impl HeaderFilter {
         self.test_tag(&mut code, UDP_HEADER_LEN);
         code.load(BYTE, AUX_OFF + AUX_PACKET_TYPE);
         match cast {
-            // Our own broadcasts, looped back by the stack: waking up for them is for nothing.
+            // Do not wake up for our own looped-back broadcasts.
             Cast::Many => code.drop_if(JEQ, PACKET_LOOPBACK),
             Cast::Unicast => {
                 code.drop_unless(JEQ, PACKET_HOST);
@@ -217,12 +217,12 @@ impl FilterBuilder {
         self.push(RET, 0, 0, 0);
     }
 
-    /// Drops the frame unless the loaded number is one of `values`. With `trickle` one in
-    /// [`TRICKLE`] of the others passes, too.
+    /// Drops the frame unless the loaded value is one of `values`. With `trickle`, one in
+    /// [`TRICKLE`] other frames also passes.
     fn drop_unless_any(&mut self, values: impl ExactSizeIterator<Item = u32>, trickle: bool) {
         let (count, tail) = (values.len(), if trickle { 4 } else { 1 });
         for (place, value) in values.enumerate() {
-            // Over the tests that are left, and what comes after them.
+            // On a match, skip the remaining comparisons and the drop.
             let jump = u8::try_from(count - place - 1 + tail).unwrap_or(u8::MAX);
             self.push(JEQ, jump, 0, value);
         }
@@ -240,11 +240,11 @@ impl FilterBuilder {
         self.push(RET, 0, 0, 0);
     }
 
-    /// Drops what bears another VLAN's tag, which the kernel has taken off before we see the frame.
-    /// A priority tag, with VLAN 0, is none.
+    /// Drops frames of other VLANs. The kernel has already moved the tag into metadata. A priority
+    /// tag (VLAN 0) counts as untagged.
     fn drop_unless_vlan(&mut self, vlan: Option<u16>) {
-        // First whether there is a tag at all: when Linux 4.20 to 6.1 have dealt with a tag, they
-        // clear only this mark, and the tag's old number can still be read.
+        // Test for a tag's presence first: Linux 4.20 to 6.1 clear only this flag, and leave a
+        // stale VLAN id readable.
         self.load(BYTE, AUX_OFF + AUX_VLAN_PRESENT);
         match vlan {
             Some(_) => self.drop_unless(JEQ, 1),
@@ -281,7 +281,7 @@ impl FilterBuilder {
     }
 }
 
-/// `SO_LOCK_FILTER`: nobody who gets hold of the socket can take the filter off.
+/// Sets `SO_LOCK_FILTER`, so that the filter cannot be removed.
 #[allow(unsafe_code)]
 fn lock(socket: impl AsFd) -> io::Result<()> {
     let on: libc::c_int = 1;
@@ -310,7 +310,7 @@ mod tests {
     use latido_core::id::{Incarnation, NodeId};
 
     #[test]
-    fn the_filter_looks_where_a_header_has_its_version_and_its_tag() {
+    fn filter_offsets_match_the_header_encoding() {
         let node = NodeId::default();
         let tag = 0x1234_5678;
         let header = wire::Header { key: 9, tag, node, incarnation: Incarnation(1), sequence: 1 };

@@ -1,36 +1,35 @@
-//! The power supply state from a Raspberry Pi's firmware: by its mailbox, `/dev/vcio`.
+//! A Raspberry Pi's throttling flags, read from the firmware's mailbox, `/dev/vcio`.
 //!
-//! Not by the file in sysfs: the kernels of Raspberry Pi OS have none from Linux 6.12 on, and the
-//! others print a warning whenever it is read.
+//! The sysfs file is avoided: Raspberry Pi OS lacks it since Linux 6.12, and other kernels log a
+//! warning on every read.
 use rustix::fs::{Mode, OFlags};
 use rustix::ioctl::{Opcode, Updater, ioctl, opcode};
 
-/// `IOCTL_MBOX_PROPERTY`: the size in it is that of a pointer, the message itself is longer.
+/// `IOCTL_MBOX_PROPERTY`. The opcode encodes a pointer's size, although the message is longer.
 const PROPERTY: Opcode = opcode::read_write::<*mut u8>(100, 0);
 const GET_THROTTLED: u32 = 0x0003_0046;
 const DONE: u32 = 0x8000_0000;
-/// Size, code, then one tag: its name, room, length and value; then the end.
+/// Total size, status code, one tag (id, buffer size, length, value), end marker.
 type FirmwareMessage = [u32; 7];
 
-/// The flags of `vcgencmd get_throttled`; `None`: there is no such firmware, or it may not be
-/// asked.
+/// The flags of `vcgencmd get_throttled`; `None` if the mailbox is missing or inaccessible.
 #[allow(unsafe_code)]
 pub fn throttled() -> Option<u32> {
     let flags = OFlags::RDWR | OFlags::CLOEXEC;
     let firmware = rustix::fs::open("/dev/vcio", flags, Mode::empty()).ok()?;
-    let mut message = question();
+    let mut message = request();
     // SAFETY: the driver reads and writes as many bytes as the first word of the message says,
     // which is its own length.
     unsafe { ioctl(&firmware, Updater::<PROPERTY, FirmwareMessage>::new(&mut message)) }.ok()?;
-    answer(&message)
+    parse_reply(&message)
 }
 
-/// A value of 0 asks only; others would clear what the firmware remembers.
-fn question() -> FirmwareMessage {
+/// The value must be 0, because other values clear the firmware's sticky flags.
+fn request() -> FirmwareMessage {
     [size_of::<FirmwareMessage>() as u32, 0, GET_THROTTLED, 4, 0, 0, 0]
 }
 
-fn answer(message: &FirmwareMessage) -> Option<u32> {
+fn parse_reply(message: &FirmwareMessage) -> Option<u32> {
     (message[1] == DONE && message[4] & DONE != 0).then_some(message[5])
 }
 
@@ -39,12 +38,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_answer_is_taken_for_one() {
-        let mut message = question();
-        assert_eq!((message[0], message[5], answer(&message)), (28, 0, None));
+    fn only_a_successful_reply_is_accepted() {
+        let mut message = request();
+        assert_eq!((message[0], message[5], parse_reply(&message)), (28, 0, None));
         (message[1], message[4], message[5]) = (DONE, DONE | 4, 0x50005);
-        assert_eq!(answer(&message), Some(0x50005));
+        assert_eq!(parse_reply(&message), Some(0x50005));
         message[1] = DONE | 1;
-        assert_eq!(answer(&message), None, "it did not understand");
+        assert_eq!(parse_reply(&message), None, "it did not understand");
     }
 }

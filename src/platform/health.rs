@@ -1,17 +1,17 @@
-//! The health of this machine: voltage, temperature, its disks. It only reads, from sysfs and
-//! `/proc`; what a machine does not have is left out.
+//! The machine's voltage, temperature and disk health, read from sysfs and `/proc`. Missing sensors
+//! are omitted.
 use super::firmware;
 use latido_messages::Message;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-/// Where the Raspberry Pi's kernel tells what the firmware says of throttling, if it does.
+/// The sysfs files that may contain a Raspberry Pi's throttling flags.
 const THROTTLED: [&str; 2] = [
     "sys/devices/platform/soc/soc:firmware/get_throttled",
     "sys/devices/platform/axi/axi:firmware/get_throttled",
 ];
-/// Bits of that: at this moment.
+/// The flags for the current state.
 const UNDER_VOLTAGE: u32 = 1;
 const THROTTLING: u32 = 1 << 2;
 
@@ -24,28 +24,28 @@ pub struct HealthSample {
     pub under_voltage: Option<bool>,
     /// The processor is slowed down at this moment, for heat or voltage.
     pub throttled: Option<bool>,
-    /// Of the paths that must be writable: those that are not.
+    /// The paths that must be writable but are on a read-only mount.
     pub read_only: Vec<String>,
-    /// Errors that file systems have met since they were made.
+    /// The total error count of all ext4 file systems.
     pub disk_errors: Option<u64>,
 }
 
-/// Why a machine is not fit; shared by whoever looks and whoever tells.
+/// The reasons why this machine is unhealthy. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct Unfit(Arc<Mutex<Vec<Message>>>);
 
 impl Unfit {
-    /// The reasons; none: it is fit.
+    /// The reasons; empty if the machine is healthy.
     pub fn list(&self) -> Vec<String> {
         self.reasons().into_iter().map(String::from).collect()
     }
 
-    /// The same as messages.
+    /// Like [`Self::list`], as translatable messages.
     pub fn reasons(&self) -> Vec<Message> {
         self.0.lock().map(|list| list.clone()).unwrap_or_default()
     }
 
-    /// Notes the reasons.
+    /// Replaces the reasons.
     pub fn note(&self, reasons: Vec<impl Into<Message>>) {
         if let Ok(mut list) = self.0.lock() {
             *list = reasons.into_iter().map(Into::into).collect();
@@ -53,7 +53,7 @@ impl Unfit {
     }
 }
 
-/// Looks at a machine.
+/// A reader of the machine's health sensors.
 #[derive(Clone, Debug)]
 pub struct HealthSensors {
     root: PathBuf,
@@ -66,12 +66,12 @@ impl Default for HealthSensors {
 }
 
 impl HealthSensors {
-    /// Of the machine whose `/sys` and `/proc` are there.
+    /// Reads `sys` and `proc` below `root`.
     pub fn at(root: &Path) -> HealthSensors {
         HealthSensors { root: root.to_owned() }
     }
 
-    /// One look. `writable`: what must be.
+    /// Takes a sample. `writable` lists the paths that must be writable.
     pub fn feel(&self, writable: &[String]) -> HealthSample {
         let flags = self.throttled();
         let alarm = self.entries("sys/class/hwmon").into_iter().find_map(|chip| {
@@ -92,8 +92,8 @@ impl HealthSensors {
         }
     }
 
-    /// The flags of `vcgencmd get_throttled`: those of this moment, and 16 bits higher those that
-    /// were set since the start. `None`: this machine does not tell.
+    /// The flags of `vcgencmd get_throttled`, if available. The low 16 bits are the current state;
+    /// the high 16 bits record what has occurred since boot.
     pub fn throttled(&self) -> Option<u32> {
         let own = (self.root == Path::new("/")).then(firmware::throttled).flatten();
         own.or_else(|| {
@@ -102,10 +102,9 @@ impl HealthSensors {
         })
     }
 
-    /// From how many °C on this machine is in danger, if the configuration does not say it. On a
-    /// machine with a device tree, such as a Raspberry Pi, that is `usual`: its firmware keeps it
-    /// below. A PC gets as hot as that in normal work: its limit lies 10 °C below the heat at which
-    /// it would be switched off, but not below `usual`.
+    /// The default temperature limit in °C. It is `usual` on machines with a device tree, such as a
+    /// Raspberry Pi, whose firmware throttles below that. A PC runs that hot normally, so its limit
+    /// is 10 °C below its critical trip point, and at least `usual`.
     pub fn bearable(&self, usual: u32) -> u32 {
         const BELOW: i64 = 10;
         if self.root.join("sys/firmware/devicetree/base").exists() {
@@ -141,12 +140,12 @@ impl HealthSensors {
         (!counts.is_empty()).then(|| counts.iter().sum())
     }
 
-    /// The kernel mounts a disk read-only when it no longer trusts it.
+    /// The kernel remounts a file system read-only after errors.
     fn read_only(&self, writable: &[String]) -> Vec<String> {
-        // The machine's view: in that of a hardened unit nearly everything is read-only.
+        // Prefer the mounts of process 1: a hardened unit sees nearly everything as read-only.
         let mounts = self.text("proc/1/mounts").or_else(|| self.text("proc/mounts"));
         let mounts = mounts.unwrap_or_default();
-        // The last one of a place is the one that is seen.
+        // Of several mounts on one directory, the last is visible.
         let mount = |path: &str| {
             let parts = mounts.lines().map(|line| line.split(' ').collect::<Vec<_>>());
             let fits = |place: &str| {
@@ -204,12 +203,12 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_there_is_not_felt() {
+    fn missing_sensors_are_omitted() {
         assert_eq!(Machine::new().feel(), HealthSample::default());
     }
 
     #[test]
-    fn a_pc_bears_what_its_firmware_says_and_a_raspberry_pi_the_usual() {
+    fn the_temperature_limit_follows_the_trip_point_only_on_a_pc() {
         let machine = Machine::new();
         let bearable = || HealthSensors::at(&machine.0).bearable(85);
         assert_eq!(bearable(), 85);
@@ -222,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_raspberry_pi_tells_how_it_is() {
+    fn the_sensors_of_a_raspberry_pi_are_read() {
         let pi = Machine::new();
         pi.write("sys/class/thermal/thermal_zone0/temp", "48312\n");
         pi.write("sys/class/thermal/thermal_zone1/temp", "61000\n");
@@ -236,7 +235,7 @@ mod tests {
         let mounts = "/dev/root / ext4 rw,noatime 0 0\n/dev/sda1 /var/lib ext4 rw 0 0\n\
                       /dev/sda1 /var/lib ext4 ro,noatime 0 0\n/dev/sdb /var/libel ext4 ro 0 0\n";
         pi.write("proc/mounts", mounts);
-        let well = pi.feel();
+        let healthy = pi.feel();
         let expected = HealthSample {
             temperature: Some(61_000),
             under_voltage: Some(false),
@@ -244,7 +243,7 @@ mod tests {
             read_only: vec!["/var/lib/db".into()],
             disk_errors: Some(3),
         };
-        assert_eq!(well, expected);
+        assert_eq!(healthy, expected);
         pi.write(THROTTLED[0], "0x50005\n");
         assert_eq!((pi.feel().under_voltage, pi.feel().throttled), (Some(true), Some(true)));
         pi.write(THROTTLED[0], "0\n");
@@ -256,7 +255,7 @@ mod tests {
 
     #[test]
     fn this_machine_answers() {
-        let feeling = HealthSensors::default().feel(&["/proc".into()]);
-        assert!(feeling.read_only.is_empty(), "{feeling:?}");
+        let sample = HealthSensors::default().feel(&["/proc".into()]);
+        assert!(sample.read_only.is_empty(), "{sample:?}");
     }
 }

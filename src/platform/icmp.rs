@@ -12,7 +12,7 @@ const REPLY_V6: u32 = 129;
 /// Room for a few dozen replies: more are of no use.
 const BUFFER: usize = 64 * 1024;
 
-/// A non-blocking, close-on-exec raw socket that hears echo replies for one identifier.
+/// A non-blocking, close-on-exec raw socket that receives echo replies for one identifier.
 ///
 /// IPv4 replies arrive with their IP header, IPv6 replies without; the kernel computes and checks
 /// the checksums of ICMPv6 (RFC 3542, section 3.1), and only those.
@@ -35,7 +35,7 @@ impl IcmpSocket {
         let kind = Type::RAW.nonblocking().cloexec();
         let socket = Socket::new(domain, kind, Some(protocol))?;
         socket.attach_filter(&program(v6, identifier))?;
-        // The usual size would do as well.
+        // The default size works too.
         let _ = socket.set_recv_buffer_size(BUFFER);
         Ok(IcmpSocket { socket })
     }
@@ -57,7 +57,7 @@ impl IcmpSocket {
         self.send(to, message)
     }
 
-    /// As [`IcmpSocket::send`], to an address that may need an interface to be one (`fe80::…`).
+    /// As [`IcmpSocket::send`], to an address with a scope id, such as a link-local one.
     ///
     /// # Errors
     /// As [`IcmpSocket::send`].
@@ -69,7 +69,7 @@ impl IcmpSocket {
     /// The next packet, cut to the buffer, and who sent it; `None` if there is none now.
     ///
     /// # Errors
-    /// What an earlier request came to, such as `HOSTUNREACH`.
+    /// The error caused by an earlier request, such as `EHOSTUNREACH`.
     pub fn receive<'a>(&self, buffer: &'a mut [u8]) -> io::Result<Option<(IpAddr, &'a [u8])>> {
         match rustix::net::recvfrom(&self.socket, &mut *buffer, RecvFlags::empty()) {
             Ok((length, _, from)) => {

@@ -1,4 +1,4 @@
-//! Restriction of a process's file system access to what it is to read: landlock(7), Linux 5.13.
+//! A read-only file system sandbox: landlock(7), Linux 5.13.
 use landlock::{
     ABI, Access, AccessFs, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetStatus,
     path_beneath_rules,
@@ -6,8 +6,8 @@ use landlock::{
 use std::io;
 use std::path::Path;
 
-/// From now on the calling thread, and the program that it becomes, can open only what is in these
-/// directories, and these files: to read and to run them. Those that are not there are left out.
+/// Restricts the calling thread, and any program that it executes, to reading and executing these
+/// files and directories. Missing paths are ignored.
 ///
 /// # Errors
 /// [`io::ErrorKind::Unsupported`]: the kernel does not have it, or it is switched off.

@@ -1,11 +1,11 @@
 //! The launcher (`latido programs`): a process that starts external programs for a companion.
 //!
-//! A companion has secrets and gains no privileges. The programs that it needs must not run as its
-//! user, and some must gain privileges: `sendmail` is set-group-ID, `ping` has a capability. So the
-//! companion starts a launcher as the programs' user before it gives up root, and names the command
-//! lines of the configuration. Only those may gain privileges, whatever it asks for later.
+//! A companion holds secrets and cannot gain privileges. Its external programs must run as another
+//! user, and some must gain privileges: `sendmail` is set-group-ID, and `ping` has a capability. So
+//! before dropping root, the companion starts a launcher as that user and sends it the configured
+//! command lines. Only those may gain privileges, whatever the companion requests later.
 //!
-//! Each message on the socket between them is a tag and words, each ended by a zero byte.
+//! A message on their socket is a tag byte followed by NUL-terminated words.
 use super::process::{self, Child, ChildExit, Launch, TICK, wait_readable};
 use super::user::User;
 use super::{role, thread, user_program};
@@ -25,23 +25,24 @@ use std::process::Command;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// A command line of the configuration; one to which arguments may be added.
+/// An allowed command line: exactly as given, or with any further arguments.
 const EXACT: u8 = b'=';
 const PREFIX: u8 = b'+';
 /// Ends that list. Other programs run without new privileges (`OPEN`) or are refused (`CLOSED`).
 const OPEN: u8 = b'o';
 const CLOSED: u8 = b'c';
-/// Variables, an empty word, and a command line. With the socket for the replies, and the input.
+/// A request: environment variables, an empty word, and the command line. The reply socket and
+/// standard input are attached.
 const RUN: u8 = b'r';
-/// Replies: its process id, with its output; why it cannot be run; its exit code or signal.
+/// Replies: the PID with the output pipe attached; a spawn error; the exit code; the fatal signal.
 const STARTED: u8 = b's';
 const FAILED: u8 = b'f';
 const EXITED: u8 = b'x';
 const SIGNALLED: u8 = b'k';
 /// Longest message, in bytes.
 const MESSAGE_MAX: usize = 128 << 10;
-/// A launcher that takes longer to start a program hangs.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// The launcher counts as hung if it takes longer to start a program.
+const TIMEOUT: Duration = Duration::from_secs(20);
 const STACK: usize = 128 << 10;
 
 /// This process's connection to its launcher.
@@ -72,11 +73,11 @@ pub fn start(list: &ProgramList) -> io::Result<()> {
     let (ours, theirs) = socket_pair()?;
     let mut command = Command::new("/proc/self/exe");
     command.arg0("latido").arg("programs").envs(user.iter().flat_map(User::environment));
-    // Capabilities that a unit gives to Latido are not for these programs.
+    // Do not pass the systemd unit's ambient capabilities on to these programs.
     let _ = rustix::thread::clear_ambient_capability_set();
     let launch = Launch { user: user.as_ref(), outlives: true, ..Launch::default() };
     process::spawn_connected(command, theirs, &launch)?;
-    set_socket_timeout(&ours, Timeout::Send, Some(PATIENCE))?;
+    set_socket_timeout(&ours, Timeout::Send, Some(TIMEOUT))?;
     for words in &list.commands {
         send(ours.as_fd(), EXACT, &encode(words.iter().map(OsStr::new)), &[])?;
     }
@@ -92,8 +93,8 @@ pub(super) fn connection() -> Option<BorrowedFd<'static>> {
     LAUNCHER.get().map(AsFd::as_fd)
 }
 
-/// Has the launcher start a program: the child, and its output. If the launcher is dead this
-/// process ends, because only a new companion has the privileges to start another.
+/// Starts a program through the launcher, and returns the child and its output. Exits if the
+/// launcher is dead, because only a restarted companion has the privileges to start another.
 pub(super) fn launch(
     launcher: BorrowedFd<'_>,
     command: &Command,
@@ -109,7 +110,7 @@ pub(super) fn launch(
     }
     sent?;
     drop(theirs);
-    set_socket_timeout(&call, Timeout::Recv, Some(PATIENCE))?;
+    set_socket_timeout(&call, Timeout::Recv, Some(TIMEOUT))?;
     let mut reply = receive(call.as_fd(), RecvFlags::empty())?;
     match (reply.tag, reply.fds.pop(), reply.number()) {
         (STARTED, Some(output), Some(pid)) => Ok((Child::launched(pid, call)?, output)),
@@ -134,7 +135,7 @@ pub(super) fn kill(call: BorrowedFd<'_>) {
     let _ = rustix::net::shutdown(call, rustix::net::Shutdown::Write);
 }
 
-/// The launcher itself. Its standard input leads to the companion.
+/// The launcher's main loop. Standard input is the socket to the companion.
 pub fn serve() {
     role::hide_memory();
     let _ = rustix::thread::set_name(c"latido-programs");
@@ -156,7 +157,7 @@ pub fn serve() {
                     let _ = send(call.as_fd(), FAILED, b"it is not in the configuration", &[]);
                     continue;
                 };
-                // Without a thread the call ends, which the companion sees.
+                // If the thread cannot start, the companion sees the reply socket close.
                 let _ = thread::start("program", STACK, move || {
                     if !is_listed {
                         role::forbid_new_privileges();
@@ -181,7 +182,7 @@ fn command_of(request: &[u8], listed: &[LauncherMessage]) -> (Option<Command>, b
     let fits =
         |it: &LauncherMessage| line == it.body || (it.tag == PREFIX && line.starts_with(&it.body));
     let is_listed = listed.iter().any(fits);
-    // `LD_PRELOAD` and the like would make another program of a listed one.
+    // Variables such as `LD_PRELOAD` could inject code into a listed program.
     variables.retain(|(name, _)| !is_listed || name.as_bytes().starts_with(b"LATIDO_"));
     let mut command = words.next().map(user_program::command);
     command.iter_mut().for_each(|it| _ = it.args(words.clone()).envs(variables.clone()));
@@ -230,7 +231,7 @@ impl LauncherMessage {
     }
 }
 
-/// A zero byte within a word would end it, so it is left out.
+/// Encodes NUL-terminated words, dropping any NUL bytes within them.
 fn encode<'a>(words: impl IntoIterator<Item = &'a OsStr>) -> Vec<u8> {
     let mut bytes = Vec::new();
     for word in words {
@@ -260,7 +261,7 @@ fn send(socket: BorrowedFd<'_>, tag: u8, body: &[u8], fds: &[BorrowedFd<'_>]) ->
 }
 
 fn receive(socket: BorrowedFd<'_>, flags: RecvFlags) -> Result<LauncherMessage, Errno> {
-    // Its length first: most are a few bytes long.
+    // Peek at the length to size the buffer: most messages are tiny.
     let peek = flags | RecvFlags::PEEK | RecvFlags::TRUNC;
     let (_, length) = rustix::io::retry_on_intr(|| rustix::net::recv(socket, &mut [0_u8], peek))?;
     let (mut tag, mut body) = ([0], vec![0; length.saturating_sub(1).min(MESSAGE_MAX)]);

@@ -26,7 +26,7 @@ pub fn addresses() -> Result<Vec<IpAddr>, Errno> {
     Ok(found)
 }
 
-/// What /etc/hosts says of a name, loopback addresses left out; nobody else is asked.
+/// The non-loopback addresses of `name` in /etc/hosts. No other source is consulted.
 pub fn listed(name: &str) -> Vec<IpAddr> {
     let text = std::fs::read_to_string("/etc/hosts").unwrap_or_default();
     listed_in(&text, name)

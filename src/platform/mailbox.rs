@@ -1,4 +1,4 @@
-//! A bounded queue into an event loop: other threads put, the loop finds its descriptor readable.
+//! A bounded queue into an event loop, with an eventfd that becomes readable on each message.
 use rustix::event::{EventfdFlags, eventfd};
 use rustix::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::io;
@@ -9,60 +9,60 @@ use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 #[derive(Debug)]
 pub struct Mailbox<T> {
     queue: Receiver<T>,
-    bell: Arc<OwnedFd>,
+    wake: Arc<OwnedFd>,
 }
 
 /// The other threads' end.
 #[derive(Debug)]
 pub struct Sender<T> {
     queue: SyncSender<T>,
-    bell: Arc<OwnedFd>,
+    wake: Arc<OwnedFd>,
 }
 
 impl<T> Clone for Sender<T> {
     fn clone(&self) -> Self {
-        Sender { queue: self.queue.clone(), bell: self.bell.clone() }
+        Sender { queue: self.queue.clone(), wake: self.wake.clone() }
     }
 }
 
-/// A mailbox of `places` places.
+/// Creates a mailbox with room for `capacity` messages.
 ///
 /// # Errors
-/// No eventfd is to be had.
-pub fn mailbox<T>(places: usize) -> io::Result<(Mailbox<T>, Sender<T>)> {
-    let bell = Arc::new(eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?);
-    let (sender, queue) = sync_channel(places);
-    Ok((Mailbox { queue, bell: bell.clone() }, Sender { queue: sender, bell }))
+/// The eventfd cannot be created.
+pub fn mailbox<T>(capacity: usize) -> io::Result<(Mailbox<T>, Sender<T>)> {
+    let wake = Arc::new(eventfd(0, EventfdFlags::NONBLOCK | EventfdFlags::CLOEXEC)?);
+    let (sender, queue) = sync_channel(capacity);
+    Ok((Mailbox { queue, wake: wake.clone() }, Sender { queue: sender, wake }))
 }
 
 impl<T> AsFd for Mailbox<T> {
     fn as_fd(&self) -> BorrowedFd<'_> {
-        self.bell.as_fd()
+        self.wake.as_fd()
     }
 }
 
 impl<T> Mailbox<T> {
     /// Makes the descriptor unreadable again; to be called before [`Mailbox::take`].
     pub fn hush(&self) {
-        let _ = rustix::io::read(&*self.bell, &mut [0u8; 8]);
+        let _ = rustix::io::read(&*self.wake, &mut [0u8; 8]);
     }
 
-    /// The oldest letter. Never blocks, allocates nothing.
+    /// Removes the oldest message, without blocking or allocating.
     pub fn take(&self) -> Option<T> {
         self.queue.try_recv().ok()
     }
 }
 
 impl<T> Sender<T> {
-    /// Puts a letter in; waits while the mailbox is full. False: the loop has ended.
-    pub fn put(&self, letter: T) -> bool {
-        let put = match self.queue.try_send(letter) {
+    /// Sends a message, blocking while the mailbox is full. Returns false if the receiver is gone.
+    pub fn put(&self, message: T) -> bool {
+        let put = match self.queue.try_send(message) {
             Ok(()) => true,
-            Err(TrySendError::Full(letter)) => self.queue.send(letter).is_ok(),
+            Err(TrySendError::Full(message)) => self.queue.send(message).is_ok(),
             Err(TrySendError::Disconnected(_)) => false,
         };
-        // Non-blocking: a full counter means that the loop has been rung long ago.
-        let _ = rustix::io::write(&*self.bell, &1u64.to_ne_bytes());
+        // This fails only if the counter is full, and then the eventfd is already readable.
+        let _ = rustix::io::write(&*self.wake, &1u64.to_ne_bytes());
         put
     }
 }
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn letters_ring_and_come_in_order() {
+    fn messages_wake_the_loop_and_arrive_in_order() {
         let (mailbox, sender) = mailbox(4).unwrap();
         assert!(!readable(mailbox.as_fd()));
         assert!(sender.put(1) && sender.clone().put(2));

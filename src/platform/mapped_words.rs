@@ -1,4 +1,4 @@
-//! A few words of memory in a file: what is stored there outlives the process, even SIGKILL.
+//! Words in a memory-mapped file, which survive even if the process is killed.
 use rustix::fd::OwnedFd;
 use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
@@ -15,18 +15,17 @@ pub struct MappedWords {
 }
 
 #[allow(unsafe_code)]
-// SAFETY: the words are only reached as atomics.
+// SAFETY: the words are only accessed atomically.
 unsafe impl Send for MappedWords {}
 #[allow(unsafe_code)]
-// SAFETY: the words are only reached as atomics.
+// SAFETY: the words are only accessed atomically.
 unsafe impl Sync for MappedWords {}
 
 impl MappedWords {
-    /// Maps so many words of the file, which is made as long as that first. It must not be
-    /// truncated afterwards.
+    /// Resizes the file to `words` words and maps it. The file must not be truncated afterwards.
     ///
     /// # Errors
-    /// Those of `ftruncate(2)`, `fallocate(2)` and `mmap(2)`; no space is left.
+    /// `ftruncate(2)`, `fallocate(2)` or `mmap(2)` fails, for example on a full disk.
     #[allow(unsafe_code)]
     pub fn map(file: &OwnedFd, words: usize) -> io::Result<MappedWords> {
         let len = words.max(1) * size_of::<u64>();

@@ -7,28 +7,27 @@ use rustix::param::page_size;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::ops::Range;
 
-/// Keeps everything that the process uses in memory; mlock(2). Call it when all threads run and
-/// everything is allocated.
+/// Locks the process's memory (mlock(2)). Call it after starting all threads and allocating
+/// everything.
 ///
-/// The whole program is read in: when the disk is what failed, the code that takes over must not
-/// come from it. The unused part of each stack is locked only once it is used.
-/// Memory mapped later is not locked (no `MCL_FUTURE`): under a limit, every later allocation could
-/// fail, and the engine allocates nothing anyway.
+/// The whole executable is faulted in, so that a takeover works even if the disk has failed. Unused
+/// stack is locked only on first use. Later mappings are not locked (no `MCL_FUTURE`): under a
+/// limit that could make allocations fail, and the engine does not allocate anyway.
 pub fn lock_memory() -> Result<(), SchedError> {
-    // The soft limit is often below the hard one; where neither may be raised, mlockall decides.
+    // Raise the limit as far as permitted: the soft limit is often below the hard one.
     let limit = getrlimit(Resource::Memlock);
     let unlimited = Rlimit { current: None, maximum: None };
     if setrlimit(Resource::Memlock, unlimited).is_err() {
         let raised = Rlimit { current: limit.maximum, maximum: limit.maximum };
-        // A refusal changes nothing and is seen below.
+        // If this fails and it matters, mlockall reports it.
         let _ = setrlimit(Resource::Memlock, raised);
     }
     let locked = match rustix::mm::mlockall(MlockAllFlags::CURRENT | MlockAllFlags::ONFAULT) {
         Ok(()) => {
-            read_in_all_but(&super::thread::unused());
+            lock_all_except(&super::thread::unused());
             Ok(())
         }
-        // Before Linux 4.4: the stacks are kept whole.
+        // Kernels before 4.4 lack `MCL_ONFAULT`, so whole stacks are locked.
         Err(Errno::INVAL) => rustix::mm::mlockall(MlockAllFlags::CURRENT),
         Err(why) => Err(why),
     };
@@ -39,24 +38,23 @@ pub fn lock_memory() -> Result<(), SchedError> {
     })
 }
 
-/// Reads in and keeps whatever is mapped, but for these parts.
+/// Faults in and locks all readable mappings except `parts`.
 #[allow(unsafe_code)]
-fn read_in_all_but(parts: &[Range<usize>]) {
-    // Without procfs pages are kept as they are used.
+fn lock_all_except(parts: &[Range<usize>]) {
+    // Without procfs, pages are only locked on first use.
     let maps = std::fs::read_to_string("/proc/self/maps").unwrap_or_default();
     let page = page_size();
     for mapping in maps.lines().filter_map(mapping) {
         for part in without(mapping, parts, page) {
             let at = std::ptr::with_exposed_provenance_mut(part.start);
-            // SAFETY: locking changes nothing that the program can see. A range that is gone by now
-            // is refused, and so is what is no memory (the kernel's own pages): as with mlockall,
-            // that is no fault.
+            // SAFETY: locking does not change memory contents. It fails harmlessly on ranges that
+            // have been unmapped and on the kernel's special pages.
             let _ = unsafe { rustix::mm::mlock(at, part.len()) };
         }
     }
 }
 
-/// The addresses of a line of `/proc/self/maps`, if they may be read; proc(5).
+/// The address range in a line of `/proc/self/maps`, if the mapping is readable; proc(5).
 fn mapping(line: &str) -> Option<Range<usize>> {
     let mut words = line.split(' ');
     let (from, to) = words.next()?.split_once('-')?;
@@ -65,7 +63,7 @@ fn mapping(line: &str) -> Option<Range<usize>> {
     readable.then_some(address(from)?..address(to)?)
 }
 
-/// What is left of `whole` without these parts; a page that is only partly in one stays.
+/// Subtracts `parts` from `whole`, keeping pages that are only partly covered.
 fn without(whole: Range<usize>, parts: &[Range<usize>], page: usize) -> Vec<Range<usize>> {
     let inside = |part: &Range<usize>| {
         let from = part.start.max(whole.start).next_multiple_of(page);
@@ -82,30 +80,30 @@ fn without(whole: Range<usize>, parts: &[Range<usize>], page: usize) -> Vec<Rang
 /// Bytes of stack that [`prefault_stack`] touches.
 pub const STACK_BYTES: usize = 64 * 1024;
 
-/// What [`give_back_stack`] leaves at least.
-const KEPT_LEAST: usize = 32 * 1024;
+/// The minimum that [`give_back_stack`] keeps.
+const KEPT_MIN: usize = 32 * 1024;
 
-/// Touches the calling thread's stack 64 KiB deep, so that growing into it later causes no page
-/// fault. Before [`lock_memory`], which then keeps it.
+/// Touches 64 KiB of the calling thread's stack to avoid page faults later. Call it before
+/// [`lock_memory`].
 #[inline(never)]
 pub fn prefault_stack() {
     let mut pages = [0u8; STACK_BYTES];
-    // Without this the compiler sees that nobody reads the array, and drops it.
+    // Keeps the compiler from optimizing the array away.
     std::hint::black_box(&mut pages);
 }
 
-/// Gives back what a start has used of the main thread's stack, but for the next `kept` bytes, at
-/// least 32 KiB: for a program that builds much at first and then stays in one loop. What was
-/// [locked](lock_memory) there would be kept for ever. A page that is needed again is empty, and is
-/// kept from then on. For other threads it does nothing: where their stacks end, no mapping tells.
+/// Releases the main thread's stack beyond the next `kept` bytes (at least 32 KiB). Call it after a
+/// stack-heavy start-up, whose pages would otherwise stay [locked](lock_memory). A released page is
+/// locked again on its next use. Does nothing on other threads, whose stack bounds cannot be read
+/// from the mappings.
 #[allow(unsafe_code)]
 #[inline(never)]
 pub fn give_back_stack(kept: usize) {
     if rustix::thread::gettid() != rustix::process::getpid() {
         return;
     }
-    let kept = kept.max(KEPT_LEAST);
-    // In a frame of its own, which lies below those of all callers.
+    let kept = kept.max(KEPT_MIN);
+    // This function is never inlined, so its frame is below those of all callers.
     let here = 0u8;
     let here = std::ptr::from_ref(&here).addr();
     let maps = std::fs::read_to_string("/proc/self/maps").unwrap_or_default();
@@ -116,11 +114,10 @@ pub fn give_back_stack(kept: usize) {
     let end = here.saturating_sub(kept) / page * page;
     let Some(len) = end.checked_sub(stack.start).filter(|len| *len > 0) else { return };
     let at = std::ptr::with_exposed_provenance_mut(stack.start);
-    // SAFETY: this is the main thread, whose stack is a mapping of its own. These whole pages of it
-    // lie `kept` bytes below this function's frame, which is not part of a caller's: nobody has
-    // anything there.
+    // SAFETY: the main thread's stack is a separate mapping. These whole pages are at least `kept`
+    // bytes below the current frame, so they hold no live data.
     //
-    // Before Linux 5.18 it is refused: then the pages stay as they are.
+    // This fails harmlessly before Linux 5.18.
     let _ = unsafe { rustix::mm::madvise(at, len, Advice::LinuxDontneedLocked) };
 }
 
@@ -160,9 +157,9 @@ mod tests {
     mod as_root {
         use super::*;
 
-        /// Whether this is the process of its own that the test has started for itself: a lock
-        /// holds for all threads, and for as long as they live.
-        fn is_alone(test: &str) -> bool {
+        /// Reruns `test` in a child process, because locking affects all threads. Returns true in
+        /// the child.
+        fn run_in_child(test: &str) -> bool {
             const ASKED: &str = "LATIDO_TEST_LOCK_MEMORY";
             if std::env::var_os(ASKED).is_some() {
                 return true;
@@ -179,16 +176,16 @@ mod tests {
 
         #[test]
         fn what_is_reserved_is_locked_but_no_unused_stack() {
-            if !is_alone("what_is_reserved_is_locked_but_no_unused_stack") {
+            if !run_in_child("what_is_reserved_is_locked_but_no_unused_stack") {
                 return;
             }
             const ROOMY: usize = 8 << 20;
-            let (tell, told) = std::sync::mpsc::channel();
+            let (sender, receiver) = std::sync::mpsc::channel();
             let _waits = crate::thread::start("roomy", ROOMY, move || {
-                tell.send(()).expect("somebody listens");
+                sender.send(()).expect("somebody listens");
                 std::thread::park();
             });
-            told.recv().expect("it runs");
+            receiver.recv().expect("it runs");
             let reserved: Vec<u8> = Vec::with_capacity(ROOMY);
             prefault_stack();
             let before = kilobytes("VmRSS:");
@@ -203,7 +200,7 @@ mod tests {
 
         #[test]
         fn a_refusal_names_the_limit() {
-            if !is_alone("a_refusal_names_the_limit") {
+            if !run_in_child("a_refusal_names_the_limit") {
                 return;
             }
             let limit = Rlimit { current: Some(64 << 10), maximum: Some(64 << 10) };

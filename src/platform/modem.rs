@@ -1,4 +1,4 @@
-//! Modem lines, and RS-485 as the kernel does it.
+//! Modem control lines and the kernel's RS-485 mode.
 //!
 //! On a null-modem cable our DTR is the peer's DSR and DCD, and our RTS its CTS. A port that is
 //! closed, a machine without power and a cable that is pulled drop them at once.
@@ -6,7 +6,7 @@ use rustix::fd::{AsRawFd, BorrowedFd};
 use std::path::PathBuf;
 use std::{fs, io};
 
-/// Lines that tell of the peer.
+/// A set of modem input lines, which show the peer's state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lines(u8);
 
@@ -22,13 +22,13 @@ impl Lines {
     const NAMED: [(Lines, &'static str); 3] =
         [(Lines::DSR, "DSR"), (Lines::DCD, "DCD"), (Lines::CTS, "CTS")];
 
-    /// These and those.
+    /// The union of both sets.
     #[must_use]
     pub const fn with(self, other: Lines) -> Lines {
         Lines(self.0 | other.0)
     }
 
-    /// These without those.
+    /// This set minus `other`.
     #[must_use]
     pub const fn without(self, other: Lines) -> Lines {
         Lines(self.0 & !other.0)
@@ -44,7 +44,7 @@ impl Lines {
         self.0
     }
 
-    /// From such bits.
+    /// The inverse of [`Lines::bits`].
     pub const fn from_bits(bits: u8) -> Lines {
         Lines(bits & 7)
     }
@@ -65,8 +65,8 @@ pub trait ModemLines: Send {
     fn read(&mut self) -> io::Result<Lines>;
 }
 
-/// The lines in a file, for tests: its words are the names of those that are up. A missing file has
-/// none up.
+/// Simulated lines for tests: a file that lists the names of the raised lines. If it is missing,
+/// none are raised.
 #[derive(Debug)]
 pub struct FileLines(pub PathBuf);
 
@@ -85,7 +85,7 @@ impl ModemLines for FileLines {
 /// The device has none (a pseudo-terminal), or is gone.
 pub fn read(port: BorrowedFd<'_>) -> io::Result<Lines> {
     let mut bits: libc::c_int = 0;
-    // SAFETY: TIOCMGET writes one int, and that is what it gets; the descriptor is open.
+    // SAFETY: TIOCMGET writes one int to `bits`; the descriptor is open.
     #[allow(unsafe_code)]
     let outcome = unsafe { libc::ioctl(port.as_raw_fd(), libc::TIOCMGET, &raw mut bits) };
     if outcome < 0 {
@@ -103,9 +103,9 @@ pub fn read(port: BorrowedFd<'_>) -> io::Result<Lines> {
 /// Our own lines, as the peer sees them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OwnLines {
-    /// DTR and RTS: this node is there.
+    /// DTR and RTS, which signal that this node is up.
     Both,
-    /// RTS alone: an RS-485 transceiver sends.
+    /// Only RTS, which enables an RS-485 transmitter.
     Rts,
 }
 
@@ -119,7 +119,7 @@ pub fn set(port: BorrowedFd<'_>, own: OwnLines, up: bool) -> io::Result<()> {
         OwnLines::Rts => libc::TIOCM_RTS,
     };
     let request = if up { libc::TIOCMBIS } else { libc::TIOCMBIC };
-    // SAFETY: both requests read one int, and that is what they get; the descriptor is open.
+    // SAFETY: both requests read one int from `bits`; the descriptor is open.
     #[allow(unsafe_code)]
     let outcome = unsafe { libc::ioctl(port.as_raw_fd(), request, &raw const bits) };
     if outcome < 0 { Err(io::Error::last_os_error()) } else { Ok(()) }
@@ -138,7 +138,8 @@ struct SerialRs485 {
 const SER_RS485_ENABLED: u32 = 1;
 const SER_RS485_RTS_ON_SEND: u32 = 2;
 
-/// Has the driver switch an RS-485 transceiver by RTS (`TIOCSRS485`). False: it cannot.
+/// Makes the driver control an RS-485 transceiver with RTS (`TIOCSRS485`). Returns false if it
+/// cannot.
 pub fn kernel_rs485(port: BorrowedFd<'_>) -> bool {
     let mut wanted =
         SerialRs485 { flags: SER_RS485_ENABLED | SER_RS485_RTS_ON_SEND, ..Default::default() };
@@ -146,7 +147,7 @@ pub fn kernel_rs485(port: BorrowedFd<'_>) -> bool {
     // at eight words; the descriptor is open.
     #[allow(unsafe_code)]
     let outcome = unsafe { libc::ioctl(port.as_raw_fd(), libc::TIOCSRS485, &raw mut wanted) };
-    // What it could not do it has taken out of the flags.
+    // The driver clears the flags that it does not support.
     outcome == 0 && wanted.flags & SER_RS485_ENABLED != 0
 }
 

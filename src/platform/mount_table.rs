@@ -10,13 +10,13 @@ pub(super) const OWN_TABLE: &str = "/proc/thread-self/mountinfo";
 /// A mounted file system, or a part of one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mounted {
-    /// Its number; no other mount of this machine has the same, in whatever namespace.
+    /// The mount id, unique across all namespaces.
     pub id: u64,
-    /// The mount that it stands on.
+    /// The id of the parent mount.
     parent: u64,
-    /// The number of the disk; that of some file systems (btrfs, NFS) is made up.
+    /// The major and minor device number. Some file systems (btrfs, NFS) have an anonymous one.
     pub disk: (u32, u32),
-    /// Which part of the file system; `/`: all of it.
+    /// The directory of the file system that is mounted; `/` for all of it.
     pub root: PathBuf,
     /// The mount point.
     pub directory: PathBuf,
@@ -24,7 +24,7 @@ pub struct Mounted {
     pub fs: String,
     /// The device or server, as it was given to mount(2).
     pub source: String,
-    /// Those of the mount and those of the file system.
+    /// The mount options, followed by the superblock options.
     options: String,
 }
 
@@ -45,18 +45,18 @@ impl Mounted {
         Some(Mounted { id, parent, disk, root, directory, fs, source, options })
     }
 
-    /// Whether it stands directly on another.
+    /// Whether `other` is its parent mount.
     pub fn is_on(&self, other: &Mounted) -> bool {
         self.parent == other.id
     }
 
-    /// Whether its number is made up, and not that of a disk.
+    /// Whether its device number is anonymous, rather than that of a block device.
     pub fn is_anonymous(&self) -> bool {
         self.disk.0 == 0
     }
 
-    /// Whether both show the same file system. An anonymous number alone does not tell: the kernel
-    /// gives it to the next file system as soon as it is free.
+    /// Whether both mounts show the same file system. Anonymous device numbers are reused, so for
+    /// those the type and source must match too.
     pub fn is_same_disk(&self, other: &Mounted) -> bool {
         let alike = (&self.fs, &self.source) == (&other.fs, &other.source);
         self.disk == other.disk && (alike || !self.is_anonymous())
@@ -93,7 +93,7 @@ pub(super) fn unescape(field: &[u8]) -> PathBuf {
 pub struct MountTable(Vec<Mounted>);
 
 impl MountTable {
-    /// That of this thread.
+    /// Reads the calling thread's mount table.
     ///
     /// # Errors
     /// /proc is not mounted.
@@ -101,7 +101,7 @@ impl MountTable {
         Self::from(OWN_TABLE).ok_or_else(|| msg!(mount_table_unreadable))
     }
 
-    /// That of another process.
+    /// Reads another process's mount table.
     pub fn of(pid: i32) -> Option<MountTable> {
         Self::from(&format!("/proc/{pid}/mountinfo"))
     }
@@ -119,22 +119,22 @@ impl MountTable {
         self.0.iter()
     }
 
-    /// A directory by the name that the table has for it: without links on the way.
+    /// The path of `directory` as the table would list it, with symbolic links resolved.
     pub fn name(&self, directory: &Path) -> PathBuf {
         let plain: PathBuf = directory.components().collect();
-        // What is listed is not looked up: a server that hangs would hold that up.
+        // Do not resolve a listed mount point: a hung file server would block the call.
         if self.0.iter().any(|one| one.directory == plain) {
             return plain;
         }
         std::fs::canonicalize(&plain).unwrap_or(plain)
     }
 
-    /// What is mounted in a directory; several stand on each other.
+    /// The mounts on `directory`. Several can be stacked.
     pub fn at<'a>(&'a self, directory: &'a Path) -> impl Iterator<Item = &'a Mounted> {
         self.0.iter().filter(move |one| one.directory == directory)
     }
 
-    /// These mounts and all that stands on them.
+    /// The mounts that match `first`, and all their descendants.
     pub fn with_all_above(&self, first: impl Fn(&Mounted) -> bool) -> Vec<&Mounted> {
         let mut found: Vec<&Mounted> = self.0.iter().filter(|one| first(one)).collect();
         let mut next = 0;
@@ -149,7 +149,7 @@ impl MountTable {
         found
     }
 
-    /// Whether nothing stands on it.
+    /// Whether it has no child mounts.
     pub fn is_bare(&self, mounted: &Mounted) -> bool {
         !self.0.iter().any(|one| one.parent == mounted.id && one.id != mounted.id)
     }

@@ -26,10 +26,10 @@ pub fn new_user() -> io::Result<()> {
     unshare(UnshareFlags::NEWUSER)
 }
 
-/// Does something with the mounts of another process, in a thread that ends with it.
+/// Runs `job` on a temporary thread in another process's mount namespace.
 ///
 /// # Errors
-/// The kernel's: the process has ended, or this one may not (CAP_SYS_ADMIN).
+/// The process has exited, or CAP_SYS_ADMIN is missing.
 pub fn in_mounts_of<T: Send>(pid: i32, job: impl FnOnce() -> T + Send) -> io::Result<T> {
     let space = std::fs::File::open(format!("/proc/{pid}/ns/mnt"))?;
     let enter = move || {

@@ -1,4 +1,4 @@
-//! Address probes ("does anybody have this address?") as Ethernet frames, and their answers.
+//! ARP and NDP frames that ask who has an address, and parsing of the answers.
 use crate::netlink::{Flags, IfAddress};
 use smoltcp::phy::ChecksumCapabilities;
 use smoltcp::wire::{
@@ -13,11 +13,11 @@ use std::time::Duration;
 pub const ETHERTYPE_ARP: u16 = 0x0806;
 /// IPv6.
 pub const ETHERTYPE_IPV6: u16 = 0x86dd;
-/// Where an ARP frame has its sender's IPv4 address.
+/// The offset of the sender's IPv4 address in an ARP frame.
 pub const ARP_SENDER_AT: u32 = 28;
-/// What a neighbour advertisement has where: the next header (ICMPv6) and the type.
+/// The (offset, value) pairs that identify a neighbour advertisement: next header and ICMPv6 type.
 pub const ADVERTISEMENT: [(u32, u8); 2] = [(20, 58), (54, 136)];
-/// Where it has the last word of its target.
+/// The offset of the last four bytes of an advertisement's target address.
 pub const TARGET_END_AT: u32 = 74;
 
 const ETHERNET_HEADER: usize = 14;
@@ -29,21 +29,21 @@ const HOP_LIMIT: u8 = 255;
 const DUMMY_SENDER: Ipv4Addr = Ipv4Addr::new(192, 0, 0, 8);
 
 /// How long the kernel may take to learn an Ethernet address.
-const LEARNS: Duration = Duration::from_millis(100);
+const ARP_WAIT: Duration = Duration::from_millis(100);
 
-/// The Ethernet address that the kernel knows of an IPv4 neighbour. Where it knows none, one empty
-/// datagram to the discard port makes it ask; that takes a moment, so this is not for the engine.
+/// The MAC address of an IPv4 neighbour, from the ARP cache. On a miss, this triggers ARP with an
+/// empty datagram to the discard port and sleeps, so do not call it on the engine's thread.
 pub fn learnt(address: IpAddr) -> Option<[u8; 6]> {
     let IpAddr::V4(wanted) = address else { return None };
-    let look = || {
+    let read_cache = || {
         let table = std::fs::read_to_string("/proc/net/arp").ok()?;
         table.lines().find_map(|line| entry(line, wanted))
     };
-    look().or_else(|| {
+    read_cache().or_else(|| {
         let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
         socket.send_to(&[], (wanted, 9)).ok()?;
-        std::thread::sleep(LEARNS);
-        look()
+        std::thread::sleep(ARP_WAIT);
+        read_cache()
     })
 }
 
@@ -78,11 +78,11 @@ pub fn probe(mac: [u8; 6], address: IpAddr) -> Vec<u8> {
 }
 
 /// An ordinary ARP request or neighbour solicitation for another machine's address, on the
-/// interface `index`. That machine could take a [`probe`] for a conflict: dhcpcd then gives up its
-/// lease, and the kernel an IPv6 address that it is about to use.
+/// interface `index`. That machine could mistake a [`probe`] for a conflict: dhcpcd would give up
+/// its lease, and the kernel would drop a tentative IPv6 address.
 ///
-/// The frame claims the most similar of `own`, which must be current and have no floating address.
-/// `None`: there is no IPv6 address to ask from.
+/// The source is the address in `own` that is closest to `address`. `own` must be current and
+/// contain no floating address. Returns `None` if there is no IPv6 source.
 pub fn request(
     mac: [u8; 6],
     (own, index): (&[IfAddress], u32),
@@ -150,8 +150,7 @@ fn solicitation(
     discovery(buffer, (mac, sender), (group_mac, group), message)
 }
 
-/// A message of the neighbour discovery (RFC 4861) as an Ethernet frame, from one pair of addresses
-/// to another. The buffer has room for it.
+/// Builds a neighbour discovery (RFC 4861) frame in `buffer`, which must be large enough.
 pub fn discovery<'a>(
     buffer: &'a mut [u8],
     (source_mac, source): (EthernetAddress, Ipv6Address),
@@ -185,24 +184,24 @@ pub fn discovery<'a>(
     &buffer[..length]
 }
 
-/// An Ethernet address for people.
+/// Formats a MAC address with colons.
 pub fn show([a, b, c, d, e, f]: [u8; 6]) -> String {
     format!("{a:02x}:{b:02x}:{c:02x}:{d:02x}:{e:02x}:{f:02x}")
 }
 
-/// Who says to have an address.
+/// A host's claim to an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AddressHolder {
     /// The address.
     pub address: IpAddr,
-    /// Whose the address is said to be.
+    /// The MAC address that the claim names.
     pub mac: [u8; 6],
-    /// Who sent the frame; the same, except behind some bonded interfaces.
+    /// The frame's source. It equals `mac`, except with some bonded interfaces.
     pub sender: [u8; 6],
 }
 
-/// What a frame says about an address: any ARP packet that names it as its sender's (RFC 5227,
-/// section 2.1.1), or a neighbour advertisement of it.
+/// Extracts the claim from an ARP packet's sender fields (RFC 5227, section 2.1.1) or from a
+/// neighbour advertisement.
 pub fn holder(frame: &[u8]) -> Option<AddressHolder> {
     let frame = EthernetFrame::new_checked(frame).ok()?;
     let sender = frame.src_addr();
@@ -229,7 +228,7 @@ fn advertised(packet: &[u8], sender: EthernetAddress) -> Option<(IpAddr, Etherne
         return None;
     }
     let icmp = Icmpv6Packet::new_checked(packet.payload()).ok()?;
-    // The kernel may leave a checksum to the hardware, and hand us the frame before that.
+    // With checksum offloading, the checksum may not be filled in yet.
     let unchecked = ChecksumCapabilities::ignored();
     match Icmpv6Repr::parse(&ip.src_addr, &ip.dst_addr, &icmp, &unchecked).ok()? {
         Icmpv6Repr::Ndisc(NdiscRepr::NeighborAdvert { target_addr, lladdr, .. }) => {
@@ -259,12 +258,12 @@ mod tests {
             &[192, 168, 0, 20],
         ];
         assert_eq!(frame, expected.concat());
-        // Whoever hears it learns of no holder of that address.
+        // A receiver must not take the probe for a claim.
         assert_ne!(holder(&frame).map(|one| one.address), Some("192.168.0.20".parse().unwrap()));
     }
 
     #[test]
-    fn a_solicitation_goes_to_the_solicited_node_from_nobody() {
+    fn a_solicitation_goes_from_unspecified_to_the_solicited_node() {
         let frame = probe(MAC, "2001:db8::1:2:20".parse().unwrap());
         assert_eq!(frame[..6], [0x33, 0x33, 0xff, 2, 0, 0x20]);
         let packet = Ipv6Packet::new_checked(&frame[14..]).unwrap();
@@ -303,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_no_answer() {
+    fn truncated_and_unrelated_frames_name_no_holder() {
         let mut frame = probe(MAC, "2001:db8::20".parse().unwrap());
         for length in 0..frame.len() {
             assert_eq!(holder(&frame[..length]), None, "{length} bytes");

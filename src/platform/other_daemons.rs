@@ -1,10 +1,10 @@
 //! Discovery of the other daemons in this network namespace: those whose addresses could collide
 //! with ours.
 //!
-//! Supervisor and engine each hold a socket with an abstract name (unix(7)) that says on which
-//! runtime directory they work. The kernel takes it away with the process, however that ends, and
-//! knows it in the whole network namespace, in other containers too; whoever connects is told by
-//! the kernel who listens. So it can neither be left behind nor be borrowed by another user.
+//! The supervisor and the engine each listen on an abstract socket (unix(7)) named after their
+//! runtime directory. The name is visible throughout the network namespace, even in other
+//! containers. It cannot go stale, because it disappears with the process, and `SO_PEERCRED`
+//! exposes an impostor under another user.
 use super::gate::Tag;
 use rustix::fd::{AsRawFd, OwnedFd};
 use rustix::io::Errno;
@@ -13,52 +13,52 @@ use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
-/// Room in the listener's queue. Each look leaves a connection there, because none is ever
-/// accepted. A full queue does no harm: it shows, too, that the process lives.
-const QUEUE: i32 = 1024;
-/// What the control socket was called when it was made, and is called.
+/// The listen backlog. Connections are never accepted, so each lookup uses up a slot. That is
+/// harmless: a full backlog also proves that the process is alive.
+const BACKLOG: i32 = 1024;
+/// The control socket's name when it is bound, and after it is renamed.
 const SOCKETS: [&str; 2] = ["control.sock.new", "control.sock"];
 
 /// Which process of a daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProcessRole {
-    /// The one that `latido run` is.
+    /// The `latido run` process.
     Supervisor,
-    /// The one that does the work.
+    /// Its child, which runs the event loop.
     Engine,
 }
 
-/// Held for as long as a process works on a runtime directory.
+/// The socket by which a process advertises that it uses a runtime directory.
 #[derive(Debug)]
 pub struct Presence(#[allow(dead_code)] OwnedFd);
 
 impl Presence {
-    /// Shows that this process works on the directory with this tag.
+    /// Advertises that this process uses the directory with this tag.
     ///
     /// # Errors
-    /// `ADDRINUSE`: another process does already.
-    pub fn show(tag: Tag, part: ProcessRole) -> io::Result<Presence> {
+    /// `EADDRINUSE` if another process already does.
+    pub fn show(tag: Tag, role: ProcessRole) -> io::Result<Presence> {
         let socket = socket()?;
-        rustix::net::bind(&socket, &name(tag, part)?)?;
-        rustix::net::listen(&socket, QUEUE)?;
+        rustix::net::bind(&socket, &name(tag, role)?)?;
+        rustix::net::listen(&socket, BACKLOG)?;
         Ok(Presence(socket))
     }
 }
 
-/// A process that shows its presence.
+/// A process that holds a [`Presence`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DaemonProcess {
-    /// Its number; `None` if it is not to be seen from here (another container).
+    /// Its PID; `None` if it is unknown, for example in another container.
     pub pid: Option<u32>,
 }
 
 /// The process that works on the directory with this tag: the supervisor, else the engine.
 pub fn of(tag: Tag) -> Option<DaemonProcess> {
-    [ProcessRole::Supervisor, ProcessRole::Engine].into_iter().find_map(|part| look(tag, part))
+    [ProcessRole::Supervisor, ProcessRole::Engine].into_iter().find_map(|role| probe(tag, role))
 }
 
-/// Whether somebody works on the directory with this tag: also a Latido that does not show its
-/// presence yet, but has a control socket.
+/// Whether a daemon uses the directory with this tag, judging by a [`Presence`] or a control
+/// socket.
 pub fn is_there(tag: Tag) -> bool {
     of(tag).is_some()
         || directories()
@@ -66,8 +66,8 @@ pub fn is_there(tag: Tag) -> bool {
             .any(|dir| Tag::of_directory(dir) == tag || Tag::of(dir.as_os_str().as_bytes()) == tag)
 }
 
-/// Runtime directories of engines in this network namespace, as they were named. What is there has
-/// to be looked at: any user may call a socket so, and another container has other files.
+/// The directories of all control sockets in this network namespace. Treat them as hints: any user
+/// can bind such a name, and the path may belong to another container.
 pub fn directories() -> Vec<PathBuf> {
     let table = std::fs::read("/proc/thread-self/net/unix").unwrap_or_default();
     let mut found = Vec::new();
@@ -84,15 +84,15 @@ pub fn directories() -> Vec<PathBuf> {
     found
 }
 
-fn look(tag: Tag, part: ProcessRole) -> Option<DaemonProcess> {
+fn probe(tag: Tag, role: ProcessRole) -> Option<DaemonProcess> {
     let socket = socket().ok()?;
-    match rustix::net::connect(&socket, &name(tag, part).ok()?) {
+    match rustix::net::connect(&socket, &name(tag, role).ok()?) {
         Ok(()) => {}
-        // Its queue is full: it lives.
+        // A full backlog means that the process is alive.
         Err(Errno::AGAIN) => return Some(DaemonProcess { pid: None }),
         Err(_) => return None,
     }
-    let peer = listener(&socket).ok()?;
+    let peer = peer_credentials(&socket).ok()?;
     let trusted = [0, rustix::process::geteuid().as_raw()].contains(&peer.uid);
     trusted.then(|| DaemonProcess { pid: u32::try_from(peer.pid).ok().filter(|pid| *pid != 0) })
 }
@@ -102,18 +102,18 @@ fn socket() -> io::Result<OwnedFd> {
     Ok(rustix::net::socket_with(AddressFamily::UNIX, SocketType::STREAM, flags, None)?)
 }
 
-fn name(tag: Tag, part: ProcessRole) -> io::Result<SocketAddrUnix> {
-    let part = match part {
+fn name(tag: Tag, role: ProcessRole) -> io::Result<SocketAddrUnix> {
+    let role = match role {
         ProcessRole::Supervisor => "run",
         ProcessRole::Engine => "engine",
     };
-    Ok(SocketAddrUnix::new_abstract_name(format!("{tag}.{part}").as_bytes())?)
+    Ok(SocketAddrUnix::new_abstract_name(format!("{tag}.{role}").as_bytes())?)
 }
 
-/// Who listens at the other end (`SO_PEERCRED`). By hand: a process that cannot be seen from here
-/// has the number 0, which is none for the library.
+/// Reads `SO_PEERCRED` through libc, because rustix cannot represent the PID 0 of a process in
+/// another PID namespace.
 #[allow(unsafe_code)]
-fn listener(socket: &OwnedFd) -> io::Result<libc::ucred> {
+fn peer_credentials(socket: &OwnedFd) -> io::Result<libc::ucred> {
     let mut peer = libc::ucred { pid: 0, uid: u32::MAX, gid: u32::MAX };
     let mut length = size_of::<libc::ucred>() as libc::socklen_t;
     // SAFETY: the kernel writes at most `length` bytes to a plain C value of that size.
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn a_control_socket_tells_of_an_engine() {
+    fn a_control_socket_reveals_an_engine() {
         let dir = TempDir::new();
         let socket = std::os::unix::net::UnixListener::bind(dir.join("control.sock.new"));
         assert!(directories().contains(&dir.to_path_buf()));

@@ -7,15 +7,15 @@ use std::time::{Duration, Instant};
 
 /// Longest line that is logged, in bytes.
 const LINE_MAX: usize = 400;
-/// How much of the beginning is remembered for the status words, in bytes.
+/// How many bytes of the output's start are kept, to search for words such as `running`.
 const HEAD_MAX: usize = 4096;
-/// Begins a line that is data for the reader (RFC 7464), and the longest such line in bytes.
+/// The first byte of a record: a line that is data for the caller, not log text (RFC 7464).
 pub const RECORD_MARK: u8 = 0x1e;
 const RECORD_MAX: usize = 16 * 1024;
-/// Lines logged at once, and then per second.
+/// The rate limit in lines: the initial burst, and the sustained rate per second.
 const BURST: u32 = 100;
 const PER_SECOND: u32 = 10;
-/// Most bytes read at once, so that a script that never stops printing cannot hold us.
+/// The maximum number of bytes per call, so that endless output cannot block the caller.
 const READ_MAX: usize = 64 * 1024;
 
 /// The output of one script.
@@ -28,7 +28,7 @@ pub struct ScriptOutput {
     cut: bool,
     head: Vec<u8>,
     last: String,
-    /// The last record; `None`: there are none in this output.
+    /// The last record; `None` if records are not enabled.
     record: Option<Vec<u8>>,
     budget: u32,
     refilled: Instant,
@@ -54,13 +54,14 @@ impl ScriptOutput {
         }
     }
 
-    /// The same for a program of our own: a line that begins with [`RECORD_MARK`] is not logged.
+    /// Enables records, for Latido's own programs: lines that begin with [`RECORD_MARK`] are not
+    /// logged.
     #[must_use]
     pub fn with_records(self) -> Self {
         ScriptOutput { record: Some(Vec::new()), ..self }
     }
 
-    /// The last such line, without its mark.
+    /// The last record, without its mark.
     pub fn record(&self) -> &[u8] {
         self.record.as_deref().unwrap_or_default()
     }
@@ -69,7 +70,7 @@ impl ScriptOutput {
         self.record.is_some() && self.line.first() == Some(&RECORD_MARK)
     }
 
-    /// The pipe, while somebody may still write to it.
+    /// The pipe, until it reaches end of file.
     pub fn fd(&self) -> Option<BorrowedFd<'_>> {
         self.pipe.as_ref().map(AsFd::as_fd)
     }
@@ -79,7 +80,7 @@ impl ScriptOutput {
         self.pipe.as_ref()
     }
 
-    /// The first few kilobytes, for the status words.
+    /// The first few kilobytes of the output.
     pub fn head(&self) -> &[u8] {
         &self.head
     }
@@ -138,7 +139,7 @@ impl ScriptOutput {
 
     fn end_line(&mut self) {
         if self.is_in_record() {
-            // That leaves an empty line.
+            // This empties `line`, so nothing is logged below.
             (self.record, self.cut) = (Some(self.line.drain(..).skip(1).collect()), false);
         }
         let mut text: String = String::from_utf8_lossy(&self.line)

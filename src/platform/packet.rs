@@ -29,7 +29,7 @@ pub struct Hardware {
     pub mac: Option<[u8; 6]>,
 }
 
-/// Where on the Ethernet: `struct sockaddr_ll`.
+/// The contents of a `struct sockaddr_ll`.
 struct LinkAddr {
     index: u32,
     protocol: u16,
@@ -37,7 +37,7 @@ struct LinkAddr {
 }
 
 impl PacketSocket {
-    /// A socket that sends on any interface and hears nothing.
+    /// A socket that sends on any interface and receives nothing.
     ///
     /// # Errors
     /// `PERM` without CAP_NET_RAW.
@@ -48,7 +48,7 @@ impl PacketSocket {
         Ok(PacketSocket { fd, _held: held })
     }
 
-    /// A socket that also hears the frames of one EtherType on one interface.
+    /// A socket that also receives the frames of one EtherType on one interface.
     ///
     /// # Errors
     /// As [`sender`](Self::sender); `NODEV` without the interface, `NETDOWN` if it is off.
@@ -58,17 +58,16 @@ impl PacketSocket {
         Ok(socket)
     }
 
-    /// Hears the frames of one EtherType on one interface from now on.
+    /// Starts receiving the frames of one EtherType on one interface.
     ///
     /// # Errors
     /// `NODEV` without the interface, `NETDOWN` if it is off.
     pub fn listen(&self, index: u32, ethertype: u16) -> io::Result<()> {
-        let place = LinkAddr { index, protocol: ethertype, mac: [0; 6] };
-        Ok(rustix::net::bind(&self.fd, &place)?)
+        let address = LinkAddr { index, protocol: ethertype, mac: [0; 6] };
+        Ok(rustix::net::bind(&self.fd, &address)?)
     }
 
-    /// Leaves out what this machine itself sends, which only matters to those who hear every
-    /// EtherType.
+    /// Stops receiving this machine's own frames, which only `ETH_P_ALL` sockets see.
     ///
     /// # Errors
     /// `NOPROTOOPT` before Linux 4.20.
@@ -77,16 +76,15 @@ impl PacketSocket {
         set_option(&self.fd, libc::PACKET_IGNORE_OUTGOING, &on)
     }
 
-    /// Index, hardware type (`ARPHRD_*`) and address of the interface that it listens on; without
-    /// the latter two once that has gone.
+    /// Describes the bound interface. Its type and address are missing if it has been removed.
     ///
     /// # Errors
-    /// Of getsockname(2).
+    /// getsockname(2) fails.
     #[allow(unsafe_code)]
     pub fn hardware(&self) -> io::Result<Hardware> {
         let address = rustix::net::getsockname(&self.fd)?;
         let length = address.addr_len() as usize;
-        // SAFETY: the kernel has written so many bytes there, and `address` lives on.
+        // SAFETY: the kernel initialized `length` bytes of `address`, which outlives the slice.
         let bytes = unsafe { std::slice::from_raw_parts(address.as_ptr().cast::<u8>(), length) };
         // struct sockaddr_ll: family, protocol, index, hardware type, packet type, length, address
         let [_, _, _, _, i, n, d, x, k, e, _, count] = bytes.first_chunk().ok_or(Errno::INVAL)?;
@@ -95,12 +93,11 @@ impl PacketSocket {
         Ok(Hardware { index, kind: u16::from_ne_bytes([*k, *e]), mac })
     }
 
-    /// Makes the kernel drop every frame but those that have one of `values` as the four bytes at
-    /// `at`, and at each place of `also` that byte. More than 2000 values are none: everything
-    /// passes but for `also`.
+    /// Attaches a filter. A frame passes if it matches each (offset, byte) in `also`, and the four
+    /// bytes at offset `at` are one of `values`. With more than 2000 values, only `also` is tested.
     ///
     /// # Errors
-    /// Of socket(7); a filter that is too long.
+    /// The kernel rejects the filter, for example because it is too long.
     pub fn only(&self, also: &[(u32, u8)], at: u32, values: &[u32]) -> io::Result<()> {
         // linux/bpf_common.h: load a byte or a word; compare; return.
         const BYTE: u16 = 0x30;
@@ -120,9 +117,9 @@ impl PacketSocket {
         if values.len() <= VALUES_MAX {
             program.push(SockFilter::new(WORD, 0, 0, at));
             for chunk in values.chunks(CHUNK) {
-                for (place, value) in (1..).zip(chunk) {
-                    // Over the other tests and the way past the end.
-                    let pass = u8::try_from(chunk.len() - place + 1).unwrap_or(u8::MAX);
+                for (position, value) in (1..).zip(chunk) {
+                    // On a match, skip the chunk's other tests and the jump that follows them.
+                    let pass = u8::try_from(chunk.len() - position + 1).unwrap_or(u8::MAX);
                     program.push(SockFilter::new(EQUAL, pass, 0, *value));
                 }
                 program.push(SockFilter::new(JUMP, 0, 0, 1));
@@ -142,14 +139,14 @@ impl PacketSocket {
     /// queue is full, `INVAL` for a frame shorter than its header.
     pub fn send(&self, index: u32, frame: &[u8]) -> io::Result<()> {
         let mac = frame.first_chunk::<6>().ok_or(Errno::INVAL)?;
-        let place = LinkAddr { index, protocol: 0, mac: *mac };
-        match rustix::net::sendto(&self.fd, frame, SendFlags::empty(), &place)? {
+        let address = LinkAddr { index, protocol: 0, mac: *mac };
+        match rustix::net::sendto(&self.fd, frame, SendFlags::empty(), &address)? {
             sent if sent == frame.len() => Ok(()),
             _ => Err(Errno::MSGSIZE.into()),
         }
     }
 
-    /// The next frame that was heard, cut to the buffer; `None` if there is none now.
+    /// The next frame, truncated to the buffer; `None` if none is queued.
     ///
     /// # Errors
     /// `NETDOWN` once after the interface was switched off.

@@ -1,9 +1,9 @@
-//! Passwords as crypt(3) keeps them, in the files of other programs.
+//! Verification of the crypt(3) password hashes in other programs' files.
 use super::thread::lock;
 use std::ffi::{CStr, CString, c_char};
 use std::sync::Mutex;
 
-/// Longer passwords are wrong: some methods take a time that grows with the square of the length.
+/// Longer passwords are rejected, because some hash methods take quadratic time.
 const LONGEST: usize = 256;
 
 #[allow(unsafe_code)]
@@ -13,7 +13,7 @@ unsafe extern "C" {
     fn crypt(password: *const c_char, setting: *const c_char) -> *mut c_char;
 }
 
-/// Whether crypt(3) makes this hash of this password.
+/// Whether `password` matches the crypt(3) `hash`.
 #[allow(unsafe_code)]
 pub fn fits(password: &str, hash: &str) -> bool {
     /// The function has one buffer for all its results.
@@ -21,13 +21,13 @@ pub fn fits(password: &str, hash: &str) -> bool {
     let (Ok(word), Ok(setting)) = (CString::new(password), CString::new(hash)) else {
         return false;
     };
-    // A star says that nobody may log in, and is what some libraries make of what they cannot read.
+    // A leading `*` marks a locked account. Some libraries also return it for an invalid hash.
     if password.len() > LONGEST || hash.len() < 13 || hash.starts_with('*') {
         return false;
     }
     let _alone = lock(&ONE_AT_A_TIME);
-    // SAFETY: both texts end with a zero byte. So does the result, which stays as it is until the
-    // next call, and the lock keeps that away.
+    // SAFETY: both arguments are NUL-terminated. So is the result, which stays valid until the next
+    // call; the lock prevents one.
     let made = unsafe {
         let made = crypt(word.as_ptr(), setting.as_ptr());
         (!made.is_null()).then(|| CStr::from_ptr(made).to_string_lossy().into_owned())
@@ -35,7 +35,7 @@ pub fn fits(password: &str, hash: &str) -> bool {
     made.is_some_and(|made| is_same(&made, hash))
 }
 
-/// Compares two secrets in a time that does not tell where they differ.
+/// Compares two secrets without revealing through timing where they differ.
 pub fn is_same(one: &str, other: &str) -> bool {
     let differences = one.bytes().zip(other.bytes()).fold(0, |all, (a, b)| all | (a ^ b));
     std::hint::black_box(differences) == 0 && one.len() == other.len()

@@ -1,7 +1,7 @@
 //! The permission check for programs that run as root: nobody else may be able to change them.
 //!
-//! [`crate::process`] applies it to every child that stays root. Who starts a [`Command`] in
-//! another way calls [`admit`] first.
+//! [`crate::process`] applies it to every child that runs as root. Code that spawns a [`Command`]
+//! directly must call [`admit`] first.
 use super::user_program;
 use latido_messages::{Message, msg};
 use rustix::process::{getegid, geteuid};
@@ -16,20 +16,20 @@ use std::process::Command;
 const GROUP_MAY_WRITE: u32 = 0o020;
 const ALL_MAY_WRITE: u32 = 0o002;
 const STICKY: u32 = 0o1000;
-/// As many links as the kernel follows in one path, and as many `#!` lines in a row.
+/// The kernel's limits on symbolic links in a path, and on nested `#!` interpreters.
 const LINKS_MAX: usize = 40;
 const INTERPRETERS_MAX: usize = 5;
-/// The owner of files whose real owner a user namespace does not show (user_namespaces(7)).
+/// The overflow UID, shown for owners that are unmapped in a user namespace (user_namespaces(7)).
 const UNMAPPED: u32 = 65534;
 /// Programs whose first argument is a script, without the version at the end of their names.
 const INTERPRETERS: [&str; 9] =
     ["sh", "ash", "bash", "dash", "perl", "php", "python", "ruby", "node"];
-/// Their options that take a value which is no program, by the last letter: `-eo pipefail`.
+/// Interpreter options that take a value, by their last letter, as in `-eo pipefail`.
 const TAKE_A_VALUE: &[u8] = b"oOWXdI";
 /// Programs that run another command as the same user.
 const WRAPPERS: [&str; 10] =
     ["env", "nice", "ionice", "nohup", "setsid", "timeout", "chrt", "taskset", "stdbuf", "flock"];
-/// The program that runs, whatever has become of its file.
+/// The running executable, even if its file was replaced or deleted.
 const THIS_PROGRAM: &str = "/proc/self/exe";
 /// Where a program is looked for without a `PATH`.
 const USUAL_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
@@ -44,7 +44,7 @@ pub fn reject_untrusted(path: &Path) -> Result<(), Message> {
     let mut next = Some(path.to_owned());
     for _ in 0..INTERPRETERS_MAX {
         let Some(path) = next.filter(|path| path.exists()) else { break };
-        walk(&path)?;
+        check_path(&path)?;
         next = interpreter(&path);
     }
     Ok(())
@@ -59,13 +59,13 @@ pub fn reject_untrusted_command(words: &[impl AsRef<OsStr>]) -> Result<(), Messa
     reject_untrusted_command_in(words, Path::new("/"))
 }
 
-/// The same for a command that starts in this directory.
+/// Like [`reject_untrusted_command`], for a command that starts in `dir`.
 ///
 /// # Errors
 /// As [`reject_untrusted`].
 pub fn reject_untrusted_command_in(words: &[impl AsRef<OsStr>], dir: &Path) -> Result<(), Message> {
     let words: Vec<&OsStr> = words.iter().map(AsRef::as_ref).collect();
-    judge_command(&words, &own_path(), dir)
+    check_command(&words, &own_path(), dir)
 }
 
 /// Whether a program's first argument is a script.
@@ -74,11 +74,11 @@ pub fn is_interpreter(program: &Path) -> bool {
     INTERPRETERS.contains(&name.trim_end_matches(|it: char| it.is_ascii_digit() || it == '.'))
 }
 
-/// The directories of this process's `PATH` that [`admit`] leaves out, each with the reason.
+/// The directories that [`admit`] removes from this process's `PATH`, each with the reason.
 pub fn untrusted_in_path() -> Vec<(PathBuf, Message)> {
     let path = own_path();
     let dirs = std::env::split_paths(&path).filter(|dir| dir.is_absolute());
-    dirs.filter_map(|dir| walk(&dir).err().map(|why| (dir, why))).collect()
+    dirs.filter_map(|dir| check_path(&dir).err().map(|why| (dir, why))).collect()
 }
 
 /// Applies the check to a command that this process is about to start as root. Its `PATH` loses the
@@ -95,11 +95,11 @@ pub fn admit(command: &mut Command) -> io::Result<()> {
     let words: Vec<&OsStr> =
         [command.get_program()].into_iter().chain(command.get_args()).collect();
     let directory = command.get_current_dir().unwrap_or(Path::new("."));
-    // Else somebody could put it into /tmp between the check and the start.
+    // Require the file to exist, or it could be planted in /tmp after the check.
     if words[0].as_bytes().contains(&b'/') && words[0] != THIS_PROGRAM {
         directory.join(words[0]).metadata()?;
     }
-    judge_command(&words, &path, directory).map_err(|why| {
+    check_command(&words, &path, directory).map_err(|why| {
         let program = user_program::program_of(command).display();
         io::Error::new(io::ErrorKind::PermissionDenied, format!("{program} {why}"))
     })?;
@@ -112,7 +112,7 @@ pub fn admit(command: &mut Command) -> io::Result<()> {
     Ok(())
 }
 
-/// The check for a program that runs as another user than root: not everybody may change it.
+/// The weaker check for a program that does not run as root: it must not be world-writable.
 ///
 /// # Errors
 /// Which file it is, with the command that fixes it.
@@ -135,18 +135,18 @@ fn own_path() -> OsString {
 }
 
 fn trusted_dirs(path: &OsStr) -> Vec<PathBuf> {
-    std::env::split_paths(path).filter(|dir| dir.is_absolute() && walk(dir).is_ok()).collect()
+    std::env::split_paths(path).filter(|dir| dir.is_absolute() && check_path(dir).is_ok()).collect()
 }
 
-/// `path`: its `PATH`; `directory`: where it starts.
-fn judge_command(words: &[&OsStr], path: &OsStr, directory: &Path) -> Result<(), Message> {
+/// Checks a command line that will run with `path` as its `PATH`, starting in `directory`.
+fn check_command(words: &[&OsStr], path: &OsStr, directory: &Path) -> Result<(), Message> {
     let Some((program, arguments)) = words.split_first() else { return Ok(()) };
     if *program == THIS_PROGRAM {
         return Ok(());
     }
     let find = |program: &OsStr| match program.as_bytes().contains(&b'/') {
         true => Some(directory.join(program)),
-        // A directory that is left out matters only if the program is nowhere else.
+        // Search untrusted directories last, because `admit` removes them from `PATH`.
         false => (trusted_dirs(path).into_iter().chain(std::env::split_paths(path)))
             .map(|dir| dir.join(program))
             .find(|file| user_program::is_executable(file)),
@@ -156,9 +156,9 @@ fn judge_command(words: &[&OsStr], path: &OsStr, directory: &Path) -> Result<(),
     if WRAPPERS.iter().any(|name| program.ends_with(name)) {
         let runs = |word: &&OsStr| find(word).is_some_and(|it| user_program::is_executable(&it));
         let first = arguments.iter().position(runs).unwrap_or(arguments.len());
-        return judge_command(&arguments[first..], path, directory);
+        return check_command(&arguments[first..], path, directory);
     }
-    // The argument of another program is not looked up: it may be on a share that hangs.
+    // Other programs' arguments are not examined: they may be on a hung network share.
     let script = is_interpreter(program).then(|| script_among(arguments, directory)).flatten();
     script.map_or(Ok(()), |script| reject_untrusted(&script))
 }
@@ -188,8 +188,8 @@ fn interpreter(path: &Path) -> Option<PathBuf> {
     Some(OsStr::from_bytes(word).into())
 }
 
-/// Goes along a path as the kernel does, and judges everything on the way.
-fn walk(path: &Path) -> Result<(), Message> {
+/// Resolves a path as the kernel does, and checks every component.
+fn check_path(path: &Path) -> Result<(), Message> {
     let parts = |path: &Path| path.iter().rev().map(OsStr::to_owned).collect::<Vec<_>>();
     let Ok(path) = std::path::absolute(path) else { return Ok(()) };
     let (mut ahead, mut here, mut links) = (parts(&path), PathBuf::new(), 0);
@@ -199,9 +199,9 @@ fn walk(path: &Path) -> Result<(), Message> {
             continue;
         }
         let next = here.join(part);
-        // What is missing may be made by whoever can write to its directory.
+        // Anybody who can write to the directory could create a missing entry.
         let Ok(found) = next.symlink_metadata() else { break };
-        judge(&next, &found, true)?;
+        check_entry(&next, &found, true)?;
         if !found.is_symlink() {
             here = next;
         } else if links < LINKS_MAX {
@@ -209,11 +209,12 @@ fn walk(path: &Path) -> Result<(), Message> {
             ahead.extend(parts(&fs::read_link(&next).unwrap_or_default()));
         }
     }
-    here.metadata().map_or(Ok(()), |found| judge(&here, &found, false))
+    here.metadata().map_or(Ok(()), |found| check_entry(&here, &found, false))
 }
 
-/// `passed`: the path goes on behind it, so the sticky bit of a directory protects what follows.
-fn judge(path: &Path, found: &Metadata, passed: bool) -> Result<(), Message> {
+/// Checks one entry. `passed` means that the path continues below it, so that a sticky bit protects
+/// the rest.
+fn check_entry(path: &Path, found: &Metadata, passed: bool) -> Result<(), Message> {
     let (mode, owner) = (found.mode(), found.uid());
     let is_protected = found.is_symlink() || (passed && found.is_dir() && mode & STICKY != 0);
     if !is_protected && mode & ALL_MAY_WRITE != 0 {
@@ -241,10 +242,10 @@ fn is_mapped(uid: u32) -> bool {
     })
 }
 
-/// Whether a file's group bits give nothing to anybody else: it is this process's own group, root's
-/// has no other member, and the bits are not the mask of an access control list (acl(5)).
+/// Whether group write permission is harmless: the file has no ACL (acl(5)), and its group is
+/// either root's without other members, or this process's own.
 fn is_private_group(path: &Path, gid: u32) -> bool {
-    // The fourth field is a user's first group, and a group's members.
+    // The fourth field is the primary group in passwd, and the member list in group.
     let has = |file: &str, fits: fn(&[&str]) -> bool| {
         let text = fs::read_to_string(file).unwrap_or_default();
         text.lines().any(|line| fits(&line.split(':').collect::<Vec<_>>()))
@@ -333,7 +334,7 @@ mod tests {
             let script = dir.join("script").display().to_string();
             assert!(reject_untrusted_command(&["/bin/sh", "-e", &script]).is_err());
             assert!(reject_untrusted_command(&["/usr/bin/python3.11", &script]).is_err());
-            let judge = |line: &str| {
+            let check_entry = |line: &str| {
                 let words: Vec<&str> = line.split(' ').collect();
                 reject_untrusted_command_in(&words, &dir)
             };
@@ -343,10 +344,10 @@ mod tests {
                 "/usr/bin/env X=1 ./program",
                 "nice -n 5 timeout 9 sh script",
             ] {
-                assert!(judge(line).is_err(), "{line}");
+                assert!(check_entry(line).is_err(), "{line}");
             }
             for line in ["cat script", "nice cat ./program", "python3 -m app script", "env X=1"] {
-                assert_eq!(judge(line), Ok(()), "{line}");
+                assert_eq!(check_entry(line), Ok(()), "{line}");
             }
         }
 

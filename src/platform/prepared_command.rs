@@ -8,27 +8,28 @@ use std::{io, ptr};
 
 /// A program with its arguments and environment, ready to be run.
 pub struct Prepared {
-    // The pointers lead into these.
+    // Owns the strings that the pointers refer to.
     _words: Vec<CString>,
     arguments: Vec<*const c_char>,
     environment: Vec<*const c_char>,
 }
 
-// SAFETY: the pointers lead into the heap buffers of `_words`, which live and do not change as
-// long as this does; nobody writes through them.
+// SAFETY: the pointers refer to the heap buffers of `_words`, which are never changed and live as
+// long as this struct.
 #[allow(unsafe_code)]
 unsafe impl Send for Prepared {}
 
 impl Prepared {
-    /// Makes a command ready: full path and arguments, and what is added to our own environment,
-    /// without what only this program is told.
+    /// Prepares `command`, a full path with arguments. It gets this process's environment, plus
+    /// `added`, minus the variables that are private to the daemon.
     ///
     /// # Errors
-    /// An empty command, a zero byte in a word, or a program that others than root can change.
+    /// The command is empty or contains a NUL byte, or a user other than root can change the
+    /// program.
     pub fn new(command: &[String], added: &[(&str, &str)]) -> io::Result<Prepared> {
         let zero = |_| io::Error::from(io::ErrorKind::InvalidInput);
         let (program, args) = command.split_first().ok_or(io::ErrorKind::InvalidInput)?;
-        // A `Command` would replace a name with a zero byte, not refuse it.
+        // `Command` would substitute a placeholder for a name with a NUL byte, instead of failing.
         CString::new(program.as_str()).map_err(zero)?;
         let mut start = super::user_program::command(program);
         // A missing program shows in the exit code.
@@ -64,11 +65,11 @@ impl Prepared {
         Ok(Prepared { _words: words, arguments, environment })
     }
 
-    /// Runs it in a session of its own, with nothing of ours but standard input, output and error.
-    /// It lives on when we die.
+    /// Runs the command in a new session. It inherits only the standard streams, and outlives this
+    /// process.
     ///
     /// # Errors
-    /// No process is to be had. A program that cannot be run ends with exit code 127.
+    /// fork(2) fails. If exec fails, the child exits with code 127.
     #[allow(unsafe_code)]
     pub fn run(&self) -> io::Result<RunningCommand> {
         let program = self.arguments.first().copied().unwrap_or(ptr::null());
@@ -104,7 +105,7 @@ impl Prepared {
 pub struct RunningCommand(Pid);
 
 impl RunningCommand {
-    /// How it has ended, if it has.
+    /// Its exit status, if it has exited.
     pub fn ended(&self) -> Option<ChildExit> {
         match waitpid(Some(self.0), WaitOptions::NOHANG) {
             Ok(None) => None,
@@ -114,14 +115,14 @@ impl RunningCommand {
                     (None, signal) => ChildExit::Signalled(signal.unwrap_or(0)),
                 })
             }
-            // Reaped by somebody else: that it has ended is all we know.
+            // It was reaped elsewhere, for example because SIGCHLD is ignored: the status is lost.
             Err(_) => Some(ChildExit::Signalled(0)),
         }
     }
 
-    /// Ends it and everything of its process group, before its end was seen.
+    /// Kills it and its process group. Do not call this after it has been reaped.
     pub fn kill(&self) {
-        // Its group is there only once it has come so far.
+        // The group exists only after the child has called setsid.
         let _ = kill_process_group(self.0, Signal::KILL);
         let _ = kill_process(self.0, Signal::KILL);
     }

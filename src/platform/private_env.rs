@@ -1,7 +1,7 @@
-//! Environment variables meant for this program alone, and for no program that it starts.
+//! Environment variables that child processes must not inherit.
 //!
-//! A daemon that found `NOTIFY_SOCKET` there would speak for us: Apache names itself as the main
-//! process, MariaDB says that the service stops, and the service manager would believe them.
+//! A service that inherited `NOTIFY_SOCKET` would send notifications in Latido's name: Apache would
+//! declare itself the main process, and MariaDB would report that the service is stopping.
 
 /// What the service manager sets for a service (systemd.exec(5), "Environment variables in spawned
 /// processes"), and what the supervisor sets for its engine.

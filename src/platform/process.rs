@@ -17,9 +17,9 @@ use std::time::{Duration, Instant};
 
 /// `CLOSE_RANGE_CLOEXEC`.
 const CLOSE_RANGE_CLOEXEC: libc::c_uint = 4;
-/// More than this is not read of what a program prints about something.
+/// The output limit of [`printed_by`], in bytes.
 const PRINTED_MAX: usize = 1 << 20;
-/// How often a kernel without pidfd (before 5.3) is asked whether the child has ended.
+/// The interval for polling a child's exit on kernels without pidfd (before 5.3).
 pub(super) const TICK: Duration = Duration::from_millis(20);
 
 /// Wakes a thread that waits in `poll`: an eventfd(2), readable until it is drained.
@@ -29,7 +29,7 @@ impl Wake {
     /// A new one, not set.
     ///
     /// # Errors
-    /// The kernel's, out of descriptors.
+    /// The eventfd cannot be created.
     pub fn new() -> io::Result<Self> {
         Ok(Wake(eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?))
     }
@@ -61,27 +61,27 @@ pub enum ChildExit {
     Signalled(i32),
 }
 
-/// The process group of a child, for whoever must end it from another thread.
+/// A child's process group, shared with a thread that may have to kill it.
 #[derive(Debug, Default)]
 pub struct ProcessGroup(AtomicI32);
 
 impl ProcessGroup {
-    /// That of this child from now on.
+    /// Tracks this child's group.
     pub fn set(&self, child: &Child) {
         self.0.store(child.pid(), Ordering::Release);
     }
 
-    /// Nobody's: before the child is reaped, or right after.
+    /// Forgets the group. Call it before or immediately after reaping the child.
     pub fn clear(&self) {
         self.0.store(0, Ordering::Release);
     }
 
-    /// Whether there is one.
+    /// Whether a group is tracked.
     pub fn is_set(&self) -> bool {
         self.0.load(Ordering::Acquire) != 0
     }
 
-    /// Kills it, if there is one. Never waits.
+    /// Kills the tracked group, if any, without waiting.
     pub fn cut_off(&self) {
         if let Some(group) = Pid::from_raw(self.0.load(Ordering::Acquire)) {
             let _ = kill_process_group(group, Signal::KILL);
@@ -91,54 +91,53 @@ impl ProcessGroup {
 
 /// A child in a session of its own, its output in a pipe.
 pub struct Child {
-    /// `None`: it is the child of our launcher, and `pidfd` is the socket of that call.
+    /// `None` if the launcher started it. `pidfd` is then the launcher's reply socket.
     inner: Option<std::process::Child>,
     pid: Pid,
     pidfd: Option<OwnedFd>,
     end: Option<ChildExit>,
 }
 
-/// Starts a child: own session (and so process group), working directory `/`, nothing on stdin,
-/// stdout and stderr in the returned non-blocking pipe; without our descriptors, blocked signals,
-/// real-time priority and what only this program is told. Locked memory is not inherited by any
-/// child (mlockall(2)). It is killed when the calling thread ends (PR_SET_PDEATHSIG): a start that
-/// went on after its daemon's death could end after the next daemon's stop. What it has started
-/// itself lives on.
+/// Starts a child in a new session, in `/`, with an empty standard input. Its standard output and
+/// error go to the returned non-blocking pipe. It inherits no descriptors, signal mask, real-time
+/// priority, memory locks or private variables. The child, but not its descendants, is killed when
+/// the calling thread exits (PR_SET_PDEATHSIG). Otherwise a dead daemon's start script could finish
+/// after the next daemon has stopped the resource.
 ///
 /// # Errors
-/// The kernel's: `NOENT` without the program, `ACCESS` if it is not executable. And that of
-/// [`permissions::admit`], if it would run as root.
+/// The program is missing (`ENOENT`) or not executable (`EACCES`), or it would run as root and
+/// [`permissions::admit`] rejects it.
 pub fn spawn(command: Command) -> io::Result<(Child, OwnedFd)> {
     spawn_with(command, Stdio::null(), None, &Launch::default())
 }
 
-/// What a new process is besides a child.
+/// Options for starting a child.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Launch<'a> {
-    /// Whose it is, with all that it starts.
+    /// The process tree that the child and its descendants join.
     pub family: Option<&'a Family>,
-    /// Whom it runs as; `None`: as this program does.
+    /// The user to run as; `None` keeps the current one.
     pub user: Option<&'a User>,
-    /// It can open raw sockets, whoever that user is.
+    /// Keeps CAP_NET_RAW when changing the user.
     pub raw_sockets: bool,
-    /// It can change routes, too.
+    /// Keeps CAP_NET_ADMIN when changing the user.
     pub routes: bool,
-    /// Where it starts; `None`: `/`.
+    /// The working directory; `None` for `/`.
     pub directory: Option<&'a Path>,
-    /// Limits (setrlimit(2)): the number of each, and its value.
+    /// Resource limits as (resource, value); see setrlimit(2).
     pub limits: &'a [(u32, u64)],
-    /// It goes on when this program ends.
+    /// Lets the child outlive this process.
     pub outlives: bool,
-    /// When this program ends, it is asked to end as well (SIGTERM), and not killed.
+    /// Sends SIGTERM instead of SIGKILL when this process exits.
     pub asked: bool,
     /// Where its standard error goes; `None`: to the same pipe as its output.
     pub errors: Option<BorrowedFd<'a>>,
 }
 
-/// As [`spawn`], with more said of the child. A companion that has a [`launcher`] goes through it.
+/// Like [`spawn`], with options. A companion that has a [`launcher`] uses it instead.
 ///
 /// # Errors
-/// As [`spawn`], and what is refused of the rest.
+/// As [`spawn`], or an option cannot be applied.
 pub fn spawn_as(command: Command, launch: &Launch<'_>) -> io::Result<(Child, OwnedFd)> {
     match launcher::connection() {
         Some(launcher) => launcher::launch(launcher, &command, &file_of(&[])?),
@@ -161,8 +160,8 @@ pub fn spawn_connected(
     }
 }
 
-/// As [`spawn_as`], with this socket as its standard input and output, as inetd(8) starts a server.
-/// Only what it says on standard error is in the returned pipe.
+/// Like [`spawn_as`], with `socket` as standard input and output, as under inetd(8). The returned
+/// pipe carries only standard error.
 ///
 /// # Errors
 /// As [`spawn_as`].
@@ -175,8 +174,8 @@ pub fn spawn_serving(
     spawn_with(command, socket.into(), Some(answers.into()), launch)
 }
 
-/// As [`spawn_as`], with this as its standard input and that as its standard output. What it says
-/// on standard error goes to [`Launch::errors`].
+/// Like [`spawn_as`], with the given standard input and output. Standard error goes to
+/// [`Launch::errors`].
 ///
 /// # Errors
 /// As [`spawn_as`].
@@ -189,10 +188,11 @@ pub fn spawn_between(
     spawn_with(command, input.into(), Some(output.into()), launch).map(|(child, _)| child)
 }
 
-/// The bytes as a file that nobody else has: the input of a child, which need not read it.
+/// An anonymous file that contains `bytes`. Unlike a pipe, it does not block if a child never reads
+/// its input.
 ///
 /// # Errors
-/// The kernel's.
+/// The file cannot be created or written.
 pub fn file_of(bytes: &[u8]) -> io::Result<OwnedFd> {
     use std::io::{Seek, Write};
     let file = rustix::fs::memfd_create(c"input", rustix::fs::MemfdFlags::CLOEXEC)?;
@@ -202,11 +202,11 @@ pub fn file_of(bytes: &[u8]) -> io::Result<OwnedFd> {
     Ok(file.into())
 }
 
-/// As [`spawn`], with these bytes on its standard input: as many as a pipe takes at once (4096 on
-/// every system).
+/// Like [`spawn`], with `bytes` on standard input. They must fit into a pipe, which holds at least
+/// 4096 bytes.
 ///
 /// # Errors
-/// As [`spawn`], and more bytes than that.
+/// As [`spawn`], or `bytes` is too long.
 pub fn spawn_told(command: Command, bytes: &[u8]) -> io::Result<(Child, OwnedFd)> {
     let (reader, writer) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
     rustix::fs::fcntl_setfl(&writer, OFlags::NONBLOCK)?;
@@ -226,7 +226,7 @@ fn spawn_with(
     let (output, input) = rustix::pipe::pipe_with(rustix::pipe::PipeFlags::CLOEXEC)?;
     rustix::fs::fcntl_setfl(&output, OFlags::NONBLOCK)?;
     if let Some(user) = launch.user {
-        // Else it cannot open /dev/stdout. Where this is refused, so is the change of the user.
+        // Lets the user open /dev/stdout. If this fails, changing the user will fail too.
         let _ = std::os::unix::fs::fchown(&output, Some(user.uid), None);
     }
     let errors = launch.errors.unwrap_or(input.as_fd()).try_clone_to_owned()?;
@@ -241,13 +241,13 @@ fn spawn_with(
         command.env(process_tree::MARK, mark);
     }
     let parent = rustix::process::getpid();
-    let door = launch.family.and_then(Family::door);
-    let last = if launch.asked { Signal::TERM } else { Signal::KILL };
-    let last = (!launch.outlives).then_some(last);
+    let procs_file = launch.family.and_then(Family::procs_file);
+    let death_signal = if launch.asked { Signal::TERM } else { Signal::KILL };
+    let death_signal = (!launch.outlives).then_some(death_signal);
     let end_with_parent = move || -> io::Result<()> {
-        let Some(signal) = last else { return Ok(()) };
+        let Some(signal) = death_signal else { return Ok(()) };
         rustix::process::set_parent_process_death_signal(Some(signal))?;
-        // It died before it was watched.
+        // The parent may have died before the signal was set.
         let alive = rustix::process::getppid() == Some(parent);
         if alive { Ok(()) } else { Err(rustix::io::Errno::SRCH.into()) }
     };
@@ -259,32 +259,33 @@ fn spawn_with(
     let mark = launch.family.and_then(Family::limit);
     let begin = move || {
         end_with_parent()?;
-        leave_parent()?;
-        door.iter().for_each(|door| process_tree::join(door));
-        // Refused: it is found by its environment.
+        reset_inherited_state()?;
+        procs_file.iter().for_each(|procs_file| process_tree::join(procs_file));
+        // If this fails, the process is found by its environment.
         let _ = mark.map(set_limit);
         limits.iter().try_for_each(|limit| set_limit(*limit))?;
         let Some(user) = &user else { return Ok(()) };
-        // Last: it may take away what the rest needs. It ends the death signal, too (prctl(2)).
+        // Change the user last, because the other steps may need privileges. It clears the
+        // parent-death signal (prctl(2)), so set that again.
         if rights.is_empty() {
-            user.become_it()?
+            user.switch_to()?
         } else {
-            user.become_it_with(rights)?
+            user.switch_to_keeping(rights)?
         }
         end_with_parent()
     };
     // SAFETY: between fork and exec the closure makes nothing but system calls.
     unsafe { command.pre_exec(begin) };
-    // Dropped with its copies of the pipe's writing end.
+    // Dropping `command` closes this process's copies of the pipe's write end.
     Ok((Child::new(command.spawn()?), output))
 }
 
-/// `u64::MAX`: none.
+/// Sets the soft and hard limit. `u64::MAX` means unlimited.
 #[allow(unsafe_code)]
 fn set_limit((which, value): (u32, u64)) -> io::Result<()> {
     let limit = libc::rlimit64 { rlim_cur: value, rlim_max: value };
     let none = std::ptr::null_mut::<libc::rlimit64>();
-    // SAFETY: the structure is plain data on the stack; nothing is asked for.
+    // SAFETY: `limit` outlives the call, and the pointer for the old limit may be null.
     let result = unsafe { libc::syscall(libc::SYS_prlimit64, 0, which, &limit, none) };
     if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
@@ -293,16 +294,17 @@ fn set_limit((which, value): (u32, u64)) -> io::Result<()> {
 /// SIGHUP, SIGINT and SIGTERM, by which a daemon is stopped.
 ///
 /// # Errors
-/// The kernel's.
+/// As [`spawn`].
 #[allow(unsafe_code)]
 pub fn spawn_to_stay(mut command: Command, input: OwnedFd, output: OwnedFd) -> io::Result<Child> {
-    const IN_ORDER: [libc::c_int; 3] = [libc::SIGHUP, libc::SIGINT, libc::SIGTERM];
+    const STOP_SIGNALS: [libc::c_int; 3] = [libc::SIGHUP, libc::SIGINT, libc::SIGTERM];
     command.stdin(input).stdout(output).stderr(Stdio::null()).current_dir("/").env_clear();
     permissions::admit(&mut command)?;
     let stay = || {
-        leave_parent()?;
-        // SAFETY: what is ignored here stays ignored by the new program.
-        IN_ORDER.iter().for_each(|signal| _ = unsafe { libc::signal(*signal, libc::SIG_IGN) });
+        reset_inherited_state()?;
+        // SAFETY: signal(2) is async-signal-safe, and SIG_IGN, which survives exec, runs no
+        // handler.
+        STOP_SIGNALS.iter().for_each(|signal| _ = unsafe { libc::signal(*signal, libc::SIG_IGN) });
         Ok(())
     };
     // SAFETY: between fork and exec the closure makes nothing but system calls.
@@ -310,8 +312,8 @@ pub fn spawn_to_stay(mut command: Command, input: OwnedFd, output: OwnedFd) -> i
     Ok(Child::new(command.spawn()?))
 }
 
-/// What a program prints; `None`: it cannot be run, fails, takes longer than `limit`, or prints
-/// more than a mebibyte. Not for the loop, which waits for nobody.
+/// Runs a program and returns its output; `None` if it cannot start, fails, exceeds `limit` or
+/// prints more than 1 MiB. It blocks, so do not call it from the event loop.
 pub fn printed_by(command: Command, limit: Duration) -> Option<String> {
     let (mut child, pipe) = spawn(command).ok()?;
     let (deadline, mut output) = (Instant::now() + limit, CapturedOutput::head(pipe, PRINTED_MAX));
@@ -325,7 +327,7 @@ pub fn printed_by(command: Command, limit: Duration) -> Option<String> {
 
 /// Runs in the child before the new program: system calls only.
 #[allow(unsafe_code)]
-fn leave_parent() -> io::Result<()> {
+fn reset_inherited_state() -> io::Result<()> {
     rustix::process::setsid()?;
     // SAFETY: the structures are plain data on the stack and outlive the calls; closing on exec
     // leaves every descriptor usable until then. Refusals are harmless: older kernels have no
@@ -341,18 +343,18 @@ fn leave_parent() -> io::Result<()> {
         }
         libc::syscall(libc::SYS_close_range, 3, libc::c_uint::MAX, CLOSE_RANGE_CLOEXEC);
     }
-    forget_favour(c"/proc/self/oom_score_adj");
+    reset_oom_score(c"/proc/self/oom_score_adj");
     Ok(())
 }
 
-/// The unit has the kernel spare this program when memory runs out (`OOMScoreAdjust=`). A database
-/// that inherited that would have others killed in its place.
-fn forget_favour(file: &std::ffi::CStr) {
+/// Resets a negative `oom_score_adj`, which Latido's unit sets (`OOMScoreAdjust=`). If a database
+/// inherited it, the kernel would kill other processes instead.
+fn reset_oom_score(file: &std::ffi::CStr) {
     let flags = OFlags::RDWR | OFlags::CLOEXEC;
     // Without /proc there is nothing to be done about it.
     let Ok(file) = rustix::fs::open(file, flags, rustix::fs::Mode::empty()) else { return };
-    let mut favour = [0; 8];
-    if rustix::io::read(&file, &mut favour).is_ok() && favour[0] == b'-' {
+    let mut score = [0; 8];
+    if rustix::io::read(&file, &mut score).is_ok() && score[0] == b'-' {
         let _ = rustix::io::pwrite(&file, b"0\n", 0);
     }
 }
@@ -364,13 +366,13 @@ impl Child {
         Child { inner: Some(inner), pid, pidfd, end: None }
     }
 
-    /// One that our launcher has started.
+    /// A child that the launcher started.
     pub(super) fn launched(pid: i32, call: OwnedFd) -> io::Result<Child> {
         let pid = Pid::from_raw(pid.max(0)).ok_or(io::ErrorKind::InvalidData)?;
         Ok(Child { inner: None, pid, pidfd: Some(call), end: None })
     }
 
-    /// The socket of the launcher's call, if it is such a one.
+    /// The reply socket, if the launcher started this child.
     fn call(&self) -> Option<BorrowedFd<'_>> {
         self.fd().filter(|_| self.inner.is_none())
     }
@@ -380,7 +382,7 @@ impl Child {
         self.pid.as_raw_nonzero().get()
     }
 
-    /// Its number.
+    /// Its PID.
     pub fn id(&self) -> i32 {
         self.pid.as_raw_nonzero().get()
     }
@@ -401,7 +403,8 @@ impl Child {
                     (Some(code), _) => ChildExit::Exited(code),
                     (None, signal) => ChildExit::Signalled(signal.unwrap_or(0)),
                 }),
-                // Somebody else reaped it (SIGCHLD ignored): that it has ended is all we know.
+                // It was reaped elsewhere, for example because SIGCHLD is ignored: the status is
+                // lost.
                 Err(_) => Some(ChildExit::Signalled(0)),
             };
         }
@@ -415,8 +418,8 @@ impl Child {
         wait_readable(&fds, Some(limit));
     }
 
-    /// Ends it and everything of its process group and session: SIGTERM, after `grace` SIGKILL.
-    /// Reaps it. Returns whether everything is gone.
+    /// Sends SIGTERM to its process group and session, and SIGKILL after `grace`. Reaps the child,
+    /// and returns whether it has exited.
     pub fn kill(&mut self, grace: Duration) -> bool {
         let start = Instant::now();
         if self.ended().is_none() && !grace.is_zero() {
@@ -436,7 +439,7 @@ impl Child {
         self.ended().is_some()
     }
 
-    /// Kills what is left of its process group, without looking for more.
+    /// Kills its process group, without searching its session for other groups.
     pub fn kill_group(&self) {
         match self.call() {
             Some(call) => launcher::kill(call),
@@ -449,8 +452,8 @@ impl Child {
         if let Some(call) = self.call() {
             return launcher::kill(call);
         }
-        // The number stays reserved while a zombie, a group or a session of it exists. Once the
-        // child is reaped and its group is empty the kernel says so, and nobody is hit.
+        // The id is not reused while a zombie, group or session has it. If the child is reaped and
+        // its group is empty, the call fails with ESRCH.
         let _ = kill_process_group(self.pid, signal);
         for pid in session_members(self.pid()) {
             let _ = kill_process(pid, signal);
@@ -458,8 +461,8 @@ impl Child {
     }
 }
 
-/// Processes of a session. Empty if /proc does not show our own PID namespace, where its numbers
-/// would be those of strangers.
+/// The processes of a session. Empty if /proc belongs to another PID namespace, whose PIDs would
+/// name unrelated processes.
 fn session_members(session: i32) -> Vec<Pid> {
     let me = std::fs::read_link("/proc/self").ok();
     if me.as_deref().and_then(|link| link.to_str()?.parse().ok()) != Some(std::process::id()) {
@@ -480,12 +483,12 @@ fn session_of(pid: i32) -> Option<i32> {
     stat.rsplit_once(')')?.1.split_whitespace().nth(3)?.parse().ok()
 }
 
-/// Waits until one of the descriptors is readable or hung up; `None`: without end.
+/// Waits until one of the descriptors is readable or hung up, or until `limit`, if given.
 pub fn wait_readable(fds: &[Option<BorrowedFd<'_>>], limit: Option<Duration>) {
     let mut polled: Vec<PollFd<'_>> =
         fds.iter().flatten().map(|fd| PollFd::from_borrowed_fd(*fd, PollFlags::IN)).collect();
     let limit = limit.and_then(|limit| Timespec::try_from(limit).ok());
-    // An interruption is no news; the caller looks again anyway.
+    // Callers recheck their condition, so EINTR needs no handling.
     let _ = poll(&mut polled, limit.as_ref());
 }
 
@@ -517,7 +520,7 @@ mod tests {
     }
 
     #[test]
-    fn children_are_not_told_what_only_this_program_is_told() {
+    fn children_do_not_inherit_private_variables() {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", "env"]).env("NOTIFY_SOCKET", "/run/systemd/notify");
         command.env("LISTEN_FDS", "1").env("LATIDO_NODE", "pi").env("LANG", "es_ES.UTF-8");
@@ -527,13 +530,13 @@ mod tests {
     }
 
     #[test]
-    fn children_are_not_spared_when_memory_runs_out() {
+    fn children_do_not_inherit_oom_protection() {
         let temp = TempDir::new();
         let path = temp.path("oom_score_adj");
         let name = std::ffi::CString::new(path.display().to_string()).expect("no zero in it");
         for (before, after) in [("-900\n", "0"), ("500\n", "500"), ("0\n", "0")] {
             std::fs::write(&path, before).expect("written");
-            forget_favour(&name);
+            reset_oom_score(&name);
             let now = std::fs::read_to_string(&path).expect("still there");
             assert_eq!(now.lines().next(), Some(after), "{before}");
         }
@@ -554,7 +557,7 @@ mod tests {
     }
 
     #[test]
-    fn an_end_by_a_signal_is_told_from_an_exit() {
+    fn death_by_signal_is_distinguished_from_an_exit() {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", "kill -9 $$"]);
         let (mut child, _pipe) = spawn(command).expect("a shell");

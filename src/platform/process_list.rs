@@ -8,9 +8,9 @@ use std::os::unix::ffi::OsStrExt;
 /// One process, as it was a moment ago.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedProcess {
-    /// Its number.
+    /// Its PID.
     pub pid: i32,
-    /// That of its parent.
+    /// Its parent's PID.
     pub parent: i32,
     /// The first 15 bytes of its program's name.
     pub name: String,
@@ -19,7 +19,7 @@ pub struct ListedProcess {
 }
 
 impl ListedProcess {
-    /// `None`: it has ended.
+    /// Reads a process's details; `None` if it has exited.
     pub fn of(pid: i32) -> Option<ListedProcess> {
         // proc_pid_stat(5). The name may contain anything.
         let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
@@ -34,7 +34,7 @@ impl ListedProcess {
         Some(ListedProcess { pid, parent, name: name.to_owned(), started })
     }
 
-    /// All in the network namespace of this one: those of containers are not this machine's.
+    /// All processes in this network namespace, which excludes most containers.
     pub fn all() -> impl Iterator<Item = ListedProcess> {
         let own = fs::read_link("/proc/thread-self/ns/net").ok();
         let is_here = move |pid: &i32| fs::read_link(format!("/proc/{pid}/ns/net")).ok() == own;
@@ -61,7 +61,7 @@ impl ListedProcess {
         }
     }
 
-    /// What tells when it ends.
+    /// Opens a handle that reports its exit.
     pub fn watch(&self) -> Option<WatchedProcess> {
         WatchedProcess::open(self.pid)
     }

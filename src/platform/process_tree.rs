@@ -30,7 +30,7 @@ const ROUNDS: usize = 50;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Family {
     /// Its control group; `None` if unavailable.
-    place: Option<PathBuf>,
+    cgroup: Option<PathBuf>,
     /// The value of [`MARK`]; `None` if another program started the processes.
     mark: Option<String>,
     /// The PID of the first process, or 0 if unknown. Some programs overwrite their environment.
@@ -43,28 +43,28 @@ impl Family {
         let usual = |c: char| if c.is_ascii_alphanumeric() || "-_.@".contains(c) { c } else { '_' };
         let name: String = name.chars().map(usual).take(120).collect();
         let mark = format!("{tag}/{name}");
-        let place = own().map(|own| own.join(tag).join(&name));
-        let place = place.filter(|place| std::fs::create_dir_all(place).is_ok());
-        Family { place, mark: Some(mark), first: 0 }
+        let cgroup = own().map(|own| own.join(tag).join(&name));
+        let cgroup = cgroup.filter(|cgroup| std::fs::create_dir_all(cgroup).is_ok());
+        Family { cgroup, mark: Some(mark), first: 0 }
     }
 
     /// The processes of an externally created control group, such as a unit's. `path` is as the
     /// service manager reports it: `/system.slice/nginx.service`.
     pub fn at(path: &str) -> Option<Family> {
         let path = path.trim().trim_start_matches('/');
-        let place = mount().filter(|_| !path.is_empty())?.join(path);
-        place.is_dir().then_some(Family { place: Some(place), mark: None, first: 0 })
+        let cgroup = mount().filter(|_| !path.is_empty())?.join(path);
+        cgroup.is_dir().then_some(Family { cgroup: Some(cgroup), mark: None, first: 0 })
     }
 
     /// The file to which a new process writes `0` to join the family; `None` if not needed.
-    pub(super) fn door(&self) -> Option<CString> {
-        let place = self.place.as_ref().filter(|_| self.mark.is_some())?;
-        CString::new(place.join("cgroup.procs").into_os_string().into_vec()).ok()
+    pub(super) fn procs_file(&self) -> Option<CString> {
+        let cgroup = self.cgroup.as_ref().filter(|_| self.mark.is_some())?;
+        CString::new(cgroup.join("cgroup.procs").into_os_string().into_vec()).ok()
     }
 
     /// The resource limit that a new process sets to join the family.
     pub(super) fn limit(&self) -> Option<(u32, u64)> {
-        let mark = self.mark.as_ref().filter(|_| self.place.is_none())?;
+        let mark = self.mark.as_ref().filter(|_| self.cgroup.is_none())?;
         Some((UNUSED_LIMIT.0, limit_of(mark)))
     }
 
@@ -81,8 +81,8 @@ impl Family {
     /// The PIDs of its live processes, as seen from this process.
     pub fn processes(&self) -> Vec<i32> {
         let mut found = Vec::new();
-        if let Some(place) = &self.place {
-            collect(place, &mut found);
+        if let Some(cgroup) = &self.cgroup {
+            collect(cgroup, &mut found);
         } else if let Some(mark) = &self.mark {
             found = marked(mark, self.first);
         }
@@ -127,8 +127,8 @@ impl Family {
     /// Kills all processes at once. They may take a moment to exit; see [`Family::is_empty`].
     pub fn kill(&self) {
         let write = |file: &str, text: &[u8]| {
-            let place = self.place.as_ref()?;
-            let file = rustix::fs::open(place.join(file), OFlags::WRONLY, Mode::empty()).ok()?;
+            let cgroup = self.cgroup.as_ref()?;
+            let file = rustix::fs::open(cgroup.join(file), OFlags::WRONLY, Mode::empty()).ok()?;
             rustix::io::write(&file, text).ok()
         };
         if write("cgroup.kill", b"1").is_some() {
@@ -151,15 +151,15 @@ impl Family {
 
     /// Removes its control group if it is empty.
     pub fn leave(&self) {
-        if let Some(place) = self.place.as_ref().filter(|_| self.mark.is_some()) {
-            let _ = std::fs::remove_dir(place);
+        if let Some(cgroup) = self.cgroup.as_ref().filter(|_| self.mark.is_some()) {
+            let _ = std::fs::remove_dir(cgroup);
         }
     }
 
     /// Recreates its control group if it was removed.
     pub fn enter(&self) {
-        if let Some(place) = self.place.as_ref().filter(|_| self.mark.is_some()) {
-            let _ = std::fs::create_dir_all(place);
+        if let Some(cgroup) = self.cgroup.as_ref().filter(|_| self.mark.is_some()) {
+            let _ = std::fs::create_dir_all(cgroup);
         }
     }
 }
@@ -197,10 +197,12 @@ impl WatchedProcess {
     }
 }
 
-/// Between fork and exec: joins the family whose [`door`](Family::door) this is. System calls only.
-pub(super) fn join(door: &CStr) {
+/// Between fork and exec: joins the family whose [`procs_file`](Family::door) this is. System calls
+/// only.
+pub(super) fn join(procs_file: &CStr) {
     // If this fails, the process is found by its environment.
-    if let Ok(file) = rustix::fs::open(door, OFlags::WRONLY | OFlags::CLOEXEC, Mode::empty()) {
+    if let Ok(file) = rustix::fs::open(procs_file, OFlags::WRONLY | OFlags::CLOEXEC, Mode::empty())
+    {
         let _ = rustix::io::write(&file, b"0");
     }
 }
@@ -210,16 +212,16 @@ fn mount() -> Option<&'static Path> {
     static MOUNT: OnceLock<Option<PathBuf>> = OnceLock::new();
     let find = || {
         let table = MountTable::read().ok()?;
-        let place = table.iter().find(|one| one.fs == "cgroup2").map(|one| one.directory.clone());
+        let cgroup = table.iter().find(|one| one.fs == "cgroup2").map(|one| one.directory.clone());
         // Another mount may hide it.
-        place.filter(|place| place.join("cgroup.procs").exists()).or_else(mount_unseen)
+        cgroup.filter(|cgroup| cgroup.join("cgroup.procs").exists()).or_else(mount_detached)
     };
     MOUNT.get_or_init(find).as_deref()
 }
 
 /// Creates a detached cgroup v2 mount, which is invisible and needs no cleanup. `ip netns exec` and
 /// some containers hide the usual mount although the kernel supports it.
-fn mount_unseen() -> Option<PathBuf> {
+fn mount_detached() -> Option<PathBuf> {
     let context = fsopen("cgroup2", FsOpenFlags::FSOPEN_CLOEXEC).ok()?;
     fsconfig_create(context.as_fd()).ok()?;
     let flags = FsMountFlags::FSMOUNT_CLOEXEC;
@@ -244,10 +246,10 @@ fn own() -> Option<&'static Path> {
 }
 
 /// The processes of a control group and of those below it.
-fn collect(place: &Path, found: &mut Vec<i32>) {
-    let text = std::fs::read_to_string(place.join("cgroup.procs")).unwrap_or_default();
+fn collect(cgroup: &Path, found: &mut Vec<i32>) {
+    let text = std::fs::read_to_string(cgroup.join("cgroup.procs")).unwrap_or_default();
     found.extend(text.lines().filter_map(|line| line.parse::<i32>().ok()));
-    for entry in std::fs::read_dir(place).into_iter().flatten().flatten() {
+    for entry in std::fs::read_dir(cgroup).into_iter().flatten().flatten() {
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             collect(&entry.path(), found);
         }
@@ -307,7 +309,7 @@ mod tests {
     use std::process::Command;
 
     /// Runs a shell that starts detached daemons with an empty environment, then exits.
-    fn scatter(family: &Family) {
+    fn spawn_daemons(family: &Family) {
         let mut command = Command::new("/bin/sh");
         let daemons = "env -i setsid sh -c 'trap \"\" TERM; sleep 60 & sleep 61' &";
         command.args(["-c", daemons]);
@@ -318,7 +320,7 @@ mod tests {
 
     fn found_and_killed(family: &Family) {
         assert!(family.is_empty());
-        scatter(family);
+        spawn_daemons(family);
         wait_until("the daemon has forked", || family.processes().len() >= 2);
         let heads = family.heads();
         assert_eq!(heads.len(), 1, "the one whose parent has ended: {heads:?}");
@@ -328,9 +330,9 @@ mod tests {
     }
 
     #[test]
-    fn without_one_they_are_known_by_what_they_inherit() {
+    fn without_a_cgroup_processes_are_found_by_inherited_markers() {
         let mark = format!("test/bare-{}", std::process::id());
-        found_and_killed(&Family { place: None, mark: Some(mark), first: 0 });
+        found_and_killed(&Family { cgroup: None, mark: Some(mark), first: 0 });
     }
 
     mod as_root {
@@ -339,10 +341,10 @@ mod tests {
         #[test]
         fn a_control_group_holds_whatever_forks() {
             let family = Family::new("test", &format!("web.app {}", std::process::id()));
-            assert!(family.place.is_some(), "these tests need root and cgroup v2");
+            assert!(family.cgroup.is_some(), "these tests need root and cgroup v2");
             found_and_killed(&family);
             family.leave();
-            assert!(!family.place.as_ref().is_some_and(|place| place.exists()));
+            assert!(!family.cgroup.as_ref().is_some_and(|cgroup| cgroup.exists()));
         }
     }
 }

@@ -5,13 +5,13 @@ use rustix::process::{DumpableBehavior, geteuid, set_dumpable_behavior};
 use rustix::thread::{CapabilitySet, CapabilitySets};
 use std::io;
 
-/// Users that have no account get numbers from this range, which neither `useradd`, Debian nor
-/// systemd hands out. It fits into the 16 bits that a container usually has.
+/// UIDs for roles without an account. Neither `useradd`, Debian nor systemd assigns this range, and
+/// it fits into a container's usual 16 bits.
 const SPARE_IDS: std::ops::Range<u32> = 61000..61180;
 const ROLES: u32 = 4;
 
-/// What a process without root's privileges does. Each role has a user of its own
-/// (packaging/sysusers.d), so none can read another's memory or files, or signal it.
+/// The role of an unprivileged process. Each has its own user (packaging/sysusers.d), so none can
+/// read another's memory or files, or signal it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CompanionRole {
     /// The page, metrics, notifications and dynamic DNS.
@@ -42,10 +42,10 @@ impl CompanionRole {
         }
     }
 
-    /// Its account; without one, a number that no user and no group of this machine has.
+    /// The role's account or, if that is missing, an unused UID and GID.
     ///
     /// # Errors
-    /// There is neither.
+    /// There is no account and no unused id.
     pub fn user(self) -> Result<User, Message> {
         let name = self.account();
         User::local(name).map_or_else(|| self.without_account(&user::is_taken), Ok)
@@ -58,8 +58,8 @@ impl CompanionRole {
         Ok(User { name, uid: id, gid: id, groups: vec![id], home: "/".to_owned() })
     }
 
-    /// Makes this process the role's user for good, with only the role's capabilities. A process
-    /// that is not root stays its user. Call it before any thread is started.
+    /// Permanently switches to the role's user, keeping only the role's capabilities. A process
+    /// that is not root keeps its user. Call it before starting any thread.
     ///
     /// # Errors
     /// There is no such user, or the kernel refuses.
@@ -68,7 +68,7 @@ impl CompanionRole {
         let enter = || -> io::Result<()> {
             if let Some(user) = &user {
                 rustix::thread::set_keep_capabilities(true)?;
-                user.become_it_in_all_threads()?;
+                user.switch_all_threads_to()?;
                 rustix::thread::set_keep_capabilities(false)?;
             }
             let kept = rustix::thread::capabilities(None)?.permitted & self.capabilities();
@@ -77,16 +77,16 @@ impl CompanionRole {
             Ok(rustix::thread::set_capabilities(None, sets)?)
         };
         enter().map_err(|error| msg!(user_not_entered, name = self.account(), error))?;
-        // A change of the user has set it to what `fs.suid_dumpable` says.
+        // Changing the user has reset the dumpable flag to `fs.suid_dumpable`.
         hide_memory();
         forbid_new_privileges();
         Ok(())
     }
 }
 
-/// No core file is written of this process, and only root can trace it or read its memory.
+/// Disables core dumps, and lets only root trace this process or read its memory.
 pub fn hide_memory() {
-    // The kernel refuses only other values.
+    // This cannot fail for a valid value.
     let _ = set_dumpable_behavior(DumpableBehavior::NotDumpable);
 }
 

@@ -5,7 +5,7 @@ use rustix::io::Errno;
 use std::convert::Infallible;
 use std::time::{Duration, Instant};
 
-/// Between two reads from a child that prints more than is kept.
+/// The pause between reads while output is being discarded.
 const FLOOD_PAUSE: Duration = Duration::from_millis(10);
 /// Most bytes discarded in one read, so that endless output cannot delay the deadline.
 const DISCARD_MAX: usize = 128 << 10;
@@ -52,7 +52,7 @@ impl Child {
     /// each wait; new output or a readable `wake` ends a wait. `wake` is not cleared.
     ///
     /// # Errors
-    /// That of `check`.
+    /// The error that `check` returned.
     pub fn supervise<O: ChildOutput, E>(
         &mut self,
         output: &mut O,
@@ -60,7 +60,7 @@ impl Child {
         mut check: impl FnMut(&O, Instant) -> Result<Instant, E>,
     ) -> Result<Option<ChildExit>, E> {
         loop {
-            // In this order: all that it printed is in the pipe by the time its exit is seen.
+            // Check for the exit before reading, so that no final output is missed.
             let exit = self.ended();
             output.read();
             let now = Instant::now();
@@ -113,7 +113,7 @@ impl CapturedOutput {
         String::from_utf8_lossy(&self.bytes).into_owned()
     }
 
-    /// The same as it was printed.
+    /// The captured bytes, unmodified.
     pub fn into_bytes(self) -> Vec<u8> {
         self.bytes
     }

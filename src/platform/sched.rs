@@ -1,7 +1,7 @@
 //! Real-time priority: a busy machine must not delay the heartbeats.
 //!
-//! A heartbeat that waits for the scheduler or for the swap device looks like a dead node. Each
-//! step may be refused; then the daemon goes on, and says what it lacks and how to get it.
+//! A heartbeat delayed by the scheduler or by swapping makes a node look dead. If the kernel
+//! refuses a step, the daemon continues and logs how to fix it.
 pub use super::memory::{STACK_BYTES, give_back_stack, lock_memory, prefault_stack};
 use latido_messages::{Message, msg};
 use rustix::io::Errno;
@@ -11,7 +11,7 @@ use rustix::io::Errno;
 pub struct SchedError {
     /// What was wanted: `real-time priority 50`.
     pub what: String,
-    /// What the kernel said.
+    /// The kernel's error.
     pub why: Errno,
     /// What to do about it.
     pub cure: String,
@@ -40,8 +40,8 @@ impl std::error::Error for SchedError {}
 
 /// Gives the calling thread `SCHED_RR` at `priority`, 1 (lowest) to 99; sched(7).
 ///
-/// Threads and processes that it starts afterwards get ordinary scheduling again
-/// (`SCHED_RESET_ON_FORK`): a resource's script must not run in front of everything.
+/// Its later threads and children get ordinary scheduling (`SCHED_RESET_ON_FORK`), so that a
+/// resource script cannot starve the machine.
 pub fn realtime(priority: u8) -> Result<(), SchedError> {
     set_round_robin(0, priority).map_err(|why| {
         let fix = match why {
@@ -58,7 +58,7 @@ pub fn ordinary() {
     let _ = set(0, libc::SCHED_OTHER | libc::SCHED_RESET_ON_FORK, 0);
 }
 
-/// Gives a thread, such as the main one of another process, that priority or ordinary scheduling.
+/// Sets the real-time priority of any thread by its id; `None` selects ordinary scheduling.
 ///
 /// # Errors
 /// `PERM` without CAP_SYS_NICE for a process of another user; `SRCH` without the process.
@@ -70,8 +70,8 @@ pub fn lend(thread: u32, priority: Option<u8>) -> Result<(), Errno> {
     }
 }
 
-/// Gives every thread of a process that priority, for an end that somebody waits for: even a killed
-/// thread has to have its turn before it is gone.
+/// Gives all threads of a process this priority to speed up its exit. Even a killed thread must be
+/// scheduled before it is gone.
 pub fn hurry(process: u32, priority: u8) {
     let tasks = std::fs::read_dir(format!("/proc/{process}/task"));
     for task in tasks.into_iter().flatten().flatten() {
@@ -82,21 +82,21 @@ pub fn hurry(process: u32, priority: u8) {
     }
 }
 
-/// Whatever `start` starts begins with the calling thread's real-time priority, if it has one. A
-/// thread that only takes it itself would first wait for its turn.
+/// Runs `start` so that the threads and processes it creates inherit this thread's real-time
+/// priority. To raise their own priority, they would first have to be scheduled.
 pub fn inherited<T>(start: impl FnOnce() -> T) -> T {
     let Some(priority) = own() else { return start() };
-    // Refused: then it is as slow as others.
+    // If this fails, they start with ordinary scheduling.
     let _ = set(0, libc::SCHED_RR, priority);
     let started = start();
     let _ = set_round_robin(0, priority);
     started
 }
 
-/// For a process that was started so: what it starts itself gets ordinary scheduling.
+/// Stops a process that was started through [`inherited`] from passing its priority on.
 pub fn keep_for_myself() {
     if let Some(priority) = own() {
-        // It had that already.
+        // The thread already has this priority, so this is permitted.
         let _ = set_round_robin(0, priority);
     }
 }
@@ -107,7 +107,7 @@ pub fn own() -> Option<u8> {
     let mut parameters = SchedParam { priority: 0 };
     // SAFETY: the kernel fills a `struct sched_param` that lives until the call returns.
     unsafe { libc::syscall(libc::SYS_sched_getparam, 0, &raw mut parameters) };
-    // Others have none.
+    // Ordinary threads have priority 0.
     u8::try_from(parameters.priority).ok().filter(|priority| *priority > 0)
 }
 
@@ -121,7 +121,8 @@ fn set_round_robin(thread: libc::pid_t, priority: u8) -> Result<(), Errno> {
     set(thread, libc::SCHED_RR | libc::SCHED_RESET_ON_FORK, priority)
 }
 
-/// By system call: musl's wrapper always answers ENOSYS. `thread` 0: the calling one.
+/// Uses the raw system call, because musl's wrapper always fails with ENOSYS. Thread 0 is the
+/// caller.
 #[allow(unsafe_code)]
 fn set(thread: libc::pid_t, policy: libc::c_int, priority: u8) -> Result<(), Errno> {
     let parameters = SchedParam { priority: libc::c_int::from(priority) };

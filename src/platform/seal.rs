@@ -6,22 +6,22 @@ use rustix::rand::{GetRandomFlags, getrandom};
 const NONCE: usize = 24;
 const TAG: usize = 16;
 
-/// Keys by their numbers; the first one seals.
+/// Keys with their ids. The first is used for encryption.
 pub type SealKeys = [(u8, [u8; 32])];
 
-/// So many random bytes.
+/// Returns `N` random bytes.
 pub fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     let mut filled = 0;
     while filled < N {
-        // It fails only before the kernel has any: then it is waited for.
+        // This fails only before the kernel's generator is initialized, so retry.
         filled += getrandom(&mut bytes[filled..], GetRandomFlags::empty()).unwrap_or(0);
     }
     bytes
 }
 
-/// Seals `text`, which is meant for `purpose` and means nothing for another: the key's number, a
-/// nonce, the sealed text.
+/// Encrypts `text`, with `purpose` as associated data. Returns the key id, nonce, tag and
+/// ciphertext.
 pub fn seal(keys: &SealKeys, purpose: &[u8], text: &[u8]) -> Vec<u8> {
     let Some((number, key)) = keys.first() else { return Vec::new() };
     let nonce: [u8; NONCE] = random();
@@ -34,7 +34,7 @@ pub fn seal(keys: &SealKeys, purpose: &[u8], text: &[u8]) -> Vec<u8> {
     [&[*number][..], &nonce, &tag, &body].concat()
 }
 
-/// Opens what somebody of this cluster has sealed for this purpose; `None`: nobody has.
+/// Decrypts the output of [`seal`]; `None` if the key or purpose is wrong, or the data was changed.
 pub fn open(keys: &SealKeys, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
     let (number, rest) = sealed.split_first()?;
     let (nonce, rest) = rest.split_first_chunk::<NONCE>()?;
@@ -49,12 +49,12 @@ pub fn open(keys: &SealKeys, purpose: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
         .map(|()| body)
 }
 
-/// As letters, for a cookie or a line.
+/// Encodes bytes as lowercase hexadecimal.
 pub fn to_hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Back from letters; `None`: they are none of ours.
+/// Decodes hexadecimal; `None` if it is invalid.
 pub fn from_hex(text: &str) -> Option<Vec<u8>> {
     let pairs = text.as_bytes().chunks(2);
     let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
@@ -66,11 +66,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_who_has_the_key_reads_it_and_only_for_its_purpose() {
+    fn opening_needs_the_key_and_the_purpose() {
         let keys = [(2, [5; 32]), (1, [6; 32])];
         let sealed = seal(&keys, b"cookie", b"ana");
         assert_eq!(open(&keys, b"cookie", &sealed).as_deref(), Some(&b"ana"[..]));
-        // Another node may seal by the older key while keys are changed.
+        // During key rotation, another node may still use the older key.
         let older = seal(&keys[1..], b"cookie", b"ana");
         assert_eq!(open(&keys, b"cookie", &older).as_deref(), Some(&b"ana"[..]));
         assert_eq!(open(&keys, b"order", &sealed), None);

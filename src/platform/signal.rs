@@ -9,9 +9,9 @@ use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::sync::atomic::{AtomicI32, Ordering};
 
-/// End in order.
+/// Requests a clean shutdown.
 pub const TERMINATE: i32 = libc::SIGTERM;
-/// Ctrl-C: end in order.
+/// Ctrl-C: requests a clean shutdown.
 pub const INTERRUPT: i32 = libc::SIGINT;
 /// Read the configuration again.
 pub const HANGUP: i32 = libc::SIGHUP;
@@ -21,7 +21,7 @@ pub const CHILD: i32 = libc::SIGCHLD;
 /// The writing end of the pipe, for the handler; -1: none yet.
 static WRITER: AtomicI32 = AtomicI32::new(-1);
 
-/// The signals that were asked for, in the order in which they came.
+/// A queue of received signals, in order of arrival.
 #[derive(Debug)]
 pub struct Signals {
     reader: OwnedFd,
@@ -45,8 +45,8 @@ pub fn uninterrupted<T>(mut call: impl FnMut() -> io::Result<T>) -> io::Result<T
 }
 
 impl Signals {
-    /// Takes over these signals for the whole process, and lets those through that the parent has
-    /// held back (see [`hold_back_in`]). To be called once, at the start.
+    /// Installs process-wide handlers for `signals`, and unblocks them (see [`hold_back_in`]). Call
+    /// it once, at start-up.
     pub fn install(signals: &[i32]) -> io::Result<Signals> {
         let (reader, writer) = pipe_with(PipeFlags::CLOEXEC | PipeFlags::NONBLOCK)?;
         WRITER.store(writer.as_raw_fd(), Ordering::SeqCst);
@@ -59,7 +59,8 @@ impl Signals {
         Ok(Signals { reader })
     }
 
-    /// Signals that come from the returned pipe instead of the kernel: each byte is a number.
+    /// A queue that is fed from the returned pipe instead of the kernel, one signal number per
+    /// byte.
     pub fn from_pipe() -> io::Result<(Signals, OwnedFd)> {
         let (reader, writer) = pipe_with(PipeFlags::CLOEXEC | PipeFlags::NONBLOCK)?;
         Ok((Signals { reader }, writer))
@@ -82,8 +83,8 @@ impl AsFd for Signals {
     }
 }
 
-/// Has the command start its child with these signals held back: none is lost until the child
-/// calls [`Signals::install`]. (By itself the standard library gives children an empty mask.)
+/// Starts the child with `signals` blocked, so that none is lost before it calls
+/// [`Signals::install`]. By default, the standard library clears a child's mask.
 #[allow(unsafe_code)]
 pub fn hold_back_in(command: &mut Command, signals: &'static [i32]) {
     let hold = move || {
@@ -126,10 +127,11 @@ fn mask(how: libc::c_int, signals: &[i32]) {
 
 #[allow(unsafe_code)]
 fn handle(signal: i32) -> io::Result<()> {
-    // SAFETY: the structure is fully initialised; `note` does only what signal-safety(7) allows.
+    // SAFETY: the structure is fully initialised; `on_signal` does only what signal-safety(7)
+    // allows.
     let result = unsafe {
         let mut action: libc::sigaction = std::mem::zeroed();
-        action.sa_sigaction = note as *const () as libc::sighandler_t;
+        action.sa_sigaction = on_signal as *const () as libc::sighandler_t;
         action.sa_flags = libc::SA_RESTART | libc::SA_NOCLDSTOP;
         libc::sigemptyset(&mut action.sa_mask);
         libc::sigaction(signal, &action, std::ptr::null_mut())
@@ -138,7 +140,7 @@ fn handle(signal: i32) -> io::Result<()> {
 }
 
 #[allow(unsafe_code)]
-extern "C" fn note(signal: libc::c_int) {
+extern "C" fn on_signal(signal: libc::c_int) {
     let byte = signal as u8;
     // SAFETY: write(2) is async-signal-safe and reads one byte that lives on this stack; errno is
     // put back as it was, because the interrupted code may be about to read it.

@@ -1,26 +1,25 @@
 //! The clock's slew rate: `adjtimex(2)`.
 //!
-//! `CLOCK_BOOTTIME` cannot be set, but whoever keeps the time of day (chrony, ntpd, timesyncd)
-//! makes it run faster or slower; chrony by up to 8 % when it has much to make up for.
+//! `CLOCK_BOOTTIME` cannot be set, but time daemons (chrony, ntpd, timesyncd) change its rate.
+//! chrony slews by up to 8 % to correct a large offset.
 use std::io;
 
-/// The kernel moves the clock by at most so much for an offset that it was told, in parts per
-/// million.
+/// The maximum rate at which the kernel corrects an offset, in parts per million.
 const OFFSET_PPM: u64 = 500;
-/// The offset counts as nanoseconds.
+/// The status flag for an offset in nanoseconds instead of microseconds.
 const STA_NANO: i32 = 0x2000;
 
-/// What the kernel adds to each second of its clock.
+/// The current adjustment of the clock's rate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Slew {
-    /// The most by which the clock runs wrong on purpose, in parts per million.
+    /// An upper bound on the adjustment, in parts per million.
     pub ppm: u64,
 }
 
-/// How fast the clock runs now.
+/// Reads the current slew rate.
 ///
 /// # Errors
-/// Those of `adjtimex(2)`: a container may forbid it.
+/// `adjtimex(2)` fails; a container may forbid it.
 pub fn look() -> io::Result<Slew> {
     // SAFETY: every field is a number, or an array of numbers: zero is a value of each.
     #[allow(unsafe_code)]
@@ -36,17 +35,17 @@ pub fn look() -> io::Result<Slew> {
     // A c_long has 32 bits on some machines.
     #[allow(clippy::useless_conversion)]
     let [tick, freq, offset] = [timex.tick, timex.freq, timex.offset].map(i64::from);
-    Ok(Slew { ppm: judge(tick, freq, offset * unit) })
+    Ok(Slew { ppm: slew_ppm(tick, freq, offset * unit) })
 }
 
-/// `tick`: microseconds added to the clock a hundred times a second; `freq`: in 2⁻¹⁶ ppm on top of
-/// that; `offset`: nanoseconds that are still to be made up for.
-fn judge(tick: i64, freq: i64, offset: i64) -> u64 {
+/// Computes the slew in ppm. `tick` is the microseconds added per 1/100 s, `freq` a further
+/// adjustment in 2⁻¹⁶ ppm, and `offset` the nanoseconds still to be corrected.
+fn slew_ppm(tick: i64, freq: i64, offset: i64) -> u64 {
     let tick = tick.saturating_sub(10_000).saturating_mul(100);
     let rate = tick.saturating_add(freq / 65_536).unsigned_abs();
     // Rounded up.
     let rate = rate + u64::from(freq % 65_536 != 0);
-    // No more per second than there is left.
+    // The correction in one second cannot exceed the remaining offset.
     rate + offset.unsigned_abs().div_ceil(1000).min(OFFSET_PPM)
 }
 
@@ -55,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_way_to_make_a_clock_run_wrong_counts() {
+    fn tick_frequency_and_offset_all_count() {
         for (tick, freq, offset, ppm) in [
             (10_000, 0, 0, 0),
             (10_000, 20 << 16, 0, 20),
@@ -68,14 +67,14 @@ mod tests {
             (9_167, 0, 0, 83_300),
             (10_099, 100 << 16, 0, 10_000),
         ] {
-            assert_eq!(judge(tick, freq, offset), ppm, "{tick} {freq} {offset}");
+            assert_eq!(slew_ppm(tick, freq, offset), ppm, "{tick} {freq} {offset}");
         }
-        assert!(judge(i64::MAX, i64::MAX, i64::MIN) > 1_000_000, "no overflow");
+        assert!(slew_ppm(i64::MAX, i64::MAX, i64::MIN) > 1_000_000, "no overflow");
     }
 
     #[test]
     fn the_kernel_answers() {
-        // Whatever it is: the kernel allows a tenth and 500 ppm, and as much for an offset.
+        // The kernel's limits: 10 % for the tick, and 500 ppm each for frequency and offset.
         let slew = look().expect("adjtimex is not forbidden here");
         assert!(slew.ppm <= 101_001, "{slew:?}");
     }

@@ -5,15 +5,14 @@ use std::io;
 use std::mem::size_of;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd};
 
-/// Bytes in front of each frame that say which checksums and segments are still to be made
-/// (`struct virtio_net_hdr`). Handing them on with the frame keeps offloading virtual interfaces
-/// intact; without them receivers would drop the unfinished checksums.
+/// The size of the `struct virtio_net_hdr` before each frame, which describes pending checksum and
+/// segmentation offloads. It must be forwarded with the frame, or receivers would drop frames with
+/// unfinished checksums.
 pub const OFFLOAD_HEADER: usize = 10;
 /// Bytes of the longest frame with its header.
 pub const TAP_FRAME_MAX: usize = OFFLOAD_HEADER + 14 + 4 + 65535;
 
-/// A socket that receives every frame arriving on an interface, whomever it is for, and sends
-/// frames as they are. Non-blocking.
+/// A non-blocking, promiscuous packet socket that sends frames unmodified.
 #[derive(Debug)]
 pub struct Tap {
     socket: Socket,
@@ -42,12 +41,12 @@ impl Tap {
         Ok(Tap { socket })
     }
 
-    /// Receives one frame behind its [`OFFLOAD_HEADER`]; `WouldBlock` when there is none.
+    /// Receives one frame, preceded by its [`OFFLOAD_HEADER`]; `WouldBlock` if there is none.
     pub fn receive(&self, buffer: &mut [u8]) -> io::Result<usize> {
         Ok(rustix::net::recv(&self.socket, buffer, rustix::net::RecvFlags::empty())?.0)
     }
 
-    /// Sends one frame behind its [`OFFLOAD_HEADER`].
+    /// Sends one frame, preceded by its [`OFFLOAD_HEADER`].
     pub fn send(&self, frame: &[u8]) -> io::Result<()> {
         rustix::net::send(&self.socket, frame, rustix::net::SendFlags::empty())?;
         Ok(())

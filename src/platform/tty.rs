@@ -15,7 +15,7 @@ pub const N_TTY: i32 = 0;
 /// Sets the line discipline (TIOCSETD(2const)). Returns whether the port had another one.
 ///
 /// # Errors
-/// The kernel's.
+/// Any error from the kernel.
 #[allow(unsafe_code)]
 pub fn set_discipline(port: BorrowedFd<'_>, wanted: i32) -> std::io::Result<bool> {
     let (port, mut found) = (port.as_raw_fd(), wanted);

@@ -52,8 +52,8 @@ impl std::fmt::Display for SteeredSender {
 pub struct ReturnPath {
     /// The sender.
     pub remote: SocketAddr,
-    /// The control message with the local address that it used. A NAT router drops replies from
-    /// any other.
+    /// The control message with the local address that the sender used. A NAT router drops replies
+    /// from any other.
     control: [u8; CONTROL],
     control_len: usize,
 }

@@ -13,10 +13,10 @@ use std::net::IpAddr;
 
 /// `nft list table inet latido_uplink`
 const TABLE: &str = "latido_uplink";
-/// A rule for this empty table, behind all others, routes nothing. Its mark is the index of an
-/// interface whose `src_valid_mark` we have set: whoever clears up after a crash finds it.
-pub(super) const NOTES: u32 = 7610;
-const NOTES_PRIORITY: u32 = 32768;
+/// An empty table whose lowest-priority rules only store state. Each rule's mark is the index of an
+/// interface whose `src_valid_mark` we set, so that it can be reset after a crash.
+pub(super) const STATE_TABLE: u32 = 7610;
+const STATE_PRIORITY: u32 = 32768;
 
 /// Where the connections of an uplink come in.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,15 +27,15 @@ pub struct UplinkEntrance {
     pub index: u32,
     /// The Ethernet address of its router, if another uplink has the same interface.
     pub router: Option<[u8; 6]>,
-    /// With a strict `rp_filter`: the networks on this side of the router. What comes from beyond
-    /// them gets the mark, too, so that the filter finds the route back.
+    /// Set if `rp_filter` is strict: the networks on this side of the router. Packets from other
+    /// sources are marked too, so that the filter finds their return route.
     pub strict: Option<Vec<(IpAddr, u8)>>,
 }
 
 /// The nftables table, as this process has set it.
 #[derive(Default)]
 pub struct ReplyMarks {
-    /// `None`: nothing was set yet, and another process may have left anything.
+    /// `None` before the first update, when an earlier process may have left rules behind.
     set: Option<Vec<NftRule>>,
     socket: Option<Nftables>,
 }
@@ -45,7 +45,7 @@ impl ReplyMarks {
     /// as each reload of a firewall does with `flush ruleset`.
     ///
     /// # Errors
-    /// The kernel's, such as that it has no nftables or no conntrack.
+    /// The kernel reports an error, for example without nftables or conntrack.
     pub fn keep(&mut self, routes: &mut NetlinkSocket, all: &[UplinkEntrance]) -> io::Result<()> {
         let wanted = rules(all);
         let unchanged = self.set.as_ref() == Some(&wanted);
@@ -66,7 +66,7 @@ impl ReplyMarks {
         for entrance in all.iter().filter(|entrance| entrance.strict.is_some()) {
             if routes.ipv4_setting(entrance.index, Ipv4Setting::SrcValidMark)? == Some(0) {
                 let mark = Some(entrance.index);
-                let note = RoutingRule { mark, ..RoutingRule::new(NOTES_PRIORITY, NOTES) };
+                let note = RoutingRule { mark, ..RoutingRule::new(STATE_PRIORITY, STATE_TABLE) };
                 if !routes.own_rules()?.contains(&note) {
                     routes.add_rule(&note)?;
                 }
@@ -81,7 +81,7 @@ fn rules(all: &[UplinkEntrance]) -> Vec<NftRule> {
     use NftStep::*;
     let (mut rules, mut for_filter) = (Vec::new(), Vec::new());
     for entrance in all {
-        let (mark, came_by) = (reply_mark(entrance.way), CameBy(entrance.index));
+        let (mark, came_by) = (reply_mark(entrance.way), InputInterface(entrance.index));
         let from: Vec<_> = [came_by].into_iter().chain(entrance.router.map(FromMac)).collect();
         let new = [IsReply(false), HasConnectionMark(0), SetConnectionMark(mark)];
         rules.push((NftHook::Forward, [&from[..], &new].concat()));
@@ -106,7 +106,7 @@ pub(super) fn remove(routes: &mut NetlinkSocket) -> super::netlink::NetlinkResul
     {
         socket.replace(TABLE, &[])?;
     }
-    for note in routes.own_rules()?.iter().filter(|rule| rule.table == NOTES) {
+    for note in routes.own_rules()?.iter().filter(|rule| rule.table == STATE_TABLE) {
         if let Some(link) = routes.link_by_index(note.mark.unwrap_or(0)).ok().flatten() {
             routes.set_ipv4(link.index, &[(Ipv4Setting::SrcValidMark, 0)])?;
         }

@@ -35,39 +35,41 @@ pub struct UplinkRules {
 }
 
 /// The table of the uplink with this zero-based index, which is also the mark of its probes.
-pub fn table(way: usize) -> u32 {
+pub fn table(uplink: usize) -> u32 {
     // The cast is safe: there are only a few uplinks.
-    USED + 1 + way as u32
+    USED + 1 + uplink as u32
 }
 
 /// The mark of forwarded connections that arrived on the uplink with this index.
-pub fn reply_mark(way: usize) -> u32 {
-    REPLIES + way as u32
+pub fn reply_mark(uplink: usize) -> u32 {
+    REPLIES + uplink as u32
 }
 
 /// The rules for these uplinks, in evaluation order.
-fn rules(ways: &[UplinkRules], ipv4: bool, steers: bool) -> Vec<RoutingRule> {
+fn rules(uplinks: &[UplinkRules], ipv4: bool, steers: bool) -> Vec<RoutingRule> {
     let to_table = |table| RoutingRule { ipv6: !ipv4, ..RoutingRule::new(PRIORITY, table) };
-    let marked = |mark, way| RoutingRule { mark: Some(mark), ..to_table(table(way)) };
+    let marked = |mark, uplink| RoutingRule { mark: Some(mark), ..to_table(table(uplink)) };
     let mut rules: Vec<RoutingRule> = Vec::new();
     if ipv4 {
-        rules.extend((0..ways.len()).map(|way| marked(table(way), way)));
+        rules.extend((0..uplinks.len()).map(|uplink| marked(table(uplink), uplink)));
     }
     // `wg-quick down` removes every such rule that is "from all", so match all packets by negating
     // a mark that none has.
     let all = RoutingRule { mark: Some(USED), inverted: true, ..to_table(TableRoute::MAIN) };
     rules.push(RoutingRule { longer_than: Some(0), ..all });
-    let forwarding = ways.iter().enumerate().filter(|(_, way)| way.forwards);
-    rules.extend(forwarding.map(|(way, _)| marked(reply_mark(way), way)));
-    for (number, way) in ways.iter().enumerate() {
+    let forwarding = uplinks.iter().enumerate().filter(|(_, uplink)| uplink.forwards);
+    rules.extend(forwarding.map(|(uplink, _)| marked(reply_mark(uplink), uplink)));
+    for (number, uplink) in uplinks.iter().enumerate() {
         let own = RoutingRule { own: true, ..to_table(table(number)) };
-        let rule = RoutingRule { from: way.network, ..own };
+        let rule = RoutingRule { from: uplink.network, ..own };
         if !ipv4 {
-            rules.extend(way.networks6.iter().map(|it| RoutingRule { from6: Some(*it), ..own }));
-        } else if way.network.is_some() && way.only_to.is_empty() {
+            rules.extend(uplink.networks6.iter().map(|it| RoutingRule { from6: Some(*it), ..own }));
+        } else if uplink.network.is_some() && uplink.only_to.is_empty() {
             rules.push(rule);
-        } else if way.network.is_some() {
-            rules.extend(way.only_to.iter().map(|to| RoutingRule { to: Some((*to, 32)), ..rule }));
+        } else if uplink.network.is_some() {
+            rules.extend(
+                uplink.only_to.iter().map(|to| RoutingRule { to: Some((*to, 32)), ..rule }),
+            );
         }
     }
     rules.extend(steers.then(|| to_table(USED)));
@@ -96,8 +98,8 @@ fn for_marked(others: &[RoutingRule]) -> Vec<RoutingRule> {
 ///
 /// # Errors
 /// Any error from the kernel.
-pub fn set_rules(socket: &mut NetlinkSocket, ways: &[UplinkRules]) -> NetlinkResult<()> {
-    set_family_rules(socket, ways, true, true)
+pub fn set_rules(socket: &mut NetlinkSocket, uplinks: &[UplinkRules]) -> NetlinkResult<()> {
+    set_family_rules(socket, uplinks, true, true)
 }
 
 /// Like [`set_rules`], for either address family. If `steers` is set, the table [`USED`] overrides
@@ -107,14 +109,14 @@ pub fn set_rules(socket: &mut NetlinkSocket, ways: &[UplinkRules]) -> NetlinkRes
 /// Any error from the kernel.
 pub fn set_family_rules(
     socket: &mut NetlinkSocket,
-    ways: &[UplinkRules],
+    uplinks: &[UplinkRules],
     ipv4: bool,
     steers: bool,
 ) -> NetlinkResult<()> {
     let (mut found, others) = socket.rules(ipv4)?;
-    found.retain(|rule| rule.table != super::uplink_replies::NOTES);
+    found.retain(|rule| rule.table != super::uplink_replies::STATE_TABLE);
     let mut wanted = if steers { for_marked(&others) } else { Vec::new() };
-    wanted.extend(rules(ways, ipv4, steers));
+    wanted.extend(rules(uplinks, ipv4, steers));
     if wanted == found {
         return Ok(());
     }
@@ -147,12 +149,12 @@ pub fn use_route(socket: &mut NetlinkSocket, route: &TableRoute) -> NetlinkResul
 /// The same as for [`use_route`].
 pub fn set_route(
     socket: &mut NetlinkSocket,
-    way: usize,
+    uplink: usize,
     route: Option<&TableRoute>,
 ) -> NetlinkResult<()> {
     match route {
-        Some(route) => socket.replace_route(&route.moved(table(way))),
-        None => clear(socket, table(way)..=table(way)).map(drop),
+        Some(route) => socket.replace_route(&route.moved(table(uplink))),
+        None => clear(socket, table(uplink)..=table(uplink)).map(drop),
     }
 }
 

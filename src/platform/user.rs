@@ -1,4 +1,4 @@
-//! Users and groups by name: whom a program runs as.
+//! Lookup of users and groups, and switching to a user.
 use super::process::printed_by;
 use super::user_program;
 use latido_messages::{Message, msg};
@@ -11,23 +11,22 @@ use std::io;
 use std::process::Command;
 use std::time::Duration;
 
-/// Whom a program runs as.
+/// An account that a program can run as.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct User {
     /// Its name.
     pub name: String,
-    /// Its number.
+    /// Its UID.
     pub uid: u32,
-    /// Its first group.
+    /// Its primary group.
     pub gid: u32,
     /// All its groups.
     pub groups: Vec<u32>,
-    /// Where it is at home.
+    /// Its home directory.
     pub home: String,
 }
 
-/// The system calls that take numbers of 32 bits. Where there are two of each the first ones, which
-/// are older, take 16.
+/// The system calls for 32-bit ids. On 32-bit ARM and x86, the unsuffixed ones take 16 bits.
 #[cfg(any(target_arch = "arm", target_arch = "x86"))]
 const SET_GROUPS: libc::c_long = libc::SYS_setgroups32;
 #[cfg(any(target_arch = "arm", target_arch = "x86"))]
@@ -43,13 +42,13 @@ const SET_USER: libc::c_long = libc::SYS_setresuid;
 
 /// Most groups of one user.
 const GROUPS_MAX: usize = 1024;
-/// The account that the package makes for other people's programs.
+/// The account that the package creates for external programs.
 pub(super) const PROGRAMS: &str = "latido-exec";
 /// Longest wait for `getent`, which may ask a server.
 const GETENT: Duration = Duration::from_secs(3);
 
 impl User {
-    /// The user of this name, or of this number if it has none. `group`: instead of its own.
+    /// Looks a user up by name, or else by UID. `group` overrides the primary group.
     ///
     /// # Errors
     /// There is no such user or group; the text says which.
@@ -73,7 +72,7 @@ impl User {
             return None;
         };
         let (uid, gid) = (uid.parse().ok()?, gid.or(own.parse().ok())?);
-        // The name, and the numbers of its other groups.
+        // The output is the user's name, followed by its supplementary GIDs.
         let others = getent("initgroups", name).unwrap_or_default();
         let others = others.split_whitespace().skip(1).flat_map(str::parse).filter(|it| *it != gid);
         let groups = [gid].into_iter().chain(others).take(GROUPS_MAX).collect();
@@ -87,7 +86,7 @@ impl User {
         // SAFETY: plain data, filled in by the call.
         let mut entry: libc::passwd = unsafe { std::mem::zeroed() };
         let mut found = std::ptr::null_mut();
-        // SAFETY: all pointers are to living memory of the given length.
+        // SAFETY: all pointers are valid, and `len` is the buffer's length.
         unsafe {
             let (at, len) = (buffer.as_mut_ptr(), buffer.len());
             libc::getpwnam_r(c_name.as_ptr(), &mut entry, at, len, &mut found);
@@ -100,7 +99,7 @@ impl User {
         if found.is_null() {
             return None;
         }
-        // SAFETY: the call has filled it in, with texts that lie in `buffer`.
+        // SAFETY: the call succeeded, so the fields point to NUL-terminated strings in `buffer`.
         let text = |text: *const libc::c_char| unsafe {
             std::ffi::CStr::from_ptr(text).to_string_lossy().into_owned()
         };
@@ -114,8 +113,8 @@ impl User {
         Some(User { name, uid: entry.pw_uid, gid, groups, home })
     }
 
-    /// Whom other people's programs run as when no user is named: the first of `latido`,
-    /// `latido-exec` and `nobody` that this machine has. No process with secrets runs as it.
+    /// The default user for external programs: the first of `latido`, `latido-exec` and `nobody`
+    /// that exists. No process with secrets runs as this user.
     ///
     /// # Errors
     /// There is none of them.
@@ -134,31 +133,30 @@ impl User {
         Ok(User::unprivileged()?)
     }
 
-    /// What a program finds in its environment that runs as this user.
+    /// The environment variables for a program that runs as this user.
     pub fn environment(&self) -> [(&str, &str); 3] {
         [("USER", &self.name), ("LOGNAME", &self.name), ("HOME", &self.home)]
     }
 
-    /// Does something with this user's rights, on a thread that has no others.
+    /// Runs `work` on a temporary thread that has only this user's privileges.
     ///
     /// # Errors
-    /// Not permitted to become that user; or those of the work.
+    /// The user cannot be changed, or `work` fails.
     pub fn does(&self, work: &(dyn Fn() -> io::Result<()> + Sync)) -> io::Result<()> {
         std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().stack_size(128 << 10);
-            let thread = thread.spawn_scoped(scope, || self.become_it().and_then(|()| work()))?;
+            let thread = thread.spawn_scoped(scope, || self.switch_to().and_then(|()| work()))?;
             thread.join().unwrap_or_else(|_| Err(io::ErrorKind::Other.into()))
         })
     }
 
-    /// As [`User::become_it`], but this program keeps these rights (capabilities(7), "ambient").
-    /// Where that is not permitted it loses them.
+    /// Like [`User::switch_to`], but keeps `rights` as ambient capabilities where permitted.
     ///
     /// # Errors
     /// Not permitted to become that user.
-    pub(super) fn become_it_with(&self, rights: CapabilitySet) -> io::Result<()> {
+    pub(super) fn switch_to_keeping(&self, rights: CapabilitySet) -> io::Result<()> {
         let _ = set_keep_capabilities(true);
-        self.become_it()?;
+        self.switch_to()?;
         let sets = CapabilitySets { effective: rights, permitted: rights, inheritable: rights };
         let _ = set_capabilities(None, sets);
         for right in rights.iter() {
@@ -167,13 +165,13 @@ impl User {
         Ok(())
     }
 
-    /// Makes the whole process that user, for good.
+    /// Permanently switches all threads to this user.
     ///
     /// # Errors
     /// Not permitted.
     #[allow(unsafe_code)]
-    pub(super) fn become_it_in_all_threads(&self) -> io::Result<()> {
-        // SAFETY: the list is as long as it says; the others take plain numbers.
+    pub(super) fn switch_all_threads_to(&self) -> io::Result<()> {
+        // SAFETY: the length matches the list; the other calls take no pointers.
         let failed = unsafe {
             libc::setgroups(self.groups.len(), self.groups.as_ptr()) != 0
                 || libc::setresgid(self.gid, self.gid, self.gid) != 0
@@ -182,18 +180,18 @@ impl User {
         if failed { Err(io::Error::last_os_error()) } else { Ok(()) }
     }
 
-    /// Becomes that user, for good. Between fork and exec: system calls only.
+    /// Permanently switches the calling thread to this user. Safe to call between fork and exec.
     ///
     /// # Errors
     /// Not permitted.
     #[allow(unsafe_code)]
-    pub(super) fn become_it(&self) -> io::Result<()> {
+    pub(super) fn switch_to(&self) -> io::Result<()> {
         let done = |result: libc::c_long| match result {
             0 => Ok(()),
             _ => Err(io::Error::last_os_error()),
         };
-        // SAFETY: the list is as long as it says. The calls themselves, not the library's: those
-        // want to change all threads, of which a child after fork has one.
+        // SAFETY: the length matches the list. These are raw system calls, because libc's wrappers
+        // try to change all threads.
         unsafe {
             done(libc::syscall(SET_GROUPS, self.groups.len(), self.groups.as_ptr()))?;
             done(libc::syscall(SET_GROUP, self.gid, self.gid, self.gid))?;
@@ -202,13 +200,12 @@ impl User {
     }
 }
 
-/// The name of who stands behind the other end of a connection: whoever has logged in on this
-/// machine, also if he has become root since (`loginuid`, proc(5)).
+/// The login name of a Unix socket's peer, even after `sudo` or `su` (`loginuid`, proc(5)).
 pub fn behind(connection: &impl rustix::fd::AsFd) -> Option<String> {
     let peer = rustix::net::sockopt::socket_peercred(connection).ok()?;
     let path = format!("/proc/{}/loginuid", peer.pid.as_raw_nonzero());
     let login = std::fs::read_to_string(path).ok()?.trim().parse().ok();
-    // Nobody has: a service, or cron.
+    // Services and cron jobs have no login UID.
     let uid = login.filter(|uid| *uid != u32::MAX).unwrap_or(peer.uid.as_raw());
     User::local(&uid.to_string()).map(|user| user.name)
 }
@@ -230,7 +227,7 @@ fn getent(database: &str, key: &str) -> Option<String> {
     }
     let mut command = Command::new(user_program::find("getent".as_ref(), &["/usr/bin", "/bin"])?);
     command.args([database, key]);
-    // A module's warnings come first.
+    // Take the last line, because NSS modules may print warnings first.
     Some(printed_by(command, GETENT)?.lines().next_back()?.to_owned())
 }
 
@@ -242,7 +239,7 @@ fn group_of(name: &str) -> Result<u32, Message> {
     // SAFETY: plain data, filled in by the call.
     let mut entry: libc::group = unsafe { std::mem::zeroed() };
     let mut found = std::ptr::null_mut();
-    // SAFETY: all pointers are to living memory of the given length.
+    // SAFETY: all pointers are valid, and `len` is the buffer's length.
     unsafe {
         let (at, len) = (buffer.as_mut_ptr(), buffer.len());
         libc::getgrnam_r(c_name.as_ptr(), &mut entry, at, len, &mut found);

@@ -35,8 +35,8 @@ pub(super) fn words_of(command: &Command) -> impl Iterator<Item = &OsStr> {
     all.skip(if is_script { 2 } else { 0 })
 }
 
-/// The executable file of this name, in `PATH` or else in the directories `also`. A relative path
-/// is not looked at: it depends on the directory in which the child starts.
+/// Finds an executable in `PATH`, or else in `also`. Relative paths are ignored, because they
+/// depend on the child's working directory.
 pub fn find(program: &OsStr, also: &[&str]) -> Option<PathBuf> {
     if program.as_encoded_bytes().contains(&b'/') {
         return Some(PathBuf::from(program)).filter(|path| is_executable(path));
@@ -56,7 +56,7 @@ pub(super) fn is_executable(path: &Path) -> bool {
 fn is_bare_script(path: &Path) -> bool {
     let mut head = Vec::new();
     let read = File::open(path).and_then(|file| file.take(80).read_to_end(&mut head));
-    // Not an empty file, as a full disk leaves it: as a check it would always pass.
+    // Exclude empty files, which a full disk can leave behind: as checks they would always pass.
     read.is_ok_and(|len| len > 0) && !head.starts_with(b"#!") && !head.contains(&0)
 }
 

@@ -10,11 +10,12 @@ use std::io;
 use std::net::IpAddr;
 
 /// The alias prefix of our interfaces.
-const NOTE: &str = "latido";
+const ALIAS_PREFIX: &str = "latido";
 /// Settings for the parent: it uses only its own addresses in ARP replies and requests.
-const BELOW: [(Ipv4Setting, u32); 2] = [(Ipv4Setting::ArpIgnore, 1), (Ipv4Setting::ArpAnnounce, 2)];
+const PARENT_SETTINGS: [(Ipv4Setting, u32); 2] =
+    [(Ipv4Setting::ArpIgnore, 1), (Ipv4Setting::ArpAnnounce, 2)];
 /// The same for the macvlan, plus a loose reverse path filter: replies leave through the parent.
-const OURS: [(Ipv4Setting, u32); 3] =
+const MACVLAN_SETTINGS: [(Ipv4Setting, u32); 3] =
     [(Ipv4Setting::ArpIgnore, 1), (Ipv4Setting::ArpAnnounce, 2), (Ipv4Setting::RpFilter, 2)];
 
 /// The name of the interface that has this Ethernet address: 14 bytes.
@@ -26,7 +27,7 @@ pub fn name(mac: [u8; 6]) -> String {
 /// Whether Latido created it.
 pub fn is_ours(link: &Interface) -> bool {
     link.kind.as_deref() == Some("macvlan")
-        && link.alias.as_deref().is_some_and(|alias| alias.starts_with(NOTE))
+        && link.alias.as_deref().is_some_and(|alias| alias.starts_with(ALIAS_PREFIX))
 }
 
 /// Makes another daemon's macvlans with this MAC address ours. They keep their names.
@@ -36,8 +37,8 @@ pub fn is_ours(link: &Interface) -> bool {
 pub fn adopt(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<(), Message> {
     for link in socket.links().map_err(text)? {
         if link.mac == Some(mac) && link.kind.as_deref() == Some("macvlan") && !is_ours(&link) {
-            socket.set_alias(link.index, NOTE).map_err(text)?;
-            socket.set_ipv4(link.index, &OURS).map_err(text)?;
+            socket.set_alias(link.index, ALIAS_PREFIX).map_err(text)?;
+            socket.set_ipv4(link.index, &MACVLAN_SETTINGS).map_err(text)?;
         }
     }
     Ok(())
@@ -52,9 +53,9 @@ fn find(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<Option<Interface>, M
     }
 }
 
-/// Ensures that a macvlan with this MAC address is up on `parent`; true if it was created.
-/// `address` is not added yet. `former`: an externally removed predecessor, whose saved settings
-/// are inherited.
+/// Ensures that a macvlan with this MAC address is up on `parent`, and returns it and whether it
+/// was created. Does not add `address`. If an earlier macvlan was removed externally, pass it as
+/// `former` to inherit its saved settings.
 ///
 /// # Errors
 /// A message with the kernel's error or the conflict.
@@ -99,29 +100,29 @@ fn set_up(
     former: &str,
 ) -> Result<Interface, Message> {
     socket.set_mac(index, mac).map_err(text)?;
-    let mut note = NOTE.to_owned();
+    let mut alias = ALIAS_PREFIX.to_owned();
     if address.is_ipv4() {
         let mut changes = Vec::new();
-        for (setting, wanted) in BELOW {
+        for (setting, wanted) in PARENT_SETTINGS {
             let now = socket.ipv4_setting(parent.index, setting).map_err(text)?;
             if let Some(before) = now.filter(|now| *now < wanted) {
-                note.push_str(&format!(" {}={before}", setting as u16));
+                alias.push_str(&format!(" {}={before}", setting as u16));
                 changes.push((setting, wanted));
             } else if let Some(before) = before(former, setting).filter(|_| now == Some(wanted)) {
-                note.push_str(&format!(" {}={before}", setting as u16));
+                alias.push_str(&format!(" {}={before}", setting as u16));
             }
         }
         // Save first: after a crash in between, restoring unchanged values is harmless.
-        socket.set_alias(index, &note).map_err(text)?;
+        socket.set_alias(index, &alias).map_err(text)?;
         if !changes.is_empty() {
             socket.set_ipv4(parent.index, &changes).map_err(text)?;
         }
     } else {
-        socket.set_alias(index, &note).map_err(text)?;
+        socket.set_alias(index, &alias).map_err(text)?;
     }
     // Also for IPv6, or it would answer for every IPv4 address of this machine.
-    socket.set_ipv4(index, &OURS).map_err(text)?;
-    if let Err(error) = quieten_ipv6(name, address) {
+    socket.set_ipv4(index, &MACVLAN_SETTINGS).map_err(text)?;
+    if let Err(error) = restrict_ipv6(name, address) {
         log::warn!(
             "{name}: may get unintended but harmless IPv6 addresses: cannot write \
              /proc/sys/net/ipv6: {error}"
@@ -135,7 +136,7 @@ fn set_up(
 }
 
 /// Disables IPv6, or for an IPv6 address only autoconfiguration.
-fn quieten_ipv6(name: &str, address: IpAddr) -> io::Result<()> {
+fn restrict_ipv6(name: &str, address: IpAddr) -> io::Result<()> {
     let dir = std::path::Path::new("/proc/sys/net/ipv6/conf").join(name);
     if !dir.exists() {
         return Ok(()); // no IPv6 in this kernel
@@ -158,7 +159,7 @@ pub fn remove(socket: &mut NetlinkSocket, mac: [u8; 6]) -> Result<bool, Message>
     }
 }
 
-/// The same, unless a floating address that shares it is still there.
+/// Like [`remove`], unless another floating address still uses the interface.
 ///
 /// # Errors
 /// A message with the kernel's error.
@@ -180,7 +181,7 @@ pub fn remove_link(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), M
 
 /// The saved settings of a removed interface that [`is_ours`].
 fn changed(link: &Interface) -> &str {
-    link.alias.as_deref().and_then(|alias| alias.strip_prefix(NOTE)).unwrap_or_default()
+    link.alias.as_deref().and_then(|alias| alias.strip_prefix(ALIAS_PREFIX)).unwrap_or_default()
 }
 
 /// A setting's saved value.
@@ -201,12 +202,12 @@ pub fn set_back(socket: &mut NetlinkSocket, link: &Interface) -> Result<(), Mess
     if !links.iter().any(|link| link.index == parent) {
         return Ok(()); // removed with its parent
     }
-    let heir = links.iter().find(|other| other.parent == Some(parent) && is_ours(other));
-    if let Some(heir) = heir {
-        let alias = format!("{}{changed}", heir.alias.as_deref().unwrap_or(NOTE));
-        return socket.set_alias(heir.index, &alias).map_err(text);
+    let sibling = links.iter().find(|other| other.parent == Some(parent) && is_ours(other));
+    if let Some(sibling) = sibling {
+        let alias = format!("{}{changed}", sibling.alias.as_deref().unwrap_or(ALIAS_PREFIX));
+        return socket.set_alias(sibling.index, &alias).map_err(text);
     }
-    for (setting, wanted) in BELOW {
+    for (setting, wanted) in PARENT_SETTINGS {
         let Some(before) = before(changed, setting) else { continue };
         // It may have been changed externally.
         if socket.ipv4_setting(parent, setting).map_err(text)? == Some(wanted) {
@@ -239,12 +240,12 @@ mod as_root {
         (socket, link)
     }
 
-    fn below(socket: &mut NetlinkSocket, link: &Interface) -> [Option<u32>; 2] {
-        BELOW.map(|(setting, _)| socket.ipv4_setting(link.index, setting).expect("asked"))
+    fn parent_settings(socket: &mut NetlinkSocket, link: &Interface) -> [Option<u32>; 2] {
+        PARENT_SETTINGS.map(|(setting, _)| socket.ipv4_setting(link.index, setting).expect("asked"))
     }
 
     #[test]
-    fn what_was_set_below_is_set_back_with_the_last_one() {
+    fn parent_settings_are_restored_with_the_last_macvlan() {
         let (mut socket, parent) = lab();
         let address = IpAddr::from([192, 0, 2, 20]);
         socket.set_ipv4(parent.index, &[(Ipv4Setting::ArpAnnounce, 1)]).expect("set");
@@ -253,26 +254,26 @@ mod as_root {
             assert!(made && link.up && link.mac == Some(first));
             assert!(!ensure(&mut socket, &parent, first, address, None).expect("there").1);
             ensure(&mut socket, &parent, second, address, None).expect("made");
-            assert_eq!(below(&mut socket, &parent), [Some(1), Some(2)]);
-            let ours = OURS.map(|(setting, value)| {
+            assert_eq!(parent_settings(&mut socket, &parent), [Some(1), Some(2)]);
+            let ours = MACVLAN_SETTINGS.map(|(setting, value)| {
                 (socket.ipv4_setting(link.index, setting).expect("asked"), Some(value))
             });
             assert!(ours.iter().all(|(is, wanted)| is == wanted), "{ours:?}");
             assert_eq!(remove(&mut socket, first), Ok(true));
-            assert_eq!(below(&mut socket, &parent), [Some(1), Some(2)], "one is left");
+            assert_eq!(parent_settings(&mut socket, &parent), [Some(1), Some(2)], "one is left");
             assert_eq!(remove(&mut socket, second), Ok(true));
-            assert_eq!(below(&mut socket, &parent), [Some(0), Some(1)], "as before");
+            assert_eq!(parent_settings(&mut socket, &parent), [Some(0), Some(1)], "as before");
             assert_eq!(remove(&mut socket, second), Ok(false));
         }
         // External changes are preserved.
         ensure(&mut socket, &parent, ONE, address, None).expect("made");
         socket.set_ipv4(parent.index, &[(Ipv4Setting::ArpIgnore, 2)]).expect("set");
         remove(&mut socket, ONE).expect("removed");
-        assert_eq!(below(&mut socket, &parent), [Some(2), Some(1)]);
+        assert_eq!(parent_settings(&mut socket, &parent), [Some(2), Some(1)]);
     }
 
     #[test]
-    fn what_somebody_removes_is_set_back_all_the_same() {
+    fn parent_settings_are_restored_after_external_removal() {
         let (mut socket, parent) = lab();
         let address = IpAddr::from([192, 0, 2, 20]);
         let (link, _) = ensure(&mut socket, &parent, ONE, address, None).expect("made");
@@ -280,10 +281,10 @@ mod as_root {
         let (link, made) =
             ensure(&mut socket, &parent, ONE, address, Some(&link)).expect("made anew");
         assert!(made);
-        assert_eq!(below(&mut socket, &parent), [Some(1), Some(2)]);
+        assert_eq!(parent_settings(&mut socket, &parent), [Some(1), Some(2)]);
         socket.delete_link(link.index).expect("deleted");
         set_back(&mut socket, &link).expect("set back");
-        assert_eq!(below(&mut socket, &parent), [Some(0), Some(0)]);
+        assert_eq!(parent_settings(&mut socket, &parent), [Some(0), Some(0)]);
         // The parent is removed too.
         let (link, _) = ensure(&mut socket, &parent, ONE, address, None).expect("made");
         socket.delete_link(parent.index).expect("deleted");
@@ -301,7 +302,7 @@ mod as_root {
     }
 
     #[test]
-    fn nothing_else_lives_on_it() {
+    fn a_new_macvlan_has_no_addresses() {
         let (mut socket, parent) = lab();
         for address in [IpAddr::from([192, 0, 2, 20]), "2001:db8::20".parse().expect("one")] {
             let (link, _) = ensure(&mut socket, &parent, ONE, address, None).expect("made");

@@ -1,9 +1,8 @@
 //! A watchdog: a device that resets this machine when it is no longer fed.
 //!
-//! The kernel's devices (`/dev/watchdog*`) are single-open: whoever has one open pets it. Opening
-//! one starts it; closing it stops it only after a magic `V`, and not at all where the kernel was
-//! told so (`nowayout`). A close that does not stop it pets it once more, which is why an engine
-//! leaves it open for its successor.
+//! Only one process can have a `/dev/watchdog*` device open. Opening it starts the timer. Closing
+//! it stops the timer only after the magic `V`, and never with `nowayout`. Any other close pets it
+//! once more, which is why an engine leaves it open for its successor.
 mod fd_store;
 mod holder;
 mod kernel;
@@ -24,16 +23,16 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fmt, io};
 
-/// What `WDIOC_GETSUPPORT` tells in `options`.
+/// Flags in the `options` of `WDIOC_GETSUPPORT`.
 const SETTIMEOUT: u32 = 0x0080;
 const MAGICCLOSE: u32 = 0x0100;
 const PRETIMEOUT: u32 = 0x0200;
-/// The last reset was a watchdog's: `WDIOC_GETBOOTSTATUS`.
+/// The `WDIOC_GETBOOTSTATUS` flag for a reset caused by the watchdog.
 const CARDRESET: u32 = 0x0020;
-/// How the kernel's own timer calls itself.
+/// The identity that `softdog` reports.
 const SOFTDOG: &str = "Software Watchdog";
 
-/// What a device can do, and how it calls itself.
+/// A device's capabilities and identity.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Support {
     /// Bits of `WDIOF_*`.
@@ -42,29 +41,29 @@ pub struct Support {
     pub identity: String,
 }
 
-/// A watchdog device. Times are whole seconds: the kernel knows no others.
+/// A watchdog device. The kernel's interface uses whole seconds.
 pub trait Driver: Send {
-    /// What it can do.
+    /// Reads its capabilities and identity.
     ///
     /// # Errors
-    /// As all of them: those of the device.
+    /// Like every method, returns the device's error.
     fn support(&self) -> io::Result<Support>;
     /// Bits of `WDIOF_*` about the last reset.
     #[allow(clippy::missing_errors_doc)]
     fn boot_status(&self) -> io::Result<u32>;
-    /// Asks for a timeout; what comes of it, [`timeout`](Driver::timeout) tells.
+    /// Requests a timeout. [`timeout`](Driver::timeout) returns the value in effect.
     #[allow(clippy::missing_errors_doc)]
     fn set_timeout(&self, seconds: u32) -> io::Result<()>;
     /// The timeout that is in force.
     #[allow(clippy::missing_errors_doc)]
     fn timeout(&self) -> io::Result<u32>;
-    /// Asks for a warning so long before the reset.
+    /// Requests a pretimeout: a warning this many seconds before the reset.
     #[allow(clippy::missing_errors_doc)]
     fn set_pretimeout(&self, seconds: u32) -> io::Result<()>;
-    /// The warning that is in force.
+    /// The pretimeout in effect.
     #[allow(clippy::missing_errors_doc)]
     fn pretimeout(&self) -> io::Result<u32>;
-    /// All is well for one more timeout. Allocates nothing.
+    /// Restarts the timer. Does not allocate.
     #[allow(clippy::missing_errors_doc)]
     fn pet(&self) -> io::Result<()>;
     /// The next close stops it (where `nowayout` is not set).
@@ -72,14 +71,14 @@ pub trait Driver: Send {
     fn allow_close(&self) -> io::Result<()>;
 }
 
-/// What is asked of a device.
+/// The requested settings of a device.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WatchdogRequest {
     /// Its path.
     pub device: PathBuf,
     /// Its timeout.
     pub timeout: Duration,
-    /// A warning so long before.
+    /// How long before the reset the kernel is warned.
     pub pretimeout: Option<Duration>,
 }
 
@@ -95,24 +94,24 @@ impl WatchdogRequest {
 pub struct ArmedInfo {
     /// Its path.
     pub device: PathBuf,
-    /// How it calls itself.
+    /// The name that the driver reports.
     pub identity: String,
-    /// This machine is reset so long after the last pet, at the latest: by what the device says,
-    /// the habits of its driver, and what a test has measured.
+    /// The maximum time from the last pet to the reset, allowing for driver quirks and test
+    /// results.
     pub timeout: Duration,
-    /// The timeout that the device itself says.
+    /// The timeout that the device reports.
     pub said: Duration,
-    /// A test took so long.
+    /// The time to the reset that a test measured.
     pub measured: Option<Duration>,
-    /// The kernel is warned so long before that.
+    /// The pretimeout in effect.
     pub pretimeout: Option<Duration>,
-    /// It can be stopped again: neither `nowayout` nor a driver without magic close.
+    /// Whether it can be stopped, which needs magic close and no `nowayout`.
     pub stoppable: bool,
     /// A timer of the kernel, not hardware.
     pub software: bool,
-    /// It says that the machine's last start was its doing.
+    /// Whether the device reports that it caused the last reboot.
     pub bitten: bool,
-    /// What is not as it was asked for.
+    /// Deviations from the requested settings.
     pub remarks: Vec<String>,
     /// The messages of `remarks`.
     pub messages: MessageTable,
@@ -121,7 +120,7 @@ pub struct ArmedInfo {
 /// Why a device cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WatchdogError {
-    /// Why.
+    /// The reason.
     pub why: String,
     /// What to do about it.
     pub cure: String,
@@ -156,11 +155,11 @@ pub struct Armed<D: Driver = Kernel> {
     info: ArmedInfo,
 }
 
-/// Opens a device, which starts it, and asks for its timeout. One that a predecessor has left open
-/// goes on as it is: it is not petted by this.
+/// Opens and thereby starts a device, and sets its timeout. A device that the previous engine left
+/// open with the same timeout is adopted without being petted.
 ///
 /// # Errors
-/// It is not there, held by somebody else, or does not say when it resets this machine.
+/// The device is missing, is in use, or is rejected by [`Armed::arm`].
 pub fn open(wanted: &WatchdogRequest) -> Result<Armed, WatchdogError> {
     let nowayout = known(&wanted.device).nowayout;
     let armed = match fd_store::take(&wanted.device) {
@@ -175,11 +174,11 @@ pub fn open(wanted: &WatchdogRequest) -> Result<Armed, WatchdogError> {
 }
 
 impl<D: Driver> Armed<D> {
-    /// Asks for the timeout, and reads back what came of it. `nowayout`: as far as is known.
+    /// Sets the timeout and reads back the effective value. `nowayout` is `None` if unknown.
     ///
     /// # Errors
-    /// The device does not say after what time it resets this machine, or it stops when the process
-    /// that has it open dies. It is stopped again, if it can be.
+    /// The device does not report its timeout, or would stop when this process dies. It is then
+    /// stopped, if possible.
     pub fn arm(
         driver: D,
         nowayout: Option<bool>,
@@ -190,7 +189,7 @@ impl<D: Driver> Armed<D> {
         Ok(armed)
     }
 
-    /// The same for one that runs already with this timeout: nothing that would pet it is done.
+    /// Like [`Self::arm`], without petting, for a device that already runs with this timeout.
     fn take_over(
         driver: D,
         nowayout: Option<bool>,
@@ -206,14 +205,14 @@ impl<D: Driver> Armed<D> {
         runs: bool,
     ) -> Result<Self, WatchdogError> {
         let support = driver.support().unwrap_or_default();
-        let habit = DriverQuirk::of(&support.identity);
+        let quirk = DriverQuirk::of(&support.identity);
         let mut remarks = Vec::new();
         let asked = wanted.seconds();
-        // One that a former version has set too high is set anew.
-        let runs = runs && driver.timeout().is_ok_and(|seconds| seconds <= habit.longest);
+        // Set the timeout again if an earlier version left it too high for this driver.
+        let runs = runs && driver.timeout().is_ok_and(|seconds| seconds <= quirk.longest);
         if support.options & SETTIMEOUT == 0 {
             remarks.push(msg!(watchdog_timeout_fixed));
-        } else if !runs && !settle(&driver, asked.min(habit.longest)) {
+        } else if !runs && !set_longest_timeout(&driver, asked.min(quirk.longest)) {
             remarks.push(msg!(watchdog_timeout_refused, asked));
         }
         let timeout = match driver.timeout() {
@@ -227,7 +226,7 @@ impl<D: Driver> Armed<D> {
                 ));
             }
         };
-        // Without the magic every close stops it, but for `nowayout`.
+        // Without magic close or `nowayout`, a crash of this process would stop the device.
         if support.options & MAGICCLOSE == 0 && nowayout != Some(true) {
             let _ = driver.allow_close();
             return Err(WatchdogError::new(
@@ -238,11 +237,11 @@ impl<D: Driver> Armed<D> {
         if timeout != Duration::from_secs(asked.into()) {
             remarks.push(msg!(watchdog_timeout_differs, seconds = timeout.as_secs(), asked));
         }
-        if habit.rounds > 1 {
+        if quirk.rounds > 1 {
             remarks.push(msg!(watchdog_twice));
         }
         let pretimeout = wanted.pretimeout.and_then(|span| {
-            warn_before(&driver, support.options, span).map_err(|why| remarks.push(why)).ok()
+            request_pretimeout(&driver, support.options, span).map_err(|why| remarks.push(why)).ok()
         });
         let stoppable = support.options & MAGICCLOSE != 0 && nowayout != Some(true);
         let mut messages = MessageTable::default();
@@ -250,7 +249,7 @@ impl<D: Driver> Armed<D> {
             device: wanted.device.clone(),
             software: support.identity == SOFTDOG,
             identity: support.identity,
-            timeout: habit.bound(timeout),
+            timeout: quirk.bound(timeout),
             said: timeout,
             measured: None,
             pretimeout,
@@ -267,44 +266,48 @@ impl<D: Driver> Armed<D> {
         &self.info
     }
 
-    /// Counts with what a test has measured.
+    /// Adjusts the timeout bound to a test's result.
     pub fn count(&mut self, measured: &ResetResult) {
         self.info.count(measured);
     }
 
-    /// All is well for one more timeout. Allocates nothing.
+    /// Restarts the timer. Does not allocate.
     ///
     /// # Errors
-    /// Those of the device: it may not have been petted.
+    /// The write fails, so the timer may not have restarted.
     pub fn pet(&self) -> io::Result<()> {
         self.driver.pet()
     }
 
-    /// Stops it, if it can be stopped. Dropped without this it goes on, and resets the machine
-    /// unless somebody opens it again in time.
+    /// Stops the device and returns whether that worked. If it is merely dropped, it keeps running
+    /// and resets the machine unless it is reopened in time.
     pub fn disarm(self) -> bool {
         let allowed = self.driver.allow_close().is_ok();
         fd_store::forget();
         allowed && self.info.stoppable
     }
 
-    /// Leaves it running, to bite in `left`: the close that follows pets it once more, and that
-    /// must not give this machine a whole timeout.
+    /// Closes the device but leaves it running, to fire after `left`. The timeout is shortened
+    /// first, because closing pets it once more.
     pub fn leave(self, left: Duration) {
         let rounds = DriverQuirk::of(&self.info.identity).rounds;
         let seconds = u32::try_from(left.as_secs()).unwrap_or(u32::MAX) / rounds;
-        settle(&self.driver, seconds.max(1));
+        set_longest_timeout(&self.driver, seconds.max(1));
     }
 }
 
-/// Asks for the timeout, or for the longest below it that the device takes (the Raspberry Pi's
-/// takes at most 15 s).
-fn settle(driver: &impl Driver, asked: u32) -> bool {
+/// Sets the longest timeout up to `asked` that the device accepts. A Raspberry Pi's accepts at most
+/// 15 s.
+fn set_longest_timeout(driver: &impl Driver, asked: u32) -> bool {
     const TRIES: usize = 600;
     (1..=asked).rev().take(TRIES).any(|seconds| driver.set_timeout(seconds).is_ok())
 }
 
-fn warn_before(driver: &impl Driver, options: u32, span: Duration) -> Result<Duration, Message> {
+fn request_pretimeout(
+    driver: &impl Driver,
+    options: u32,
+    span: Duration,
+) -> Result<Duration, Message> {
     if options & PRETIMEOUT == 0 {
         return Err(msg!(watchdog_no_pretimeout));
     }
@@ -319,7 +322,7 @@ fn warn_before(driver: &impl Driver, options: u32, span: Duration) -> Result<Dur
 /// Stops a watchdog that a predecessor has left running.
 ///
 /// # Errors
-/// It cannot be opened, or goes on.
+/// The device cannot be opened or cannot be stopped.
 pub fn stop(device: &Path) -> Result<(), WatchdogError> {
     let kept = fd_store::take(device).map(|(device, _)| Kernel::from(device));
     let driver = kept.map_or_else(|| Kernel::open(device), Ok)?;

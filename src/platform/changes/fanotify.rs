@@ -1,8 +1,8 @@
-//! fanotify(7): the file systems that hold the directories report every change in them.
+//! The fanotify(7) backend, which watches whole file systems.
 //!
-//! An event names a directory by a file handle, and an entry in it. The handle is turned into the
-//! path that the directory has now, and what lies elsewhere is dropped. No descriptor of a watched
-//! file system stays open, so that it can be unmounted.
+//! An event contains a directory's file handle and an entry's name. The handle is resolved to its
+//! current path, and events outside the watched directories are dropped. No descriptor stays open
+//! on a watched file system, so that it can be unmounted.
 use super::{Coverage, FsBackend, FsChangeKind, FsChanges, Means};
 use rustix::fs::{Mode, OFlags, major, minor, open, stat, statvfs};
 use rustix::io::{Errno, read};
@@ -13,11 +13,11 @@ use std::os::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
-/// Bytes that are read at once, and how often in a row.
+/// The size of the read buffer, and the maximum number of reads per call.
 const BUFFER: usize = 64 << 10;
 const READS_MAX: usize = 64;
-/// Directories whose paths are remembered.
-const KNOWN_MAX: usize = 8192;
+/// The capacity of the cache of directory paths.
+const PATH_CACHE_MAX: usize = 8192;
 /// Longest handle: MAX_HANDLE_SZ.
 const HANDLE_MAX: usize = 128;
 
@@ -27,26 +27,25 @@ const CHANGES: u64 = libc::FAN_CREATE
     | libc::FAN_CLOSE_WRITE
     | libc::FAN_ATTRIB
     | libc::FAN_ONDIR;
-/// Both paths at once (Linux 5.17), or each for itself.
+/// The rename events: one with both paths (Linux 5.17), or one for each path.
 const RENAMES: [u64; 2] = [libc::FAN_RENAME, libc::FAN_MOVED_FROM | libc::FAN_MOVED_TO];
 
-/// A place, by its name and by its real path.
+/// A watched directory, with its configured and its canonical path.
 struct MarkedDir {
     path: PathBuf,
     real: PathBuf,
-    /// Its file system, as events name it.
-    system: u64,
-    /// The same, as the kernel lists what is watched; `None`: it lists it otherwise.
+    /// The file system id, as it appears in events.
+    fsid: u64,
+    /// The device as listed in fdinfo; `None` if the kernel lists the mark under another device.
     device: Option<String>,
 }
 
-/// The watch.
 pub(super) struct Fanotify {
     fd: OwnedFd,
     places: Vec<MarkedDir>,
-    /// Where the directories of recent events are; empty: elsewhere.
-    known: BTreeMap<Vec<u8>, Vec<PathBuf>>,
-    /// Places that are open while events are read.
+    /// Paths by directory handle. An empty list means outside the watched directories.
+    path_cache: BTreeMap<Vec<u8>, Vec<PathBuf>>,
+    /// Descriptors of watched directories, open only while events are being read.
     open: BTreeMap<PathBuf, OwnedFd>,
     buffer: Vec<u8>,
 }
@@ -63,19 +62,19 @@ impl Fanotify {
         if fd < 0 {
             return Err(io::Error::last_os_error());
         }
-        // SAFETY: the kernel has just made this descriptor, for us alone.
+        // SAFETY: the descriptor is new and has no other owner.
         let fd = unsafe { OwnedFd::from_raw_fd(fd) };
         let buffer = vec![0; BUFFER];
         Ok(Fanotify {
             fd,
             places: Vec::new(),
-            known: BTreeMap::new(),
+            path_cache: BTreeMap::new(),
             open: BTreeMap::new(),
             buffer,
         })
     }
 
-    /// Has the file system of a directory tell its changes.
+    /// Subscribes to changes on the file system that contains `path`.
     fn mark(&self, path: &Path) -> io::Result<()> {
         let name = CString::new(path.as_os_str().as_bytes())?;
         let [both, each] = RENAMES;
@@ -105,7 +104,7 @@ impl Fanotify {
             rest = rest.get(event.length..).unwrap_or_default();
             if event.mask & libc::FAN_Q_OVERFLOW != 0 {
                 seen.lost = true;
-                self.known.clear();
+                self.path_cache.clear();
             } else {
                 self.event(&event, seen);
             }
@@ -136,21 +135,21 @@ impl Fanotify {
             new.into_iter().for_each(|path| seen.push(path, appeared.clone()));
         }
         if is_directory && event.mask & (libc::FAN_RENAME | RENAMES[1]) != 0 {
-            self.known.clear();
+            self.path_cache.clear();
         }
     }
 
-    /// Every path of an entry below the places: more than one, if its directory is mounted twice.
+    /// The watched paths of an event's entry: several if its directory is mounted more than once.
     fn paths(&mut self, record: &FidRecord<'_>) -> Vec<PathBuf> {
         let key = record.handle;
-        if !self.known.contains_key(key) {
-            if self.known.len() >= KNOWN_MAX {
-                self.known.clear();
+        if !self.path_cache.contains_key(key) {
+            if self.path_cache.len() >= PATH_CACHE_MAX {
+                self.path_cache.clear();
             }
             let found = self.find(record);
-            self.known.insert(key.to_vec(), found);
+            self.path_cache.insert(key.to_vec(), found);
         }
-        let directories = self.known.get(key).into_iter().flatten();
+        let directories = self.path_cache.get(key).into_iter().flatten();
         // A dot stands for the directory itself.
         let entry = |directory: &PathBuf| match record.name {
             b"." | b"" => directory.clone(),
@@ -159,12 +158,12 @@ impl Fanotify {
         directories.map(entry).collect()
     }
 
-    /// Where a directory is now, below the places.
+    /// Resolves a directory handle to its current paths within the watched directories.
     fn find(&mut self, record: &FidRecord<'_>) -> Vec<PathBuf> {
         let mut found = BTreeSet::new();
         let mut mounts: Vec<&Path> = Vec::new();
-        for place in self.places.iter().filter(|place| Some(place.system) == record.system()) {
-            // Below the same mount the first one finds it for all.
+        for place in self.places.iter().filter(|place| Some(place.fsid) == record.fsid()) {
+            // Already resolved through an ancestor on the same file system.
             if mounts.iter().any(|mount| place.real.starts_with(mount)) {
                 continue;
             }
@@ -198,7 +197,7 @@ impl FsBackend for Fanotify {
         let place = MarkedDir {
             path: path.to_owned(),
             real: std::fs::canonicalize(path)?,
-            system: statvfs(path)?.f_fsid,
+            fsid: statvfs(path)?.f_fsid,
             device: Some(device).filter(|device| self.devices().contains(device)),
         };
         check_handles(path)?;
@@ -208,7 +207,7 @@ impl FsBackend for Fanotify {
 
     fn remove(&mut self, path: &Path) {
         self.places.retain(|place| place.path != path);
-        self.known.clear();
+        self.path_cache.clear();
     }
 
     fn read(&mut self, seen: &mut FsChanges) -> io::Result<()> {
@@ -230,14 +229,14 @@ impl FsBackend for Fanotify {
         result
     }
 
-    fn blind(&mut self) -> Vec<PathBuf> {
+    fn unmounted(&mut self) -> Vec<PathBuf> {
         let devices = self.devices();
         let gone =
             |place: &&MarkedDir| place.device.as_ref().is_some_and(|it| !devices.contains(it));
         self.places.iter().filter(gone).map(|place| place.path.clone()).collect()
     }
 
-    fn look(&mut self, _seen: &mut FsChanges) {}
+    fn scan_unwatched(&mut self, _seen: &mut FsChanges) {}
 
     fn coverage(&self) -> Coverage {
         Coverage { means: Means::Fanotify, directories: 0, unwatched: 0 }
@@ -274,25 +273,26 @@ impl<'a> FanotifyEvent<'a> {
 /// `struct fanotify_event_info_fid`: a directory, and the name of an entry in it.
 struct FidRecord<'a> {
     kind: u8,
-    /// The file system's number and the `struct file_handle`.
+    /// The file system id, followed by the `struct file_handle`.
     handle: &'a [u8],
     name: &'a [u8],
 }
 
-/// Of a record: its header, the file system's number; of the handle: its length and its type.
+/// Sizes in bytes: the record's header, the file system id, and the handle's length and type
+/// fields.
 const HEADER: usize = 4;
-const SYSTEM: usize = 8;
+const FSID: usize = 8;
 const HANDLE: usize = 8;
 
 impl<'a> FidRecord<'a> {
     fn read(record: &'a [u8]) -> Option<FidRecord<'a>> {
-        let size = u32::from_ne_bytes(*record.get(HEADER + SYSTEM..)?.first_chunk()?);
-        let end = HEADER + SYSTEM + HANDLE + usize::try_from(size).ok()?;
+        let size = u32::from_ne_bytes(*record.get(HEADER + FSID..)?.first_chunk()?);
+        let end = HEADER + FSID + HANDLE + usize::try_from(size).ok()?;
         let name = record.get(end..)?.split(|byte| *byte == 0).next()?;
         Some(FidRecord { kind: record[0], handle: record.get(HEADER..end)?, name })
     }
 
-    fn system(&self) -> Option<u64> {
+    fn fsid(&self) -> Option<u64> {
         let half = |at: usize| {
             let bytes = self.handle.get(at..)?.first_chunk()?;
             Some(u64::from(u32::from_ne_bytes(*bytes)))
@@ -301,7 +301,7 @@ impl<'a> FidRecord<'a> {
     }
 }
 
-/// `struct file_handle`, with room for each.
+/// `struct file_handle`, with room for the largest handle.
 #[repr(C)]
 struct FileHandle {
     length: u32,
@@ -311,7 +311,7 @@ struct FileHandle {
 
 impl FileHandle {
     fn of(record: &FidRecord<'_>) -> Option<FileHandle> {
-        let handle = record.handle.get(SYSTEM..)?;
+        let handle = record.handle.get(FSID..)?;
         let mut bytes = [0; HANDLE_MAX];
         let given = &handle[HANDLE..];
         bytes.get_mut(..given.len())?.copy_from_slice(given);
@@ -319,27 +319,27 @@ impl FileHandle {
         Some(FileHandle { length: u32::try_from(given.len()).ok()?, kind, bytes })
     }
 
-    /// Opens it: `place` lies on its file system.
+    /// Opens the handle. `place` is any directory on the same file system.
     #[allow(unsafe_code)]
     fn open(&mut self, place: BorrowedFd<'_>) -> io::Result<OwnedFd> {
         let flags = libc::O_PATH | libc::O_CLOEXEC;
         let handle = std::ptr::from_mut(self).cast();
-        // SAFETY: the structure is laid out as the kernel's, and as long as it says.
+        // SAFETY: the struct has the kernel's layout, and `length` does not exceed `bytes`.
         let fd = unsafe { libc::open_by_handle_at(place.as_raw_fd(), handle, flags) };
         if fd < 0 {
             return Err(io::Error::last_os_error());
         }
-        // SAFETY: the kernel has just made this descriptor, for us alone.
+        // SAFETY: the descriptor is new and has no other owner.
         Ok(unsafe { OwnedFd::from_raw_fd(fd) })
     }
 }
 
 fn open_place(path: &Path) -> io::Result<OwnedFd> {
-    // Not O_PATH: open_by_handle_at(2) refuses such a one.
+    // open_by_handle_at(2) rejects O_PATH descriptors.
     Ok(open(path, OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty())?)
 }
 
-/// The path of a directory, as it is reached from a place on the same file system.
+/// Resolves a directory handle through the mount of `place`; `None` if it was deleted.
 fn real_path(place: BorrowedFd<'_>, record: &FidRecord<'_>) -> Option<PathBuf> {
     let directory = FileHandle::of(record)?.open(place).ok()?;
     let path = std::fs::read_link(format!("/proc/self/fd/{}", directory.as_raw_fd())).ok()?;
@@ -347,14 +347,14 @@ fn real_path(place: BorrowedFd<'_>, record: &FidRecord<'_>) -> Option<PathBuf> {
     (!is_removed).then_some(path)
 }
 
-/// Whether this process may turn handles into paths: in some containers it may watch, but not that.
+/// Checks that this process may open file handles. Some containers allow fanotify but not that.
 #[allow(unsafe_code)]
 fn check_handles(path: &Path) -> io::Result<()> {
     let place = open_place(path)?;
     let mut handle = FileHandle { length: HANDLE_MAX as u32, kind: 0, bytes: [0; HANDLE_MAX] };
     let (fd, out, mut mount) = (place.as_raw_fd(), std::ptr::from_mut(&mut handle).cast(), 0);
-    // SAFETY: the structure is laid out as the kernel's and has as much room as it says. The name
-    // is empty, so that it is the descriptor's own handle.
+    // SAFETY: the struct has the kernel's layout and room for `length` bytes. The empty name
+    // selects the descriptor itself.
     let result = unsafe {
         libc::name_to_handle_at(fd, c"".as_ptr(), out, &raw mut mount, libc::AT_EMPTY_PATH)
     };

@@ -20,15 +20,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Bytes that are read at once, and how often in a row.
+/// The size of the read buffer, and the maximum number of reads per call.
 const BUFFER: usize = 64 << 10;
 const READS_MAX: usize = 64;
-/// The second half of a rename follows the first one at once.
-const HALF: Duration = Duration::from_millis(10);
-/// No path has more names.
+/// How long to wait for the MOVED_TO event that follows a MOVED_FROM.
+const RENAME_TIMEOUT: Duration = Duration::from_millis(10);
+/// An upper bound on the number of components in a path.
 const DEPTH_MAX: usize = 4096;
 
-/// A directory's place: the watch of the one that it is in, and its name there.
+/// A directory's position in the tree: its parent's watch descriptor and its own name.
 type DirEntryKey = (i32, Arc<OsStr>);
 
 /// An event, taken out of the kernel's buffer.
@@ -47,23 +47,22 @@ struct MovedFrom {
     watch: Option<i32>,
 }
 
-/// The watch.
 pub(super) struct Inotify {
     fd: OwnedFd,
-    /// The directories themselves. They are in -1, -2 …
+    /// The top directories. Their parents have the pseudo watch descriptors -1, -2 and so on.
     roots: Vec<PathBuf>,
     watches: BTreeMap<i32, DirEntryKey>,
-    /// The same, the other way round.
+    /// The inverse of `watches`.
     entries: BTreeMap<DirEntryKey, i32>,
-    left: Vec<MovedFrom>,
-    /// Where a directory has come that may not be watched yet.
+    moved_from: Vec<MovedFrom>,
+    /// New directories that may still need a watch.
     new: BTreeSet<DirEntryKey>,
-    /// Where another file system begins, and the directories themselves.
+    /// The roots and the mount points below them.
     places: BTreeSet<PathBuf>,
-    blind: Vec<PathBuf>,
+    unmounted: Vec<PathBuf>,
     unwatched: Unwatched,
-    /// How many watches the kernel allowed when there was none left.
-    allowed: u64,
+    /// `max_user_watches` at the time the watches ran out.
+    watch_limit: u64,
 }
 
 impl Inotify {
@@ -73,12 +72,12 @@ impl Inotify {
             roots: Vec::new(),
             watches: BTreeMap::new(),
             entries: BTreeMap::new(),
-            left: Vec::new(),
+            moved_from: Vec::new(),
             new: BTreeSet::new(),
             places: BTreeSet::new(),
-            blind: Vec::new(),
+            unmounted: Vec::new(),
             unwatched: Unwatched::default(),
-            allowed: 0,
+            watch_limit: 0,
         })
     }
 
@@ -90,7 +89,7 @@ impl Inotify {
             let (parent, name) = self.watches.get(&at)?;
             names.push(name);
             at = *parent;
-            // Events are read late: until all are, two directories may seem to be in each other.
+            // While rename events are still queued, the tree may contain a cycle.
             if names.len() > DEPTH_MAX {
                 return None;
             }
@@ -100,33 +99,33 @@ impl Inotify {
         Some(below.fold(root.clone(), |path, name| path.join(name)))
     }
 
-    /// Where a path is.
+    /// The position of `path` in the tree.
     fn find(&self, path: &Path) -> Option<DirEntryKey> {
         let root = self.roots.iter().position(|root| path.starts_with(root))?;
-        let mut at = root_place(root);
+        let mut at = root_key(root);
         for name in path.strip_prefix(&self.roots[root]).ok()? {
             at = (*self.entries.get(&at)?, Arc::from(name));
         }
         Some(at)
     }
 
-    /// Watches one of the directories, and all below it.
+    /// Watches a root recursively.
     fn watch_root(&mut self, root: usize) {
         let path = self.roots[root].clone();
         match add_watch(&self.fd, &path, flags() - WatchFlags::DONT_FOLLOW) {
-            Ok(watch) if self.put(watch, root_place(root), &path) => self.watch_below(watch),
+            Ok(watch) if self.record_watch(watch, root_key(root), &path) => self.watch_below(watch),
             Err(Errno::NOENT | Errno::NOTDIR) => {}
-            _ => self.leave_out(&path, true),
+            _ => self.add_unwatched(&path, true),
         }
     }
 
-    /// Watches all below a directory that is watched itself. Each is watched before it is listed,
-    /// so that nothing that comes into it is missed.
+    /// Watches the descendants of a watched directory. Each is watched before it is listed, so that
+    /// no new entry is missed.
     fn watch_below(&mut self, watch: i32) {
         let mut waiting = vec![watch];
         while let Some(watch) = waiting.pop() {
             let Some((path, directory)) = self.open(watch) else { continue };
-            let Ok(entries) = std::fs::read_dir(own(&directory)) else { continue };
+            let Ok(entries) = std::fs::read_dir(proc_fd_path(&directory)) else { continue };
             for entry in entries.flatten() {
                 if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                     let place = (watch, Arc::from(entry.file_name()));
@@ -136,12 +135,14 @@ impl Inotify {
         }
     }
 
-    /// Opens the directory of a watch. `None`: another one has its path now, or none.
+    /// Opens a watched directory; `None` if its recorded path no longer leads to it.
     fn open(&self, watch: i32) -> Option<(PathBuf, OwnedFd)> {
         let path = self.path(watch, OsStr::new(""))?;
         let directory = open(&path, OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty()).ok()?;
-        // The kernel has one watch for each directory, and says which.
-        let found = add_watch(&self.fd, own(&directory), flags() - WatchFlags::DONT_FOLLOW).ok()?;
+        // Watching the same directory again returns the same watch descriptor.
+        let found =
+            add_watch(&self.fd, proc_fd_path(&directory), flags() - WatchFlags::DONT_FOLLOW)
+                .ok()?;
         if found != watch && !self.watches.contains_key(&found) {
             let _ = remove_watch(&self.fd, found);
         }
@@ -151,25 +152,25 @@ impl Inotify {
     /// Watches an entry of an open directory. Returns its watch if it is new.
     fn watch_entry(&mut self, path: &Path, directory: &OwnedFd, place: DirEntryKey) -> Option<i32> {
         let name = place.1.clone();
-        match add_watch(&self.fd, own(directory).join(&*name), flags()) {
+        match add_watch(&self.fd, proc_fd_path(directory).join(&*name), flags()) {
             Ok(watch) => {
                 let is_new = !self.watches.contains_key(&watch);
-                if !self.put(watch, place, &path.join(&*name)) {
-                    self.leave_out(&path.join(&*name), false);
+                if !self.record_watch(watch, place, &path.join(&*name)) {
+                    self.add_unwatched(&path.join(&*name), false);
                 }
                 is_new.then_some(watch)
             }
             Err(Errno::NOENT | Errno::NOTDIR | Errno::LOOP) => None,
             Err(_) => {
-                self.leave_out(&path.join(&*name), false);
+                self.add_unwatched(&path.join(&*name), false);
                 None
             }
         }
     }
 
-    /// Notes the place of a watch. False: this directory is watched already by another path that is
-    /// still right, because it is mounted twice.
-    fn put(&mut self, watch: i32, place: DirEntryKey, path: &Path) -> bool {
+    /// Records a watch's position. Returns false if the directory is mounted twice and already
+    /// watched through its other path.
+    fn record_watch(&mut self, watch: i32, place: DirEntryKey, path: &Path) -> bool {
         if let Some((other, before)) = self.watches.get(&watch) {
             let other = self.path(*other, before).filter(|other| other != path);
             let identity = |path: &Path| {
@@ -186,9 +187,9 @@ impl Inotify {
         true
     }
 
-    /// Watches the directories that have come. Events are read late, and paths are those of now: so
-    /// each is looked up in the directory that it came into, wherever that is meanwhile.
-    fn settle(&mut self) {
+    /// Adds watches for new directories. Each is looked up through its parent's watch, because the
+    /// parent may have been renamed since the event.
+    fn watch_new_dirs(&mut self) {
         loop {
             let mut rest = BTreeSet::new();
             let mut new = std::mem::take(&mut self.new);
@@ -201,7 +202,7 @@ impl Inotify {
                             self.watch_below(watch);
                         }
                     }
-                    // It has moved itself, and is found with that.
+                    // The parent has moved; retry once its new path is known.
                     None => drop(rest.insert(place)),
                 }
             }
@@ -213,9 +214,9 @@ impl Inotify {
         }
     }
 
-    /// A directory cannot be watched: it is looked at now and then, with all below it.
-    fn leave_out(&mut self, path: &Path, is_root: bool) {
-        self.allowed = allowed();
+    /// Falls back to periodic scans for a directory tree that cannot be watched.
+    fn add_unwatched(&mut self, path: &Path, is_root: bool) {
+        self.watch_limit = watch_limit();
         let top = if is_root { path } else { path.parent().unwrap_or(path) };
         let mut waiting = vec![path.to_owned()];
         while let Some(directory) = waiting.pop() {
@@ -227,7 +228,7 @@ impl Inotify {
     }
 
     /// Ends the watch of a directory and those of all below it.
-    fn forget(&mut self, watch: i32) {
+    fn unwatch_tree(&mut self, watch: i32) {
         let mut waiting = vec![watch];
         while let Some(watch) = waiting.pop() {
             let first = (watch, Arc::from(OsStr::new("")));
@@ -246,8 +247,8 @@ impl Inotify {
         }
     }
 
-    /// Everything anew, after events were lost or watches have become free.
-    fn begin_anew(&mut self) -> io::Result<()> {
+    /// Recreates all watches, after a queue overflow or an increase of the limit.
+    fn rebuild(&mut self) -> io::Result<()> {
         let (roots, places) = (self.roots.clone(), self.places.clone());
         *self = Inotify { roots, places, ..Inotify::new()? };
         for root in 0..self.roots.len() {
@@ -256,7 +257,7 @@ impl Inotify {
         Ok(())
     }
 
-    /// Takes a bufferful of events; none: there are no more.
+    /// Reads one buffer of events. The result is empty if none are queued.
     fn take(&self, buffer: &mut [MaybeUninit<u8>]) -> io::Result<Vec<InotifyEvent>> {
         let mut events = Vec::new();
         let mut reader = Reader::new(&self.fd, buffer);
@@ -289,16 +290,16 @@ impl Inotify {
         if what.contains(ReadFlags::MOVED_FROM) {
             // Another entry of that name may come before the second half.
             let watch = self.entries.remove(&(watch, name));
-            return self.left.push(MovedFrom { cookie, from: path, watch });
+            return self.moved_from.push(MovedFrom { cookie, from: path, watch });
         }
         let appears = what.intersects(ReadFlags::CREATE | ReadFlags::MOVED_TO);
         if is_directory && appears {
             self.new.insert((watch, name.clone()));
         }
-        let left = self.left.iter().position(|left| left.cookie == cookie);
+        let moved_from = self.moved_from.iter().position(|moved_from| moved_from.cookie == cookie);
         if what.contains(ReadFlags::MOVED_TO)
             && let Some(MovedFrom { from, watch: renamed, .. }) =
-                left.map(|left| self.left.remove(left))
+                moved_from.map(|moved_from| self.moved_from.remove(moved_from))
         {
             if let Some(renamed) = renamed {
                 // It keeps its watches under another name.
@@ -316,16 +317,16 @@ impl Inotify {
     /// The kernel has ended a watch.
     fn ended(&mut self, watch: i32) {
         let place = self.path(watch, OsStr::new(""));
-        self.blind.extend(place.filter(|path| self.places.contains(path)));
+        self.unmounted.extend(place.filter(|path| self.places.contains(path)));
         self.drop_watch(watch);
     }
 
-    /// Renames without a second half: those entries went out of what is watched.
-    fn give_up(&mut self, seen: &mut FsChanges) {
-        for left in std::mem::take(&mut self.left) {
-            seen.push(left.from, FsChangeKind::Entry);
-            if let Some(watch) = left.watch {
-                self.forget(watch);
+    /// Handles MOVED_FROM events without a MOVED_TO: those entries have left the watched trees.
+    fn flush_unpaired_renames(&mut self, seen: &mut FsChanges) {
+        for moved_from in std::mem::take(&mut self.moved_from) {
+            seen.push(moved_from.from, FsChangeKind::Entry);
+            if let Some(watch) = moved_from.watch {
+                self.unwatch_tree(watch);
             }
         }
     }
@@ -350,7 +351,7 @@ impl FsBackend for Inotify {
             self.watch_root(root);
         } else {
             self.new.extend(self.find(place));
-            self.settle();
+            self.watch_new_dirs();
         }
         Ok(())
     }
@@ -358,7 +359,7 @@ impl FsBackend for Inotify {
     fn remove(&mut self, place: &Path) {
         let found = self.find(place).and_then(|found| self.entries.get(&found));
         if let Some(watch) = found.copied() {
-            self.forget(watch);
+            self.unwatch_tree(watch);
         }
     }
 
@@ -368,31 +369,33 @@ impl FsBackend for Inotify {
             let events = self.take(&mut buffer)?;
             if events.iter().any(|event| event.what.contains(ReadFlags::QUEUE_OVERFLOW)) {
                 seen.lost = true;
-                return self.begin_anew();
+                return self.rebuild();
             }
-            if events.is_empty() && (self.left.is_empty() || !is_readable(self.fd(), HALF)) {
+            if events.is_empty()
+                && (self.moved_from.is_empty() || !is_readable(self.fd(), RENAME_TIMEOUT))
+            {
                 break;
             }
             events.into_iter().for_each(|event| self.event(event, seen));
         }
-        self.give_up(seen);
-        self.settle();
+        self.flush_unpaired_renames(seen);
+        self.watch_new_dirs();
         Ok(())
     }
 
-    fn blind(&mut self) -> Vec<PathBuf> {
-        std::mem::take(&mut self.blind)
+    fn unmounted(&mut self) -> Vec<PathBuf> {
+        std::mem::take(&mut self.unmounted)
     }
 
-    fn look(&mut self, seen: &mut FsChanges) {
+    fn scan_unwatched(&mut self, seen: &mut FsChanges) {
         if !self.unwatched.is_due() {
             return;
         }
-        // Somebody has followed the advice.
-        if allowed() > self.allowed && self.begin_anew().is_ok() {
+        // The administrator has raised `max_user_watches`.
+        if watch_limit() > self.watch_limit && self.rebuild().is_ok() {
             seen.lost = true;
         } else {
-            self.unwatched.look(seen);
+            self.unwatched.scan(seen);
         }
     }
 
@@ -402,7 +405,7 @@ impl FsBackend for Inotify {
     }
 }
 
-/// What is to be told of a directory.
+/// The events and options of each watch.
 fn flags() -> WatchFlags {
     WatchFlags::CREATE
         | WatchFlags::DELETE
@@ -416,18 +419,18 @@ fn flags() -> WatchFlags {
         | WatchFlags::EXCL_UNLINK
 }
 
-/// The place of one of the directories.
-fn root_place(root: usize) -> DirEntryKey {
+/// The position of a root in the tree.
+fn root_key(root: usize) -> DirEntryKey {
     (i32::try_from(root).map_or(i32::MIN, |root| -1 - root), Arc::from(OsStr::new("")))
 }
 
-/// The path of an open directory that leads to it whatever is renamed.
-fn own(directory: &OwnedFd) -> PathBuf {
+/// A path to an open directory that stays valid across renames.
+fn proc_fd_path(directory: &OwnedFd) -> PathBuf {
     PathBuf::from(format!("/proc/self/fd/{}", directory.as_raw_fd()))
 }
 
-/// How many directories a user may watch; 0: nobody says.
-fn allowed() -> u64 {
+/// The per-user limit on watches, or 0 if it is unknown.
+fn watch_limit() -> u64 {
     let text = std::fs::read_to_string("/proc/sys/fs/inotify/max_user_watches");
     text.ok().and_then(|text| text.trim().parse().ok()).unwrap_or(0)
 }

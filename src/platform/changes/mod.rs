@@ -1,11 +1,11 @@
-//! Immediate detection of every change below some directories.
+//! Recursive watching of directories for changes.
 //!
-//! Where the kernel permits it, fanotify(7) watches the file systems as a whole: that costs nothing
-//! for each directory, and needs root and Linux 5.9. Elsewhere (containers, some overlays and btrfs
-//! subvolumes) it is inotify(7) with a watch on each directory.
+//! fanotify(7) is preferred, because it watches whole file systems at no cost per directory. It
+//! needs root and Linux 5.9. The fallback (in containers, and on some overlays and btrfs
+//! subvolumes) is inotify(7), with a watch on each directory.
 //!
-//! What is told is where to look, not what happened there: a path may have changed again, or be
-//! gone, before somebody looks. Writes through a memory map show when the file is closed.
+//! A change only says which path to examine: by then the path may have changed again or be gone.
+//! Writes through a memory map are reported when the file is closed.
 mod fanotify;
 mod inotify;
 mod mounts;
@@ -25,26 +25,26 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How often it looks whether the directories are still the same ones.
-const LOOK: Duration = Duration::from_secs(1);
-/// After events that concern nobody here: other programs may write all the time.
+/// The interval for checking whether a watched directory was replaced.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// A pause after irrelevant events, which other programs may cause continuously.
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// Something that has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FsChange {
-    /// Where, below one of the directories as they were named.
+    /// The changed path. It starts with a watched directory's path as given, not canonicalized.
     pub path: PathBuf,
-    /// What.
+    /// The kind of change.
     pub what: FsChangeKind,
 }
 
 /// What has changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FsChangeKind {
-    /// The content or the attributes of this entry, or it is new, or gone.
+    /// The entry was created or removed, or its content or attributes changed.
     Entry,
-    /// A directory that appeared with what is in it.
+    /// A directory appeared, possibly with contents.
     Tree,
     /// A file or a directory was renamed within the directories that are watched.
     Moved {
@@ -53,20 +53,20 @@ pub enum FsChangeKind {
     },
 }
 
-/// Everything that was noticed at one look.
+/// The result of one [`FsWatcher::read`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FsChanges {
     /// In the order in which it happened.
     pub changes: Vec<FsChange>,
-    /// Changes were missed, because there were too many at once: everything is to be compared.
+    /// Events were lost, usually in a queue overflow. The caller must rescan everything.
     pub lost: bool,
-    /// One of the directories is another one now, or a disk was mounted below it. Nobody has
-    /// removed what was there before.
+    /// A watched directory was replaced, or a disk was mounted below it. Files that are now missing
+    /// must not be treated as deleted.
     pub replaced: bool,
 }
 
 impl FsChanges {
-    /// Adds one, unless it says the same as the one before.
+    /// Appends a change, unless it equals the last one.
     fn push(&mut self, path: PathBuf, what: FsChangeKind) {
         let change = FsChange { path, what };
         if self.changes.last() != Some(&change) {
@@ -88,36 +88,34 @@ pub enum Means {
     Inotify,
 }
 
-/// What is watched.
+/// Statistics of a watcher.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Coverage {
-    /// How.
+    /// The backend in use.
     pub means: Means,
-    /// Directories that are watched; 0 with fanotify, which counts none.
+    /// The number of directories, including unwatched ones; 0 with fanotify.
     pub directories: usize,
-    /// Directories for which the kernel has no watch left. Changes in them are found by looking,
-    /// half a minute late or later.
+    /// Directories beyond the kernel's watch limit. They are scanned at most every 30 seconds.
     pub unwatched: usize,
 }
 
-/// One of the two ways. A place is one of the directories, or a file system mounted below one.
+/// fanotify or inotify. A `place` is a watched root or a mount point below one.
 trait FsBackend: Send {
     fn fd(&self) -> BorrowedFd<'_>;
-    /// Watches a place with all below it, anew if it does already.
+    /// Watches `place` recursively, replacing any existing watch.
     fn add(&mut self, place: &Path) -> io::Result<()>;
-    /// A place is not there any more.
+    /// Stops watching `place`.
     fn remove(&mut self, place: &Path);
-    /// Takes what the kernel has noticed, without waiting for more.
+    /// Reads the queued events without blocking.
     fn read(&mut self, seen: &mut FsChanges) -> io::Result<()>;
-    /// Places that the kernel has ceased to watch because they were unmounted, though something
-    /// may be mounted there again. Each is named once.
-    fn blind(&mut self) -> Vec<PathBuf>;
-    /// Looks where nothing is watched, if it is time for that.
-    fn look(&mut self, seen: &mut FsChanges);
+    /// The places whose watch was ended by an unmount, even if they have been mounted again.
+    fn unmounted(&mut self) -> Vec<PathBuf>;
+    /// Scans the directories that have no watch, if a scan is due.
+    fn scan_unwatched(&mut self, seen: &mut FsChanges);
     fn coverage(&self) -> Coverage;
 }
 
-/// A directory by its name, and which one that was when it was looked at last.
+/// A watched path, and its device and inode at the last check.
 #[derive(Clone)]
 struct Root {
     path: PathBuf,
@@ -128,7 +126,7 @@ struct Root {
 
 impl Root {
     /// Device and inode; `None`: there is no such directory. A symbolic link is followed.
-    fn look(&self) -> Option<(u64, u64)> {
+    fn current_identity(&self) -> Option<(u64, u64)> {
         let found = std::fs::metadata(&self.path).ok().filter(std::fs::Metadata::is_dir)?;
         Some((found.dev(), found.ino()))
     }
@@ -145,7 +143,7 @@ impl Root {
     }
 
     fn is_replaced(&self) -> bool {
-        self.look() != self.identity
+        self.current_identity() != self.identity
     }
 }
 
@@ -167,26 +165,24 @@ fn mounts_below(roots: &[Root]) -> BTreeSet<PathBuf> {
     mounts::below(roots.iter().map(|root| root.path.as_path()))
 }
 
-/// Notices changes.
+/// A recursive watcher of directories and single files.
 pub struct FsWatcher {
     roots: Vec<Root>,
-    /// Where other file systems are mounted below them.
+    /// The mount points below the roots.
     mounted: BTreeSet<PathBuf>,
     mounts: mounts::Mounts,
     watcher: Box<dyn FsBackend>,
     wake: Arc<Wake>,
-    next_look: Instant,
+    next_check: Instant,
 }
 
 impl FsWatcher {
-    /// Begins to watch these directories with all that is below them. One that does not exist is
-    /// watched as soon as it does; one that is replaced, or whose file system is mounted later, is
-    /// told as a [`FsChangeKind::Tree`] within a second. A directory that is a symbolic link is
-    /// followed, links below it are not. A single file's changes are noticed within a second.
+    /// Starts watching `roots` recursively. A root that is created, replaced or mounted later is
+    /// reported as a [`FsChangeKind::Tree`] within a second. Symbolic links are followed only if
+    /// they are roots. A root that is a file is polled every second.
     ///
     /// # Errors
-    /// The kernel lets this process watch nothing: too many programs watch something already
-    /// (fs.inotify.max_user_instances), or no descriptor is left.
+    /// `fs.inotify.max_user_instances` or the descriptor limit is reached.
     pub fn watch(roots: &[PathBuf]) -> io::Result<FsWatcher> {
         match Self::by(Means::Fanotify, roots) {
             Ok(changes) => Ok(changes),
@@ -205,17 +201,17 @@ impl FsWatcher {
                 Means::Inotify => Box::new(inotify::Inotify::new()?),
             },
             wake: Arc::new(Wake::new()?),
-            next_look: Instant::now() + LOOK,
+            next_check: Instant::now() + CHECK_INTERVAL,
         };
-        changes.begin()?;
+        changes.add_watches()?;
         Ok(changes)
     }
 
-    /// Watches everything that is there.
-    fn begin(&mut self) -> io::Result<()> {
+    /// Adds watches for all existing roots and mount points.
+    fn add_watches(&mut self) -> io::Result<()> {
         self.mounted = mounts_below(&self.roots);
         for root in &mut self.roots {
-            root.identity = root.look();
+            root.identity = root.current_identity();
             root.poll_file();
             if root.identity.is_some() {
                 self.watcher.add(&root.path)?;
@@ -224,16 +220,16 @@ impl FsWatcher {
         self.mounted.iter().try_for_each(|place| self.watcher.add(place))
     }
 
-    /// Ends a [`read`](Self::read) that waits, or the next one: it takes what is there, and looks
-    /// after the directories at once.
+    /// A handle that makes the current or next [`read`](Self::read) check the roots and return at
+    /// once.
     pub fn waker(&self) -> Arc<Wake> {
         self.wake.clone()
     }
 
-    /// Waits for the first change, at most so long, and takes what there is.
+    /// Waits up to `limit` for a change, and returns all pending ones.
     ///
     /// # Errors
-    /// The kernel's: it ends the watch. Begin anew, and compare everything.
+    /// A system call failed. Create a new watcher and rescan everything.
     pub fn read(&mut self, limit: Duration) -> io::Result<FsChanges> {
         let mut end = Instant::now().checked_add(limit);
         let mut seen = FsChanges::default();
@@ -243,28 +239,29 @@ impl FsWatcher {
                 self.wake.clear();
                 end = Some(Instant::now());
             }
-            // First, so that what a directory reports that was replaced is told before.
+            // Read first, so that a replaced directory's events precede its replacement.
             self.watcher.read(&mut seen)?;
             for root in self.roots.iter_mut().filter(|root| root.identity.is_none()) {
                 if root.poll_file() {
                     seen.push(root.path.clone(), FsChangeKind::Entry);
                 }
             }
-            // A replaced directory must pass neither for ordinary changes nor for no change.
-            // Renaming its parent moves a mount without an event, so a wake-up checks mounts too.
+            // Check on every read, so that a replacement is never missed or taken for ordinary
+            // changes. Renaming a parent moves a mount without an event, so a wake-up checks mounts
+            // too.
             let remounted = self.mounts.changed() || woken;
-            if Instant::now() >= self.next_look
+            if Instant::now() >= self.next_check
                 || remounted
                 || self.roots.iter().any(Root::is_replaced)
             {
-                self.look(&mut seen, remounted)?;
-                self.next_look = Instant::now() + LOOK;
+                self.periodic_check(&mut seen, remounted)?;
+                self.next_check = Instant::now() + CHECK_INTERVAL;
             }
             let now = Instant::now();
             if !seen.is_empty() || end.is_some_and(|end| now >= end) {
                 return Ok(seen);
             }
-            let until = end.map_or(self.next_look, |end| end.min(self.next_look));
+            let until = end.map_or(self.next_check, |end| end.min(self.next_check));
             let fds = [Some(self.watcher.fd()), Some(self.wake.as_fd())];
             let start = Instant::now();
             wait_readable(&fds, Some(until.saturating_duration_since(now)));
@@ -284,24 +281,24 @@ impl FsWatcher {
         self.watcher.coverage()
     }
 
-    /// Whether the directories are those that are watched, and what is mounted below them.
-    fn look(&mut self, seen: &mut FsChanges, remounted: bool) -> io::Result<()> {
-        let result = self.look_at_roots(seen, remounted);
+    /// Checks for replaced roots and changed mounts, and scans unwatched directories.
+    fn periodic_check(&mut self, seen: &mut FsChanges, remounted: bool) -> io::Result<()> {
+        let result = self.check_roots(seen, remounted);
         if result.is_err() && self.coverage().means == Means::Fanotify {
-            // A file system that has come refuses it.
+            // A newly mounted file system does not support fanotify.
             self.watcher = Box::new(inotify::Inotify::new()?);
             seen.lost = true;
-            return self.begin();
+            return self.add_watches();
         }
-        self.watcher.look(seen);
+        self.watcher.scan_unwatched(seen);
         result
     }
 
-    fn look_at_roots(&mut self, seen: &mut FsChanges, remounted: bool) -> io::Result<()> {
-        let blind = self.watcher.blind();
+    fn check_roots(&mut self, seen: &mut FsChanges, remounted: bool) -> io::Result<()> {
+        let unmounted = self.watcher.unmounted();
         for root in &mut self.roots {
-            let now = root.look();
-            if now == root.identity && !blind.contains(&root.path) {
+            let now = root.current_identity();
+            if now == root.identity && !unmounted.contains(&root.path) {
                 continue;
             }
             self.watcher.remove(&root.path);
@@ -314,18 +311,18 @@ impl FsWatcher {
                 seen.push(root.path.clone(), FsChangeKind::Entry);
             }
         }
-        if !remounted && !seen.replaced && blind.is_empty() {
+        if !remounted && !seen.replaced && unmounted.is_empty() {
             return Ok(());
         }
         let mounted = mounts_below(&self.roots);
         for place in self.mounted.union(&mounted) {
             let (before, now) = (self.mounted.contains(place), mounted.contains(place));
-            if before && now && !blind.contains(place) {
+            if before && now && !unmounted.contains(place) {
                 continue;
             }
             self.watcher.remove(place);
-            // Where something was unmounted the directory below it shows. That the files are gone
-            // is not told: their disk is.
+            // An unmount exposes the underlying directory, which inotify must now watch. It is not
+            // reported, because no files were deleted.
             if now || self.watcher.coverage().means == Means::Inotify {
                 self.watcher.add(place)?;
             }

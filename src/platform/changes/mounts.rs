@@ -8,7 +8,7 @@ use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The table of mounts; its descriptor tells of changes.
+/// The open mount table, polled for changes.
 pub(super) struct Mounts(Option<File>);
 
 impl Mounts {
@@ -23,7 +23,7 @@ impl Mounts {
     }
 }
 
-/// Where something is mounted below these directories, by their names.
+/// The mount points below `roots`, as paths that start with the root as given.
 pub(super) fn below<'a>(roots: impl Iterator<Item = &'a Path>) -> BTreeSet<PathBuf> {
     let points = points();
     let mut found = BTreeSet::new();
@@ -35,7 +35,7 @@ pub(super) fn below<'a>(roots: impl Iterator<Item = &'a Path>) -> BTreeSet<PathB
     found
 }
 
-/// On which mount a path lies, or would lie if it were there; `None`: nobody can tell.
+/// The mount point that contains `path`, which need not exist; `None` if it is unknown.
 pub fn mount_of(path: &Path) -> Option<PathBuf> {
     let real = path.ancestors().find_map(|above| {
         let real = std::fs::canonicalize(above).ok()?;
@@ -47,8 +47,7 @@ pub fn mount_of(path: &Path) -> Option<PathBuf> {
         .max_by_key(|point| point.as_os_str().len())
 }
 
-/// Where disks are mounted below a directory, by their real paths. What users mount for themselves
-/// by FUSE comes and goes, and is none.
+/// The canonical mount points below `path`, except FUSE mounts, which users add and remove freely.
 pub fn disks_below(path: &Path) -> BTreeSet<PathBuf> {
     let Ok(real) = std::fs::canonicalize(path) else { return BTreeSet::new() };
     disks_in(&MountTable::read().unwrap_or_default(), &real)
@@ -59,8 +58,8 @@ fn disks_in(table: &MountTable, real: &Path) -> BTreeSet<PathBuf> {
     places.filter(|place| *place != real && place.starts_with(real)).cloned().collect()
 }
 
-/// A disk that fstab(5) mounts where this path lies or below it, but that is not mounted. Below it,
-/// only a directory that is there waits for one.
+/// A mount point from fstab(5) above or below `path` that is not mounted. One below `path` counts
+/// only if its directory exists.
 pub fn missing_mount(path: &Path) -> Option<PathBuf> {
     let table = std::fs::read("/etc/fstab").ok()?;
     missing_in(&table, path, &points())
@@ -71,9 +70,10 @@ fn missing_in(table: &[u8], path: &Path, mounted: &[PathBuf]) -> Option<PathBuf>
         let mut words = line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
         let (device, place, _, options) =
             (words.next()?, words.next()?, words.next()?, words.next());
-        let by_hand =
+        let is_noauto =
             options.unwrap_or_default().split(|byte| *byte == b',').any(|it| it == b"noauto");
-        (!device.starts_with(b"#") && place.starts_with(b"/") && !by_hand).then(|| unescape(place))
+        (!device.starts_with(b"#") && place.starts_with(b"/") && !is_noauto)
+            .then(|| unescape(place))
     });
     let below = wanted.map(|place| place.components().collect::<PathBuf>());
     let concerned =
@@ -82,7 +82,7 @@ fn missing_in(table: &[u8], path: &Path, mounted: &[PathBuf]) -> Option<PathBuf>
     missing.find(|place| place != Path::new("/"))
 }
 
-/// Where something is mounted.
+/// All mount points.
 fn points() -> Vec<PathBuf> {
     MountTable::read().unwrap_or_default().iter().map(|one| one.directory.clone()).collect()
 }
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_below_a_directory_is_one_and_a_users_own_mount_is_none() {
+    fn disks_below_a_directory_exclude_fuse_mounts() {
         let table =
             b"1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 8:2 / /srv rw shared:1 - xfs /dev/b rw\n\
             3 2 8:3 / /srv/my\\040disk rw,noatime shared:2 master:1 - ext4 /dev/c rw\n\
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_that_is_not_there_lies_on_a_mount_too() {
+    fn a_missing_path_has_a_mount_point() {
         assert_eq!(mount_of(Path::new("/no/such/place")), Some(PathBuf::from("/")));
         assert_eq!(mount_of(Path::new("/proc/self/status")), Some(PathBuf::from("/proc")));
     }

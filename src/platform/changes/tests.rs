@@ -6,11 +6,11 @@ use std::fs;
 /// Runs a test with a directory `www`, and a function that begins to watch it by `means`.
 fn watching(means: Means, test: impl Fn(&TempDir, &dyn Fn() -> FsWatcher) + Sync) {
     let run = || {
-        let ground = TempDir::new();
-        fs::create_dir(ground.path("www")).expect("created");
-        let roots = [ground.path("www")];
+        let dir = TempDir::new();
+        fs::create_dir(dir.path("www")).expect("created");
+        let roots = [dir.path("www")];
         let needs = "fanotify needs root and a kernel that reports file handles";
-        test(&ground, &|| FsWatcher::by(means, &roots).expect(needs));
+        test(&dir, &|| FsWatcher::by(means, &roots).expect(needs));
     };
     if means == Means::Fanotify { on_own_disk(run) } else { run() }
 }
@@ -34,11 +34,11 @@ with_both_means!(
     every_kind_of_change_is_noticed,
     names_of_any_bytes_come_through,
     ten_thousand_files_that_are_renamed_with_their_directory_are_one_change,
-    whatever_happens_to_directories_each_is_watched_in_its_place,
-    what_leaves_is_gone_and_what_comes_is_new,
-    a_directory_that_is_missing_replaced_or_removed_blinds_nobody,
-    a_directory_that_is_a_link_is_followed_and_named_as_it_was,
-    more_changes_than_the_kernel_keeps_are_told_as_lost,
+    watches_follow_random_directory_changes,
+    moving_out_is_a_removal_and_moving_in_is_a_new_tree,
+    watching_survives_a_missing_replaced_or_removed_root,
+    a_symlinked_root_is_followed_and_keeps_its_path,
+    a_queue_overflow_is_reported_as_lost,
     a_waker_ends_a_wait,
 );
 
@@ -60,8 +60,8 @@ fn is(path: PathBuf, what: FsChangeKind) -> impl Fn(&FsChange) -> bool {
 }
 
 fn every_kind_of_change_is_noticed(means: Means) {
-    watching(means, |ground, begin| {
-        let www = ground.path("www");
+    watching(means, |dir, begin| {
+        let www = dir.path("www");
         fs::create_dir_all(www.join("old/deep")).expect("created");
         fs::write(www.join("old/deep/file"), "1").expect("written");
         let mut changes = begin();
@@ -76,13 +76,13 @@ fn every_kind_of_change_is_noticed(means: Means) {
         until(&mut changes, is(www.join("old/deep/file"), FsChangeKind::Entry));
         std::os::unix::fs::symlink("/nowhere", www.join("link")).expect("linked");
         until(&mut changes, is(www.join("link"), FsChangeKind::Entry));
-        // A tree that appears is told as one, and watched from then on.
+        // A new tree is reported as one change, and watched from then on.
         fs::create_dir_all(www.join("a/b/c")).expect("created");
         until(&mut changes, is(www.join("a"), FsChangeKind::Tree));
         fs::write(www.join("a/b/c/file"), "").expect("written");
         until(&mut changes, is(www.join("a/b/c/file"), FsChangeKind::Entry));
-        // Nothing of what lies elsewhere.
-        fs::write(ground.path("beside"), "").expect("written");
+        // Changes outside the root are not reported.
+        fs::write(dir.path("beside"), "").expect("written");
         fs::write(www.join("last"), "").expect("written");
         let all = until(&mut changes, is(www.join("last"), FsChangeKind::Entry));
         assert!(all.iter().all(|change| change.path.starts_with(&www)), "{all:?}");
@@ -91,11 +91,11 @@ fn every_kind_of_change_is_noticed(means: Means) {
 
 fn names_of_any_bytes_come_through(means: Means) {
     use std::os::unix::ffi::OsStringExt;
-    watching(means, |ground, begin| {
+    watching(means, |dir, begin| {
         let mut changes = begin();
         let long = vec![b'x'; 255];
         for name in [&b"a\nb"[..], b"\xff\xfe \\", b" (deleted)", b"-rf *", &long] {
-            let directory = ground.path("www").join(std::ffi::OsString::from_vec(name.to_vec()));
+            let directory = dir.path("www").join(std::ffi::OsString::from_vec(name.to_vec()));
             fs::create_dir(&directory).expect("created");
             until(&mut changes, is(directory.clone(), FsChangeKind::Tree));
             fs::write(directory.join("file"), "").expect("written");
@@ -105,8 +105,8 @@ fn names_of_any_bytes_come_through(means: Means) {
 }
 
 fn ten_thousand_files_that_are_renamed_with_their_directory_are_one_change(means: Means) {
-    watching(means, |ground, begin| {
-        let www = ground.path("www");
+    watching(means, |dir, begin| {
+        let www = dir.path("www");
         fs::create_dir_all(www.join("many/below")).expect("created");
         for number in 0..10_000 {
             fs::write(www.join(format!("many/below/{number}")), "").expect("written");
@@ -116,7 +116,7 @@ fn ten_thousand_files_that_are_renamed_with_their_directory_are_one_change(means
         let moved = FsChangeKind::Moved { from: www.join("many") };
         let seen = until(&mut changes, is(www.join("moved"), moved));
         assert_eq!(seen.len(), 1, "{seen:?}");
-        // What is below has its new path, also in directories that were there before.
+        // Existing subdirectories report their new paths.
         fs::write(www.join("moved/below/7"), "new").expect("written");
         let seen = until(&mut changes, is(www.join("moved/below/7"), FsChangeKind::Entry));
         assert!(seen.iter().all(|change| change.path.starts_with(www.join("moved"))), "{seen:?}");
@@ -135,9 +135,9 @@ fn directories(root: &Path) -> Vec<PathBuf> {
     all
 }
 
-fn whatever_happens_to_directories_each_is_watched_in_its_place(means: Means) {
-    watching(means, |ground, begin| {
-        let www = ground.path("www");
+fn watches_follow_random_directory_changes(means: Means) {
+    watching(means, |dir, begin| {
+        let www = dir.path("www");
         let mut changes = begin();
         let mut state = 0x9e37_79b9_7f4a_7c15_u64;
         let mut random = |below: usize| {
@@ -147,7 +147,8 @@ fn whatever_happens_to_directories_each_is_watched_in_its_place(means: Means) {
             (state >> 20) as usize % below
         };
         for round in 0..30 {
-            // In bursts: when an event is read its directory may be elsewhere, or another one.
+            // A burst, so that directories have moved or been replaced before their events are
+            // read.
             for _ in 0..60 {
                 let all = directories(&www);
                 let (one, other) = (&all[random(all.len())], &all[random(all.len())]);
@@ -176,9 +177,9 @@ fn whatever_happens_to_directories_each_is_watched_in_its_place(means: Means) {
     });
 }
 
-fn what_leaves_is_gone_and_what_comes_is_new(means: Means) {
-    watching(means, |ground, begin| {
-        let (www, beside) = (ground.path("www"), ground.path("beside"));
+fn moving_out_is_a_removal_and_moving_in_is_a_new_tree(means: Means) {
+    watching(means, |dir, begin| {
+        let (www, beside) = (dir.path("www"), dir.path("beside"));
         fs::create_dir_all(www.join("a/b")).expect("created");
         let mut changes = begin();
         fs::rename(www.join("a"), &beside).expect("renamed");
@@ -192,18 +193,18 @@ fn what_leaves_is_gone_and_what_comes_is_new(means: Means) {
     });
 }
 
-fn a_directory_that_is_missing_replaced_or_removed_blinds_nobody(means: Means) {
-    watching(means, |ground, begin| {
-        let www = ground.path("www");
+fn watching_survives_a_missing_replaced_or_removed_root(means: Means) {
+    watching(means, |dir, begin| {
+        let www = dir.path("www");
         fs::remove_dir(&www).expect("removed");
         let mut changes = begin();
         fs::create_dir(&www).expect("created");
         until(&mut changes, is(www.clone(), FsChangeKind::Tree));
         fs::write(www.join("1"), "").expect("written");
         until(&mut changes, is(www.join("1"), FsChangeKind::Entry));
-        fs::create_dir_all(ground.path("www.new/x")).expect("created");
-        fs::rename(&www, ground.path("www.old")).expect("renamed");
-        fs::rename(ground.path("www.new"), &www).expect("renamed");
+        fs::create_dir_all(dir.path("www.new/x")).expect("created");
+        fs::rename(&www, dir.path("www.old")).expect("renamed");
+        fs::rename(dir.path("www.new"), &www).expect("renamed");
         until(&mut changes, is(www.clone(), FsChangeKind::Tree));
         fs::write(www.join("x/2"), "").expect("written");
         until(&mut changes, is(www.join("x/2"), FsChangeKind::Entry));
@@ -216,16 +217,16 @@ fn a_directory_that_is_missing_replaced_or_removed_blinds_nobody(means: Means) {
     });
 }
 
-fn a_directory_that_is_a_link_is_followed_and_named_as_it_was(means: Means) {
-    watching(means, |ground, begin| {
-        let (www, real) = (ground.path("www"), ground.path("real"));
+fn a_symlinked_root_is_followed_and_keeps_its_path(means: Means) {
+    watching(means, |dir, begin| {
+        let (www, real) = (dir.path("www"), dir.path("real"));
         fs::remove_dir(&www).expect("removed");
         fs::create_dir_all(real.join("a")).expect("created");
         std::os::unix::fs::symlink(&real, &www).expect("linked");
-        fs::create_dir(ground.path("elsewhere")).expect("created");
-        std::os::unix::fs::symlink(ground.path("elsewhere"), real.join("b")).expect("linked");
+        fs::create_dir(dir.path("elsewhere")).expect("created");
+        std::os::unix::fs::symlink(dir.path("elsewhere"), real.join("b")).expect("linked");
         let mut changes = begin();
-        fs::write(ground.path("elsewhere/file"), "").expect("written");
+        fs::write(dir.path("elsewhere/file"), "").expect("written");
         fs::write(real.join("a/file"), "").expect("written");
         let seen = until(&mut changes, is(www.join("a/file"), FsChangeKind::Entry));
         assert!(seen.iter().all(|change| change.path == www.join("a/file")), "{seen:?}");
@@ -235,11 +236,11 @@ fn a_directory_that_is_a_link_is_followed_and_named_as_it_was(means: Means) {
 fn a_disk_below_comes_and_goes(means: Means) {
     use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
     let mount = |place: &Path| mount("none", place, "tmpfs", MountFlags::empty(), None);
-    // Not busy: nothing of it is kept open.
+    // This would fail with EBUSY if the watcher kept a descriptor open.
     let unmount = |place: &Path| unmount(place, UnmountFlags::empty()).expect("unmounted");
     with_own_mounts(|| {
-        watching(means, |ground, begin| {
-            let www = ground.path("www");
+        watching(means, |dir, begin| {
+            let www = dir.path("www");
             let disk = www.join("a disk");
             fs::create_dir(&disk).expect("created");
             let mut changes = begin();
@@ -248,12 +249,12 @@ fn a_disk_below_comes_and_goes(means: Means) {
             for name in ["1", "2"] {
                 fs::write(disk.join(name), "").expect("written");
                 until(&mut changes, is(disk.join(name), FsChangeKind::Entry));
-                // Gone and back before anybody looks.
+                // Unmount and remount between two reads.
                 unmount(&disk);
                 mount(&disk).expect("mounted");
                 until(&mut changes, is(disk.clone(), FsChangeKind::Tree));
             }
-            // That it goes removes no files.
+            // An unmount is not reported as deleted files.
             unmount(&disk);
             fs::write(www.join("file"), "").expect("written");
             let mut seen = until(&mut changes, is(www.join("file"), FsChangeKind::Entry));
@@ -263,8 +264,8 @@ fn a_disk_below_comes_and_goes(means: Means) {
             fs::write(disk.join("below"), "").expect("written");
             until(&mut changes, is(disk.join("below"), FsChangeKind::Entry));
         });
-        watching(means, |ground, begin| {
-            let www = ground.path("www");
+        watching(means, |dir, begin| {
+            let www = dir.path("www");
             mount(&www).expect("mounted");
             fs::create_dir(www.join("x")).expect("created");
             let mut changes = begin();
@@ -278,9 +279,9 @@ fn a_disk_below_comes_and_goes(means: Means) {
     });
 }
 
-fn more_changes_than_the_kernel_keeps_are_told_as_lost(means: Means) {
-    watching(means, |ground, begin| {
-        let www = ground.path("www");
+fn a_queue_overflow_is_reported_as_lost(means: Means) {
+    watching(means, |dir, begin| {
+        let www = dir.path("www");
         let mut changes = begin();
         let queue = |name: &str| -> usize {
             let text = fs::read_to_string(format!("/proc/sys/fs/{name}/max_queued_events"));
@@ -294,7 +295,7 @@ fn more_changes_than_the_kernel_keeps_are_told_as_lost(means: Means) {
         while !changes.read(Duration::from_millis(100)).expect("read").lost {
             assert!(start.elapsed() < Duration::from_secs(20), "nobody says so");
         }
-        // It goes on, also with what came meanwhile.
+        // Watching continues, including directories created before the overflow was noticed.
         fs::write(www.join("burst/after"), "").expect("written");
         until(&mut changes, is(www.join("burst/after"), FsChangeKind::Entry));
     });
@@ -317,7 +318,7 @@ fn a_waker_ends_a_wait(means: Means) {
 fn directories_without_a_watch_are_looked_at() {
     const FEW: &str = "LATIDO_FEW_WATCHES";
     if std::env::var_os(FEW).is_none() {
-        // In a user namespace of its own, which has limits of its own.
+        // Rerun in a new user namespace, where the watch limit can be lowered.
         let name = "directories_without_a_watch_are_looked_at";
         let script = "echo 20 >/proc/sys/user/max_inotify_watches && exec \"$@\"";
         let mut command = std::process::Command::new("unshare");
@@ -329,13 +330,13 @@ fn directories_without_a_watch_are_looked_at() {
         assert!(output.status.success() && text.contains("1 passed"), "{text}{errors}");
         return;
     }
-    let ground = TempDir::new();
-    let www = ground.path("www");
+    let dir = TempDir::new();
+    let www = dir.path("www");
     for number in 0..50 {
         fs::create_dir_all(www.join(format!("{number}/below"))).expect("created");
         fs::write(www.join(format!("{number}/below/old")), "").expect("written");
     }
-    // What changed shortly before is told, too.
+    // A scan also reports changes from shortly before the start, so let these files age.
     std::thread::sleep(Duration::from_secs(3));
     let mut changes = FsWatcher::watch(std::slice::from_ref(&www)).expect("watched");
     let Coverage { means, directories, unwatched } = changes.coverage();

@@ -1,55 +1,52 @@
-//! Directories for which inotify has no watch left: their changes are found by looking.
+//! Periodic scans of the directories beyond inotify's watch limit.
 //!
-//! Whatever happens to a file or in a directory sets its change time (ctime), which nobody can set
-//! back. So nothing has to be remembered of them.
+//! Every change updates the ctime, which programs cannot set back, so no per-file state is needed.
 use super::{FsChangeKind, FsChanges};
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-/// Between two looks, at least; a test does not wait for so long.
+/// The minimum time between scans.
 const PAUSE: Duration = if cfg!(test) { Duration::from_secs(1) } else { Duration::from_secs(30) };
-/// A look may take this part of the time.
-const SHARE: u32 = 50;
-/// What changed so shortly before the last look is told again: the clocks of the kernel differ.
+/// The pause is at least this many times as long as the last scan.
+const PAUSE_FACTOR: u32 = 50;
+/// Seconds by which scans overlap, because file timestamps come from a coarser clock.
 const MARGIN: i64 = 2;
 
-/// What is not watched.
 #[derive(Default)]
 pub(super) struct Unwatched {
-    /// Directories below which some are not watched; true: they themselves are not, either.
+    /// Directories with unwatched descendants. The value is true if they are unwatched themselves.
     tops: BTreeMap<PathBuf, bool>,
     /// How many are not watched.
     pub(super) count: usize,
-    /// When the last look began, in seconds of the clock, and when the next one does.
+    /// The start of the last scan, in Unix time.
     last: i64,
     next: Option<Instant>,
 }
 
 impl Unwatched {
-    /// Something below a directory is not watched, or itself neither.
+    /// Registers an unwatched directory below `top`, or `top` if `itself` is true.
     pub(super) fn add(&mut self, top: &Path, itself: bool) {
         self.count += 1;
         if self.next.is_none() {
             self.next = Some(Instant::now() + PAUSE);
-            self.last = clock();
+            self.last = unix_seconds();
         }
         if itself || !top.ancestors().any(|above| self.tops.contains_key(above)) {
             self.tops.insert(top.to_owned(), itself);
         }
     }
 
-    /// Whether it is time for a look.
     pub(super) fn is_due(&self) -> bool {
         self.next.is_some_and(|next| Instant::now() >= next)
     }
 
-    /// Tells what has changed since the last look.
-    pub(super) fn look(&mut self, seen: &mut FsChanges) {
-        let (start, now) = (Instant::now(), clock());
+    /// Reports what has changed since the last scan.
+    pub(super) fn scan(&mut self, seen: &mut FsChanges) {
+        let (start, now) = (Instant::now(), unix_seconds());
         if now < self.last {
-            // The clock was set back: the times tell nothing.
+            // The clock was set back, so ctimes cannot be compared.
             seen.lost = true;
         } else {
             let since = self.last - MARGIN;
@@ -58,17 +55,17 @@ impl Unwatched {
                 if *itself && changed(top) {
                     seen.push(top.clone(), FsChangeKind::Tree);
                 } else {
-                    look_below(top, since, seen);
+                    scan_below(top, since, seen);
                 }
             }
         }
         self.last = now;
-        self.next = Some(Instant::now() + PAUSE.max(start.elapsed() * SHARE));
+        self.next = Some(Instant::now() + PAUSE.max(start.elapsed() * PAUSE_FACTOR));
     }
 }
 
-/// Everything below a directory that has changed since then.
-fn look_below(top: &Path, since: i64, seen: &mut FsChanges) {
+/// Reports every entry below `top` whose ctime is at least `since`.
+fn scan_below(top: &Path, since: i64, seen: &mut FsChanges) {
     let mut directories = vec![top.to_owned()];
     while let Some(directory) = directories.pop() {
         let Ok(entries) = std::fs::read_dir(&directory) else { continue };
@@ -76,7 +73,7 @@ fn look_below(top: &Path, since: i64, seen: &mut FsChanges) {
             let Ok(found) = entry.metadata() else { continue };
             let is_new = found.ctime() >= since;
             if is_new {
-                // In a directory that has changed something may be gone: it is told as a whole.
+                // A changed directory may have lost entries, so report the whole tree.
                 let what = if found.is_dir() { FsChangeKind::Tree } else { FsChangeKind::Entry };
                 seen.push(entry.path(), what);
             } else if found.is_dir() {
@@ -86,8 +83,8 @@ fn look_below(top: &Path, since: i64, seen: &mut FsChanges) {
     }
 }
 
-/// Seconds of the clock by which the kernel marks files.
-fn clock() -> i64 {
+/// Unix time in seconds, comparable with a ctime.
+fn unix_seconds() -> i64 {
     let now = SystemTime::now().duration_since(UNIX_EPOCH);
     now.map_or(0, |now| i64::try_from(now.as_secs()).unwrap_or(i64::MAX))
 }

@@ -1,10 +1,9 @@
 //! A small assembler for eBPF (RFC 9669): instructions by name, jumps to labels.
 //!
-//! Registers: `R0` result, `R1`–`R5` arguments (lost in every call), `R6`–`R9` kept, `FP` the end
-//! of the stack. Numbers are in the machine's byte order, as the kernel wants them.
+//! Registers: `R0` is the result, `R1`–`R5` are arguments (clobbered by calls), `R6`–`R9` are
+//! preserved, and `FP` is the frame pointer. Immediates are in native byte order.
 use std::os::fd::{AsRawFd, BorrowedFd};
 
-/// A register.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub(super) enum Reg {
@@ -61,7 +60,7 @@ const JUMP_64: u8 = 0x05;
 const JUMP_32: u8 = 0x06;
 const CALL: u8 = 0x85;
 const EXIT: u8 = 0x95;
-/// The number of `LOAD_64` is a map's descriptor, or that of a map whose value is meant.
+/// Marks the immediate of `LOAD_64` as a map's descriptor: loads the map, or its value's address.
 const PSEUDO_MAP: u8 = 1;
 const PSEUDO_VALUE: u8 = 2;
 
@@ -91,7 +90,7 @@ impl Instruction {
 #[derive(Default)]
 pub(super) struct Assembler {
     code: Vec<Instruction>,
-    /// Where each label stands.
+    /// The instruction index of each label.
     places: Vec<Option<usize>>,
     /// Jumps whose distance is not known yet.
     jumps: Vec<(usize, Label)>,
@@ -102,18 +101,18 @@ impl Assembler {
         Assembler::default()
     }
 
-    fn put(&mut self, code: u8, to: Reg, from: u8, offset: i16, number: i32) {
+    fn emit(&mut self, code: u8, to: Reg, from: u8, offset: i16, number: i32) {
         self.code.push(Instruction { code, to: to as u8, from, offset, number });
     }
 
-    /// A label that stands nowhere yet.
+    /// Creates an unbound label.
     pub(super) fn label(&mut self) -> Label {
         self.places.push(None);
         Label(self.places.len() - 1)
     }
 
-    /// Lets a label stand here.
-    pub(super) fn here(&mut self, label: Label) {
+    /// Binds `label` to the next instruction.
+    pub(super) fn bind(&mut self, label: Label) {
         if let Some(place) = self.places.get_mut(label.0) {
             *place = Some(self.code.len());
         }
@@ -121,12 +120,12 @@ impl Assembler {
 
     /// `to = number`.
     pub(super) fn set(&mut self, to: Reg, number: i32) {
-        self.put(MOVE, to, 0, 0, number);
+        self.emit(MOVE, to, 0, 0, number);
     }
 
     /// `to = from`.
     pub(super) fn copy(&mut self, to: Reg, from: Reg) {
-        self.put(MOVE_REG, to, from as u8, 0, 0);
+        self.emit(MOVE_REG, to, from as u8, 0, 0);
     }
 
     /// `to = from + number`: an address.
@@ -137,101 +136,100 @@ impl Assembler {
 
     /// `to += number`.
     pub(super) fn add(&mut self, to: Reg, number: i32) {
-        self.put(ADD, to, 0, 0, number);
+        self.emit(ADD, to, 0, 0, number);
     }
 
     /// `to += from`.
     pub(super) fn add_reg(&mut self, to: Reg, from: Reg) {
-        self.put(ADD_REG, to, from as u8, 0, 0);
+        self.emit(ADD_REG, to, from as u8, 0, 0);
     }
 
     /// `to -= number`, modulo 2³².
     pub(super) fn subtract(&mut self, to: Reg, number: i32) {
-        self.put(SUB32, to, 0, 0, number);
+        self.emit(SUB32, to, 0, 0, number);
     }
 
     /// `to -= from`, modulo 2³².
     pub(super) fn subtract_reg(&mut self, to: Reg, from: Reg) {
-        self.put(SUB32_REG, to, from as u8, 0, 0);
+        self.emit(SUB32_REG, to, from as u8, 0, 0);
     }
 
     /// `to &= number`.
     pub(super) fn mask(&mut self, to: Reg, number: i32) {
-        self.put(AND, to, 0, 0, number);
+        self.emit(AND, to, 0, 0, number);
     }
 
     /// `to <<= bits`.
     pub(super) fn shift_left(&mut self, to: Reg, bits: i32) {
-        self.put(SHIFT_LEFT, to, 0, 0, bits);
+        self.emit(SHIFT_LEFT, to, 0, 0, bits);
     }
 
     /// `to >>= bits`.
     pub(super) fn shift_right(&mut self, to: Reg, bits: i32) {
-        self.put(SHIFT_RIGHT, to, 0, 0, bits);
+        self.emit(SHIFT_RIGHT, to, 0, 0, bits);
     }
 
     /// `to = *(base + offset)`.
     pub(super) fn load(&mut self, size: Size, to: Reg, base: Reg, offset: i16) {
-        self.put(LOAD | size as u8, to, base as u8, offset, 0);
+        self.emit(LOAD | size as u8, to, base as u8, offset, 0);
     }
 
     /// `*(base + offset) = from`.
     pub(super) fn store(&mut self, size: Size, base: Reg, offset: i16, from: Reg) {
-        self.put(STORE | size as u8, base, from as u8, offset, 0);
+        self.emit(STORE | size as u8, base, from as u8, offset, 0);
     }
 
     /// `*(base + offset) = number`.
     pub(super) fn store_number(&mut self, size: Size, base: Reg, offset: i16, number: i32) {
-        self.put(STORE_NUMBER | size as u8, base, 0, offset, number);
+        self.emit(STORE_NUMBER | size as u8, base, 0, offset, number);
     }
 
     /// `to = map`, for calls.
     pub(super) fn map(&mut self, to: Reg, map: BorrowedFd<'_>) {
-        self.put(LOAD_64, to, PSEUDO_MAP, 0, map.as_raw_fd());
+        self.emit(LOAD_64, to, PSEUDO_MAP, 0, map.as_raw_fd());
         self.code.push(Instruction::default());
     }
 
     /// `to =` the address of the only value of an array.
     pub(super) fn map_value(&mut self, to: Reg, map: BorrowedFd<'_>) {
-        self.put(LOAD_64, to, PSEUDO_VALUE, 0, map.as_raw_fd());
+        self.emit(LOAD_64, to, PSEUDO_VALUE, 0, map.as_raw_fd());
         self.code.push(Instruction::default());
     }
 
     /// Calls a function of the kernel by its number in `linux/bpf.h`.
     pub(super) fn call(&mut self, helper: i32) {
-        self.put(CALL, Reg::R0, 0, 0, helper);
+        self.emit(CALL, Reg::R0, 0, 0, helper);
     }
 
-    /// Goes on at `label`.
     pub(super) fn jump(&mut self, label: Label) {
         self.jumps.push((self.code.len(), label));
-        self.put(JUMP, Reg::R0, 0, 0, 0);
+        self.emit(JUMP, Reg::R0, 0, 0, 0);
     }
 
-    /// Goes on at `label` if `left` compares so to `right`.
+    /// Jumps to `label` if the comparison of `left` with `right` holds.
     pub(super) fn jump_if(&mut self, left: Reg, how: If, right: i32, label: Label) {
         self.jumps.push((self.code.len(), label));
-        self.put(JUMP_64 | how as u8, left, 0, 0, right);
+        self.emit(JUMP_64 | how as u8, left, 0, 0, right);
     }
 
     /// As [`jump_if`](Self::jump_if), on the lower 32 bits.
     pub(super) fn jump_if_32(&mut self, left: Reg, how: If, right: i32, label: Label) {
         self.jumps.push((self.code.len(), label));
-        self.put(JUMP_32 | how as u8, left, 0, 0, right);
+        self.emit(JUMP_32 | how as u8, left, 0, 0, right);
     }
 
     /// `return number`.
-    pub(super) fn leave(&mut self, number: i32) {
+    pub(super) fn exit_with(&mut self, number: i32) {
         self.set(Reg::R0, number);
         self.exit();
     }
 
     /// `return R0`.
     pub(super) fn exit(&mut self) {
-        self.put(EXIT, Reg::R0, 0, 0, 0);
+        self.emit(EXIT, Reg::R0, 0, 0, 0);
     }
 
-    /// The program as the kernel wants it; `None` if a jump goes nowhere or too far.
+    /// Encodes the program; `None` if a label is unbound or a jump is out of range.
     pub(super) fn finish(mut self) -> Option<Vec<[u8; 8]>> {
         for (at, label) in std::mem::take(&mut self.jumps) {
             let place = i64::try_from((*self.places.get(label.0)?)?).ok()?;
@@ -276,7 +274,7 @@ mod tests {
         assert_eq!(hex(|c| c.store(Size::Word, Fp, -4, R1)), "631afcff00000000");
         assert_eq!(hex(|c| c.store_number(Size::Double, Fp, -8, 7)), "7a0af8ff07000000");
         assert_eq!(hex(|c| c.call(125)), "850000007d000000");
-        assert_eq!(hex(|c| c.leave(2)), "b700000002000000 9500000000000000");
+        assert_eq!(hex(|c| c.exit_with(2)), "b700000002000000 9500000000000000");
     }
 
     #[test]
@@ -293,13 +291,13 @@ mod tests {
     fn jumps_count_from_the_next_instruction_both_ways() {
         let mut code = Assembler::new();
         let (back, ahead) = (code.label(), code.label());
-        code.here(back);
+        code.bind(back);
         code.jump_if(Reg::R1, If::Equal, 5, ahead);
         code.jump_if_32(Reg::R2, If::AtMost, 1, back);
         code.jump(ahead);
-        code.leave(0);
-        code.here(ahead);
-        code.leave(1);
+        code.exit_with(0);
+        code.bind(ahead);
+        code.exit_with(1);
         let code = code.finish().expect("both labels stand");
         let offset = |at: usize| i16::from_ne_bytes([code[at][2], code[at][3]]);
         assert_eq!((offset(0), offset(1), offset(2)), (4, -2, 2));
@@ -307,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn a_jump_to_nowhere_is_no_program() {
+    fn a_jump_to_an_unbound_label_is_rejected() {
         let mut code = Assembler::new();
         let label = code.label();
         code.jump(label);

@@ -1,25 +1,25 @@
-//! Attachment of the gate's programs to every Ethernet-like interface, beside the programs of
-//! others.
+//! Attachment of the gate's programs to every Ethernet-like interface.
 //!
-//! Two ways, of which neither needs a process or a file to hold the program. *tcx* (Linux 6.6):
-//! a list of programs on each side of an interface; ours is put first. *clsact* before that: a
-//! `bpf` filter with a handle of its own, as the first one if the place is free. A `clsact` that
-//! we had to add is named so in our filter, and goes again when nothing else is in it.
+//! There are two methods. Both coexist with other programs, and need no process or pinned file.
+//! *tcx* (Linux 6.6) has a list of programs per direction, and ours goes first. On older kernels,
+//! *clsact* gets a `bpf` filter with its own handle, at the first usable priority. If we had to add
+//! the `clsact` qdisc, the filter's name records that, so that the qdisc can be removed once it is
+//! empty.
 //!
-//! Ports of a bridge, bond or Open vSwitch are left alone: what is for this machine passes the
-//! master as well, and what a bridge only carries for others is not our business.
+//! Ports of a bridge, bond or Open vSwitch are skipped: local traffic also passes through the
+//! master, and bridged traffic must not be filtered.
 use crate::bpf::{self, BpfDirection, BpfProgram};
 use crate::netlink::{Hook, Interface, NetlinkSocket, TcFilter};
 use latido_messages::{Message, msg};
 use rustix::thread::CapabilitySet;
 use std::{fmt, io};
 
-/// Names of our filter in a `clsact` that was there, and in one that we added.
-const GUEST: &str = "latido";
-const OWNER: &str = "latido+clsact";
+/// Our filter's name in an existing `clsact`, and in one that we added.
+const FILTER_NAME: &str = "latido";
+const FILTER_NAME_OWN_QDISC: &str = "latido+clsact";
 /// What our programs' names begin with.
 const PREFIX: &str = "latido_";
-/// Where a place for our filter is looked for.
+/// The priorities that our filter may use.
 const PRIORITIES: std::ops::RangeInclusive<u16> = 1..=1000;
 
 /// How programs are attached.
@@ -32,13 +32,13 @@ pub(super) enum AttachMethod {
 }
 
 impl AttachMethod {
-    /// The best one that this kernel has. Which of the programs in a tcx list is ours takes
-    /// CAP_SYS_ADMIN to find out; without it the filters of clsact do, which have names.
+    /// Chooses tcx if the kernel has it and this process has CAP_SYS_ADMIN, which it needs to
+    /// recognize its own tcx programs. The names of clsact filters can be read without it.
     pub(super) fn of_this_kernel() -> AttachMethod {
         const LOOPBACK: u32 = 1;
         let set = rustix::thread::capabilities(None).map(|sets| sets.effective);
-        let may_look = set.is_ok_and(|set| set.contains(CapabilitySet::SYS_ADMIN));
-        if may_look && bpf::attached(LOOPBACK, BpfDirection::Ingress).is_ok() {
+        let may_inspect = set.is_ok_and(|set| set.contains(CapabilitySet::SYS_ADMIN));
+        if may_inspect && bpf::attached(LOOPBACK, BpfDirection::Ingress).is_ok() {
             AttachMethod::Tcx
         } else {
             AttachMethod::Clsact
@@ -46,12 +46,12 @@ impl AttachMethod {
     }
 }
 
-/// Tells the programs of one runtime directory from those of another.
+/// Identifies the programs that belong to one runtime directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tag(u32);
 
 impl Tag {
-    /// The tag that belongs to a name; the same name always has the same one.
+    /// Derives a tag from a name with a stable hash.
     pub fn of(name: &[u8]) -> Tag {
         // FNV-1a, 32 bits. Handles of filters are positive.
         let hash = name.iter().fold(0x811c_9dc5_u32, |hash, byte| {
@@ -60,7 +60,7 @@ impl Tag {
         Tag((hash & 0x7fff_ffff).max(1))
     }
 
-    /// The tag of those who work on this (runtime) directory.
+    /// The tag of a runtime directory.
     pub fn of_directory(path: &std::path::Path) -> Tag {
         let path = path.canonicalize().unwrap_or_else(|_| path.to_path_buf());
         Tag::of(path.as_os_str().as_encoded_bytes())
@@ -84,15 +84,15 @@ impl fmt::Display for Tag {
     }
 }
 
-/// Puts the programs where they belong, and keeps them there.
+/// Attaches the programs, and reattaches them when necessary.
 pub(super) struct Attacher {
     pub(super) tag: Tag,
-    pub(super) way: AttachMethod,
+    pub(super) method: AttachMethod,
     pub(super) ingress: BpfProgram,
     pub(super) egress: BpfProgram,
     pub(super) socket: NetlinkSocket,
-    /// Programs that a predecessor has noted ([`super::noted`]).
-    pub(super) left: Vec<u32>,
+    /// The program ids that the previous engine saved (see [`super::program_ids`]).
+    pub(super) previous_ids: Vec<u32>,
 }
 
 impl Attacher {
@@ -103,48 +103,49 @@ impl Attacher {
         }
     }
 
-    /// Makes it so on all interfaces of this namespace; says what did not work, and where.
+    /// Attaches to all eligible interfaces and detaches from the rest. Returns a message per
+    /// failure.
     pub(super) fn attach(&mut self) -> Vec<Message> {
         let links = match self.socket.links() {
             Ok(links) => links,
             Err(error) => return vec![error.to_string().into()],
         };
-        let mut trouble = Vec::new();
+        let mut errors = Vec::new();
         for link in &links {
             let done = if is_gated(link, &links) {
                 self.attach_to(link.index)
             } else {
-                take_off(&mut self.socket, self.tag, &self.left, link.index)
+                detach(&mut self.socket, self.tag, &self.previous_ids, link.index)
             };
             if let Err(error) = done
                 && self.socket.link_by_index(link.index).is_ok_and(|link| link.is_some())
             {
-                trouble.push(msg!(labelled, label = link.name, text = error));
+                errors.push(msg!(labelled, label = link.name, text = error));
             }
         }
-        trouble
+        errors
     }
 
-    /// What a predecessor with other rights has put there by the other way goes: both would have to
-    /// let a packet pass, and nobody renews the old one.
+    /// Also removes a gate that the previous engine attached with the other method. Its deadlines
+    /// are no longer renewed, so it would block the traffic.
     fn attach_to(&mut self, index: u32) -> io::Result<()> {
-        match self.way {
+        match self.method {
             AttachMethod::Tcx => {
                 for direction in BpfDirection::BOTH {
                     self.attach_tcx(index, direction)?;
                 }
-                take_off_filters(&mut self.socket, self.tag, index)
+                detach_filters(&mut self.socket, self.tag, index)
             }
             AttachMethod::Clsact => {
                 self.attach_clsact(index)?;
-                take_off_tcx(self.tag, &self.left, index)
+                detach_tcx(self.tag, &self.previous_ids, index)
             }
         }
     }
 
-    /// The numbers that are noted for a successor that is not permitted to look at programs.
-    pub(super) fn to_note(&self) -> io::Result<Vec<u32>> {
-        match self.way {
+    /// The program ids to save for a later engine that lacks permission to inspect programs.
+    pub(super) fn ids_to_save(&self) -> io::Result<Vec<u32>> {
+        match self.method {
             AttachMethod::Tcx => Ok(vec![self.ingress.id()?, self.egress.id()?]),
             AttachMethod::Clsact => Ok(Vec::new()),
         }
@@ -169,12 +170,12 @@ impl Attacher {
         if old.iter().zip(ids).all(|(f, id)| f.as_ref().is_some_and(|f| f.program == Some(id))) {
             return Ok(());
         }
-        let inherited = old.iter().flatten().any(|filter| filter.name == OWNER);
+        let inherited = old.iter().flatten().any(|filter| filter.name == FILTER_NAME_OWN_QDISC);
         let added = self.socket.add_clsact(index)?;
         if added {
             present = Default::default();
         }
-        let name = if added || inherited { OWNER } else { GUEST };
+        let name = if added || inherited { FILTER_NAME_OWN_QDISC } else { FILTER_NAME };
         for (side, hook) in hooks.into_iter().enumerate() {
             let priority = match &old[side] {
                 Some(filter) if !added => filter.priority,
@@ -187,20 +188,22 @@ impl Attacher {
     }
 }
 
-/// Linux answers for its addresses on every interface, whichever they were given to.
+/// Linux answers for an address on every interface, not only on the one that has it.
 fn is_gated(link: &Interface, all: &[Interface]) -> bool {
     let master = link.master.and_then(|index| all.iter().find(|other| other.index == index));
-    // A routing domain (VRF) is the one master whose members are interfaces of their own.
+    // Members of a VRF have a master but act as independent interfaces.
     let port = master.is_some_and(|master| master.kind.as_deref() != Some("vrf"));
     link.mac.is_some() && !link.loopback && !port
 }
 
 fn is_ours(filter: &TcFilter, tag: Tag) -> bool {
-    filter.kind == "bpf" && filter.handle == tag.0 && (filter.name == GUEST || filter.name == OWNER)
+    filter.kind == "bpf"
+        && filter.handle == tag.0
+        && (filter.name == FILTER_NAME || filter.name == FILTER_NAME_OWN_QDISC)
 }
 
-/// The first priority where a `bpf` filter for all protocols may stand. In one that holds such
-/// filters already the newest runs first.
+/// The first priority that can hold a `bpf` filter for all protocols. Within a priority, the newest
+/// filter runs first.
 fn free_priority(filters: &[TcFilter]) -> io::Result<u16> {
     let fits = |priority: &u16| {
         let mut there = filters.iter().filter(|filter| filter.priority == *priority);
@@ -210,7 +213,7 @@ fn free_priority(filters: &[TcFilter]) -> io::Result<u16> {
     priorities.find(fits).ok_or_else(|| io::Error::other(msg!(gate_no_priority)))
 }
 
-/// The first of these programs that has the tag's name; none if we may not look at them.
+/// The first of `ids` whose name matches `tag`; `None` if programs cannot be inspected.
 fn named(ids: &[u32], tag: Tag) -> io::Result<Option<BpfProgram>> {
     for id in ids {
         let program = match BpfProgram::find(*id) {
@@ -230,7 +233,7 @@ fn named(ids: &[u32], tag: Tag) -> io::Result<Option<BpfProgram>> {
 /// without CAP_SYS_ADMIN.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink or bpf(2) call fails.
 pub(super) fn predecessor(socket: &mut NetlinkSocket, tag: Tag) -> io::Result<Option<BpfProgram>> {
     for link in socket.links()? {
         for direction in BpfDirection::BOTH {
@@ -246,18 +249,18 @@ pub(super) fn predecessor(socket: &mut NetlinkSocket, tag: Tag) -> io::Result<Op
     Ok(None)
 }
 
-/// What a gate of another runtime directory has on one interface.
+/// Another runtime directory's gate on one interface.
 pub(super) struct ForeignProgram {
     pub(super) tag: Tag,
     pub(super) interface: String,
-    /// If it may be looked at.
+    /// `None` without permission to open it.
     pub(super) program: Option<BpfProgram>,
 }
 
-/// Gates of other runtime directories; without CAP_SYS_ADMIN only those that are filters.
+/// Lists the gates of other runtime directories. Without CAP_SYS_ADMIN, finds only clsact filters.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink or bpf(2) call fails.
 pub(super) fn strangers(socket: &mut NetlinkSocket, tag: Tag) -> io::Result<Vec<ForeignProgram>> {
     let mut found: Vec<ForeignProgram> = Vec::new();
     for link in socket.links()? {
@@ -289,48 +292,53 @@ pub(super) fn strangers(socket: &mut NetlinkSocket, tag: Tag) -> io::Result<Vec<
     Ok(found)
 }
 
-/// Takes everything with this tag off all interfaces of this namespace, the programs that were
-/// noted as `left`, and the `clsact`s that were added for it and are empty now.
+/// Detaches the programs with this tag or with an id in `previous_ids` from all interfaces, and
+/// removes the empty `clsact` qdiscs that were added for them.
 ///
 /// # Errors
-/// The kernel's; the other interfaces are done all the same.
-pub(super) fn sweep(socket: &mut NetlinkSocket, tag: Tag, left: &[u32]) -> io::Result<()> {
+/// Detaching failed on an interface. The others are still processed.
+pub(super) fn sweep(socket: &mut NetlinkSocket, tag: Tag, previous_ids: &[u32]) -> io::Result<()> {
     let mut result = Ok(());
     for link in socket.links()? {
-        if let Err(error) = take_off(socket, tag, left, link.index) {
+        if let Err(error) = detach(socket, tag, previous_ids, link.index) {
             result = Err(io::Error::new(error.kind(), format!("{}: {error}", link.name)));
         }
     }
     result
 }
 
-fn take_off(socket: &mut NetlinkSocket, tag: Tag, left: &[u32], index: u32) -> io::Result<()> {
-    take_off_tcx(tag, left, index)?;
-    take_off_filters(socket, tag, index)
+fn detach(
+    socket: &mut NetlinkSocket,
+    tag: Tag,
+    previous_ids: &[u32],
+    index: u32,
+) -> io::Result<()> {
+    detach_tcx(tag, previous_ids, index)?;
+    detach_filters(socket, tag, index)
 }
 
-fn take_off_tcx(tag: Tag, left: &[u32], index: u32) -> io::Result<()> {
+fn detach_tcx(tag: Tag, previous_ids: &[u32], index: u32) -> io::Result<()> {
     for direction in BpfDirection::BOTH {
-        // An older kernel has none.
+        // The query fails on kernels without tcx.
         let present = bpf::attached(index, direction).unwrap_or_default();
         if let Some(program) = named(&present, tag)? {
             program.detach(index, direction)?;
         }
-        for id in left.iter().filter(|id| present.contains(id)) {
+        for id in previous_ids.iter().filter(|id| present.contains(id)) {
             bpf::detach_by_id(index, direction, *id)?;
         }
     }
     Ok(())
 }
 
-fn take_off_filters(socket: &mut NetlinkSocket, tag: Tag, index: u32) -> io::Result<()> {
+fn detach_filters(socket: &mut NetlinkSocket, tag: Tag, index: u32) -> io::Result<()> {
     let hooks = [false, true].map(|egress| Hook { index, egress });
     let mut added_by_us = false;
     let mut others = false;
     for hook in hooks {
         for filter in socket.filters(hook)? {
             if is_ours(&filter, tag) {
-                added_by_us |= filter.name == OWNER;
+                added_by_us |= filter.name == FILTER_NAME_OWN_QDISC;
                 socket.delete_filter(hook, filter.priority, filter.handle)?;
             } else {
                 others = true;

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// Tells when every interface has been gated. Clones wait for the same gate.
+/// A handle for waiting until the gate is attached to every interface. Clones share the gate.
 #[derive(Clone)]
 pub struct Cover(Arc<CoverShared>);
 
@@ -14,10 +14,10 @@ struct CoverShared {
     changed: Condvar,
 }
 
-/// Rounds over all interfaces, counted from 1.
+/// Counters of requested and completed passes over all interfaces.
 #[derive(Clone, Copy, Debug, Default)]
 struct Rounds {
-    asked: u64,
+    requested: u64,
     done: u64,
 }
 
@@ -32,13 +32,13 @@ impl Cover {
         Cover(Arc::new(CoverShared { quit, rounds: Mutex::default(), changed: Condvar::new() }))
     }
 
-    /// Returns true when the gate has been put on every interface that is there now; where that
-    /// is refused, [`Ungated`](super::Ungated) says so. False: it has not come to it within
-    /// `limit`. Blocks: not for the engine's thread.
+    /// Waits until the gate has tried to attach to every current interface;
+    /// [`Ungated`](super::Ungated) lists failures. Returns false after `limit`. It blocks, so do
+    /// not call it on the engine's thread.
     pub fn wait(&self, limit: Duration) -> bool {
         let mut rounds = self.lock();
-        rounds.asked += 1;
-        let mine = rounds.asked;
+        rounds.requested += 1;
+        let mine = rounds.requested;
         self.0.quit.wake.set();
         let waiting = |rounds: &mut Rounds| rounds.done < mine;
         let waited = self.0.changed.wait_timeout_while(rounds, limit, waiting);
@@ -50,9 +50,9 @@ impl Cover {
         &self.0.quit
     }
 
-    /// A round begins: it is for everybody who has asked until now.
+    /// Starts a pass, and returns the number of the latest request that it satisfies.
     pub(super) fn begin(&self) -> u64 {
-        self.lock().asked
+        self.lock().requested
     }
 
     pub(super) fn done(&self, round: u64) {

@@ -6,26 +6,26 @@
 //!  lower word: ticks               [47 ........... 16]
 //! ```
 //!
-//! The lower word alone decides, modulo 2³² ticks of 65.5 µs; so renewing is one store that no
-//! machine can tear. By itself it would come round after 78 hours and open the gate for a daemon
-//! that died long ago: the era, which changes every 18 minutes, ends that for good. It is stored
-//! first, and both the present and the next one count, so the two stores need not be one.
+//! The lower word holds the deadline modulo 2³² ticks of 65.5 µs, so a renewal is one atomic store
+//! on any CPU. On its own it would wrap after 78 hours and reopen the gate of a dead daemon. The
+//! era, which changes every 18 minutes, prevents that. The era is stored first, and both the
+//! current and the next era are accepted, so the two stores need not be atomic together.
 use latido_core::time::Instant;
 
 /// A tick is 2¹⁶ ns.
 pub(super) const TICK_BITS: i32 = 16;
 /// An era is 2²⁴ ticks.
 pub(super) const ERA_BITS: i32 = 24;
-/// A deadline lies at most so many ticks ahead: 4.6 minutes.
+/// The maximum number of ticks until a deadline: 4.6 minutes.
 pub(super) const AHEAD_MAX: u32 = 1 << 22;
-/// The furthest deadline, in microseconds from now: a little less, clocks are read twice.
+/// [`AHEAD_MAX`] in microseconds, less a margin because the kernel reads the clock separately.
 const FURTHEST: u64 = (AHEAD_MAX as u64 - 16) * 65;
 
 /// The words of a gate that is closed. They mean the first instant after boot.
 pub(super) const CLOSED: (u32, u32) = (0, 0);
 
-/// (lower, upper) word for a deadline; one that is far away is brought nearer. Rounded down.
-/// `ahead`: by how many nanoseconds our clock is ahead of the kernel's own, see [`clock_ahead`].
+/// Encodes a deadline as (lower, upper), rounded down and capped at [`FURTHEST`]. `ahead` is the
+/// result of [`clock_ahead`].
 pub(super) fn words(until: Instant, now: Instant, ahead: i64) -> (u32, u32) {
     if until <= now {
         return CLOSED;
@@ -36,8 +36,8 @@ pub(super) fn words(until: Instant, now: Instant, ahead: i64) -> (u32, u32) {
     (ticks as u32, (ticks >> ERA_BITS) as u32) // cut on purpose
 }
 
-/// By how many nanoseconds `CLOCK_BOOTTIME` of this process is ahead of the one that programs in
-/// the kernel see: a time namespace (time_namespaces(7)) has a clock of its own, they have not.
+/// The offset of this process's `CLOCK_BOOTTIME` in nanoseconds. eBPF programs see the clock
+/// without the offset of a time namespace (time_namespaces(7)).
 pub(super) fn clock_ahead() -> i64 {
     // Without time namespaces there is no such file.
     let text = std::fs::read_to_string("/proc/thread-self/timens_offsets");
@@ -87,11 +87,11 @@ mod tests {
     }
 
     #[test]
-    fn a_deadline_of_long_ago_never_comes_round() {
+    fn an_expired_deadline_stays_expired_after_wraparound() {
         let now = at(4_000_000_000_000);
         let words = words(at(4_000_000_030_000), now, 0);
         assert!(is_open(words, 4_000_000_029_000_000));
-        // The lower word looks ahead again a little before each full turn.
+        // On its own, the lower word would be valid again at each wraparound.
         let turn = 1u64 << 48;
         for turns in 1..1000 {
             assert!(!is_open(words, 4_000_000_029_000_000 + turns * turn), "after {turns} turns");
@@ -123,19 +123,19 @@ mod tests {
     proptest! {
         #[test]
         fn it_ends_at_most_a_tick_early_and_never_late(
-            now in 0..1u64 << 50, lead in 1..200_000_000u64, look in 0..400_000_000u64,
+            now in 0..1u64 << 50, lead in 1..200_000_000u64, elapsed in 0..400_000_000u64,
         ) {
             let words = words(at(now + lead), at(now), 0);
-            let open = is_open(words, (now + look) * 1000);
-            if look >= lead {
+            let open = is_open(words, (now + elapsed) * 1000);
+            if elapsed >= lead {
                 prop_assert!(!open);
-            } else if look + 132 < lead {
+            } else if elapsed + 132 < lead {
                 prop_assert!(open);
             }
         }
 
         #[test]
-        fn half_stored_it_is_the_old_or_the_new_one(
+        fn a_half_stored_deadline_acts_like_the_old_one(
             now in 0..1u64 << 50, step in 1..60_000_000u64, lead in 1..1_000_000u64,
         ) {
             // Renewed after `step`: the upper word has been stored, the lower not yet.

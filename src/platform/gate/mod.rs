@@ -6,11 +6,11 @@
 //! supervisor, and a gate starts closed. The next engine adopts them: unexpired deadlines are kept,
 //! and each interface's program is replaced atomically.
 //!
-//! Linux 5.8 or newer with `CONFIG_BPF_SYSCALL` and either tcx (6.6) or `CONFIG_NET_CLS_BPF` and
-//! `CONFIG_NET_SCH_INGRESS`; CAP_BPF and CAP_NET_ADMIN in the first user namespace, CAP_SYS_ADMIN
-//! for tcx and to go on with a predecessor's deadlines (without it that one's gate is taken away,
-//! and the new one starts closed). Everything happens in the network namespace of the thread that
-//! calls [`Gate::open`].
+//! Requires Linux 5.8 with `CONFIG_BPF_SYSCALL`, and either tcx (6.6) or `CONFIG_NET_CLS_BPF` and
+//! `CONFIG_NET_SCH_INGRESS`. The process needs CAP_BPF and CAP_NET_ADMIN in the initial user
+//! namespace. Using tcx and inheriting deadlines also need CAP_SYS_ADMIN; without it, the old gate
+//! is removed and the new one starts closed. The gate covers the network namespace of the thread
+//! that calls [`Gate::open`].
 mod assembler;
 mod attach;
 mod attach_wait;
@@ -32,7 +32,7 @@ use latido_core::id::GroupSet;
 use latido_core::limits::GROUPS_MAX;
 use latido_core::time::Instant;
 use latido_messages::{Message, msg};
-use program_ids::GateNote;
+use program_ids::ProgramIdFile;
 use std::net::IpAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -41,11 +41,11 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 use std::{fmt, io};
 
-/// The least number of addresses that the table has room for.
+/// The minimum capacity of the address map.
 const ADDRESSES_MIN: usize = 256;
 /// The loopback interface of every namespace.
 const LOOPBACK: u32 = 1;
-/// Words of a group's deadline.
+/// The size of the deadline map: two words per group.
 const WORDS: usize = 2 * GROUPS_MAX;
 const BYTES: usize = WORDS * 4;
 const GROUPS_MAP: &str = "latido_groups";
@@ -112,7 +112,7 @@ impl Ungated {
         self.places().into_iter().map(String::from).collect()
     }
 
-    /// The same as messages.
+    /// Like [`Self::list`], as translatable messages.
     pub fn places(&self) -> Vec<Message> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -132,21 +132,22 @@ struct Quit {
 }
 
 impl Gate {
-    /// Puts the gate in front of the addresses of each group: closed, or open as long as that of
-    /// a predecessor with the same `tag` was, which it replaces.
+    /// Installs the gate for each group's addresses. It replaces an existing gate with the same
+    /// `tag` and inherits its deadlines; otherwise it starts closed.
     ///
     /// # Errors
     /// The kernel refuses the gate. No gate then remains, not even a predecessor's.
     pub fn open(tag: Tag, groups: &[Vec<IpAddr>]) -> Result<Gate, Unavailable> {
         Gate::open_by(
             AttachMethod::of_this_kernel(),
-            (tag, &GateNote::default()),
+            (tag, &ProgramIdFile::default()),
             groups,
             Default::default(),
         )
     }
 
-    /// The same for this runtime directory, where a less privileged successor finds what to remove.
+    /// Like [`Gate::open`], for a runtime directory. Saves the program ids there, so that a less
+    /// privileged engine can remove them later.
     ///
     /// # Errors
     /// As [`Gate::open`].
@@ -154,7 +155,7 @@ impl Gate {
         Gate::open_for(dir, groups, Default::default())
     }
 
-    /// The same, but the groups in `open` are in service, and stay open until then.
+    /// Like [`Gate::open_in`], but the groups in `open` start open until the given deadline.
     ///
     /// # Errors
     /// As [`Gate::open`].
@@ -163,26 +164,26 @@ impl Gate {
         groups: &[Vec<IpAddr>],
         open: (GroupSet, Instant),
     ) -> Result<Gate, Unavailable> {
-        let whose = (Tag::of_directory(dir), &GateNote::of_directory(dir));
-        Gate::open_by(AttachMethod::of_this_kernel(), whose, groups, open)
+        let identity = (Tag::of_directory(dir), &ProgramIdFile::of_directory(dir));
+        Gate::open_by(AttachMethod::of_this_kernel(), identity, groups, open)
     }
 
     fn open_by(
-        way: AttachMethod,
-        whose: (Tag, &GateNote),
+        method: AttachMethod,
+        identity: (Tag, &ProgramIdFile),
         groups: &[Vec<IpAddr>],
         open: (GroupSet, Instant),
     ) -> Result<Gate, Unavailable> {
-        Gate::put(way, whose, groups, open).inspect_err(|_| {
+        Gate::install(method, identity, groups, open).inspect_err(|_| {
             // A predecessor's closed gate would silence addresses whose deadlines cannot be
             // renewed.
-            let _ = sweep_noted(whose.0, whose.1);
+            let _ = sweep_with_ids(identity.0, identity.1);
         })
     }
 
-    fn put(
-        way: AttachMethod,
-        (tag, note): (Tag, &GateNote),
+    fn install(
+        method: AttachMethod,
+        (tag, id_file): (Tag, &ProgramIdFile),
         groups: &[Vec<IpAddr>],
         open: (GroupSet, Instant),
     ) -> Result<Gate, Unavailable> {
@@ -196,13 +197,13 @@ impl Gate {
         }
         let (maps, deadlines) = make_maps(groups).map_err(failed(msg!(gate_cannot_make_maps)))?;
         let mut socket = NetlinkSocket::open().map_err(failed(msg!(gate_cannot_open_netlink)))?;
-        let mut spared =
+        let mut exempt =
             ExemptAddresses { groups: groups.to_vec(), map: maps.groups, held: Vec::new() };
-        spared.look(&mut socket).map_err(failed(msg!(gate_cannot_list_loopback)))?;
+        exempt.refresh(&mut socket).map_err(failed(msg!(gate_cannot_list_loopback)))?;
         let old = attach::predecessor(&mut socket, tag)
             .map_err(failed(msg!(gate_cannot_find_previous)))?;
         if let Some(old) = old {
-            carry_over(&old, groups, &deadlines)
+            inherit_deadlines(&old, groups, &deadlines)
                 .map_err(failed(msg!(gate_cannot_read_previous)))?;
         }
         let monitor =
@@ -214,23 +215,23 @@ impl Gate {
             deadlines.set(2 * group.index() + 1, upper);
             deadlines.set(2 * group.index(), lower);
         }
-        let ingress = load(tag, BpfDirection::Ingress, &spared.map, &maps.deadlines)?;
+        let ingress = load(tag, BpfDirection::Ingress, &exempt.map, &maps.deadlines)?;
         let loaded = ingress.loaded_at().map_err(failed(msg!(gate_cannot_inspect)))?;
         check_clock(before, loaded.saturating_add_signed(clock_ahead), clock::now())?;
-        let egress = load(tag, BpfDirection::Egress, &spared.map, &maps.deadlines)?;
-        let left = note.read();
-        let mut attacher = Attacher { tag, way, ingress, egress, socket, left };
+        let egress = load(tag, BpfDirection::Egress, &exempt.map, &maps.deadlines)?;
+        let previous_ids = id_file.read();
+        let mut attacher = Attacher { tag, method, ingress, egress, socket, previous_ids };
         // Save the IDs before attaching: this process may be killed at any moment.
-        let ids = attacher.to_note().map_err(failed(msg!(gate_cannot_inspect)))?;
-        let both = [&attacher.left[..], &ids[..]].concat();
-        note.write(&both).map_err(failed(msg!(gate_cannot_save_ids)))?;
+        let ids = attacher.ids_to_save().map_err(failed(msg!(gate_cannot_inspect)))?;
+        let both = [&attacher.previous_ids[..], &ids[..]].concat();
+        id_file.write(&both).map_err(failed(msg!(gate_cannot_save_ids)))?;
         let ungated = Ungated::default();
-        let troubles = attacher.attach();
-        if troubles.is_empty() {
+        let errors = attacher.attach();
+        if errors.is_empty() {
             // The leftover programs have been removed.
-            note.write(&ids).map_err(failed(msg!(gate_cannot_save_ids)))?;
+            id_file.write(&ids).map_err(failed(msg!(gate_cannot_save_ids)))?;
         }
-        ungated.set(troubles);
+        ungated.set(errors);
         let others = Arc::new(other_gates::GateScanner::new(tag, groups));
         let wake = Wake::new().map_err(failed(msg!(gate_cannot_make_event)))?;
         let quit = Arc::new(Quit { wanted: AtomicBool::new(false), wake });
@@ -238,7 +239,7 @@ impl Gate {
         let thread = crate::thread::start("gate", STACK, {
             let (cover, ungated) = (cover.clone(), ungated.clone());
             let others = Arc::clone(&others);
-            move || watch((attacher, monitor), spared, &cover, &ungated, &others)
+            move || watch((attacher, monitor), exempt, &cover, &ungated, &others)
         })
         .map_err(failed(msg!(gate_cannot_start_thread)))?;
         let addresses = groups.iter().flatten().copied().collect();
@@ -246,15 +247,15 @@ impl Gate {
         Ok(Gate { deadlines, addresses, tag, quit, cover, thread, ungated, others, clock_ahead })
     }
 
-    /// Interfaces that could not be gated. Those that come after opening are logged, too.
+    /// The interfaces that could not be gated. Failures after opening are also logged.
     pub fn ungated(&self) -> &Ungated {
         &self.ungated
     }
 
     /// Starts monitoring [other gates](look_after_others) in a separate thread. Reports the result
     /// immediately and on every change.
-    pub fn watch_others(&self, tell: impl Fn(Others) + Send + Sync + 'static) {
-        self.others.begin(Box::new(tell));
+    pub fn watch_others(&self, report: impl Fn(Others) + Send + Sync + 'static) {
+        self.others.begin(Box::new(report));
         self.quit.wake.set();
     }
 
@@ -285,13 +286,13 @@ impl Gate {
     /// Removes the gate, as after a clean stop.
     ///
     /// # Errors
-    /// The kernel's; or an address is still on this machine: then the gate stays, closed, because
-    /// without it the address would answer.
+    /// Detaching fails, or an address is still assigned. In the latter case the gate stays in
+    /// place, closed, to keep the address silent.
     pub fn remove(mut self) -> io::Result<()> {
         self.stop_watching();
         let mut socket = NetlinkSocket::open()?;
         let mut present = socket.addresses()?;
-        present.retain(|left| !is_spared(left));
+        present.retain(|left| !is_exempt(left));
         if let Some(left) = present.iter().find(|left| self.addresses.contains(&left.address)) {
             (0..GROUPS_MAX).for_each(|group| self.close(group));
             return Err(io::Error::other(format!(
@@ -320,15 +321,15 @@ impl Drop for Gate {
 /// Tests whether this process can use a gate, by loading its programs without attaching them.
 ///
 /// # Errors
-/// Why not.
+/// The reason why the gate is unavailable.
 pub fn try_out() -> Result<(), Unavailable> {
     let failed = |error| Unavailable::new(msg!(gate_cannot_make_maps), &error, "");
     let (maps, _words) = make_maps(&[]).map_err(failed)?;
     let clock_ahead = deadline::clock_ahead();
     let before = clock::now();
     let ingress = load(Tag::of(b"try"), BpfDirection::Ingress, &maps.groups, &maps.deadlines)?;
-    let look = |error| Unavailable::new(msg!(gate_cannot_inspect), &error, "");
-    let loaded = ingress.loaded_at().map_err(look)?;
+    let cannot_inspect = |error| Unavailable::new(msg!(gate_cannot_inspect), &error, "");
+    let loaded = ingress.loaded_at().map_err(cannot_inspect)?;
     check_clock(before, loaded.saturating_add_signed(clock_ahead), clock::now())?;
     load(Tag::of(b"try"), BpfDirection::Egress, &maps.groups, &maps.deadlines).map(|_| ())
 }
@@ -336,29 +337,29 @@ pub fn try_out() -> Result<(), Unavailable> {
 /// Removes the gate left by an engine with this tag. Remove its addresses first.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink or bpf(2) call fails.
 pub fn sweep(tag: Tag) -> io::Result<()> {
-    sweep_noted(tag, &GateNote::default())
+    sweep_with_ids(tag, &ProgramIdFile::default())
 }
 
-/// The same for an engine that worked on this runtime directory, whatever rights it had.
+/// Like [`sweep`], for a runtime directory. Also removes the gate of a more privileged engine.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink or bpf(2) call fails.
 pub fn sweep_directory(dir: &Path) -> io::Result<()> {
-    sweep_noted(Tag::of_directory(dir), &GateNote::of_directory(dir))
+    sweep_with_ids(Tag::of_directory(dir), &ProgramIdFile::of_directory(dir))
 }
 
-fn sweep_noted(tag: Tag, note: &GateNote) -> io::Result<()> {
-    attach::sweep(&mut NetlinkSocket::open()?, tag, &note.read())?;
-    note.write(&[])
+fn sweep_with_ids(tag: Tag, id_file: &ProgramIdFile) -> io::Result<()> {
+    attach::sweep(&mut NetlinkSocket::open()?, tag, &id_file.read())?;
+    id_file.write(&[])
 }
 
 /// Lists the gates of other runtime directories. Without their daemons, they silence addresses
 /// permanently.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink or bpf(2) call fails.
 pub fn strangers(tag: Tag) -> io::Result<Vec<String>> {
     let found = attach::strangers(&mut NetlinkSocket::open()?, tag)?;
     Ok(found.iter().map(|it| format!("{} ({})", it.interface, it.tag)).collect())
@@ -367,7 +368,7 @@ pub fn strangers(tag: Tag) -> io::Result<Vec<String>> {
 /// The interfaces to which this runtime directory's gate is attached.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink or bpf(2) call fails.
 pub fn places(tag: Tag) -> io::Result<Vec<String>> {
     // No gate has an empty name, so this lists all of them.
     let all = attach::strangers(&mut NetlinkSocket::open()?, Tag::of(b""))?;
@@ -377,7 +378,7 @@ pub fn places(tag: Tag) -> io::Result<Vec<String>> {
 /// Attaches to new interfaces, and reattaches detached programs.
 fn watch(
     (mut attacher, mut monitor): (Attacher, NetlinkMonitor),
-    mut spared: ExemptAddresses,
+    mut exempt: ExemptAddresses,
     cover: &Cover,
     ungated: &Ungated,
     others: &other_gates::GateScanner,
@@ -400,32 +401,32 @@ fn watch(
             );
         }
         cover.done(round);
-        if let Err(error) = spared.look(&mut attacher.socket) {
+        if let Err(error) = exempt.refresh(&mut attacher.socket) {
             log::warn!("lease gate: cannot list loopback addresses: {error}");
         }
-        others.look();
+        others.scan_if_due();
     }
 }
 
-/// Addresses that the machine itself has on its loopback interface: a real server behind a load
-/// balancer (LVS, direct routing) answers with the address that the balancer has.
+/// Gated addresses that the administrator also assigned to the loopback interface. A real server
+/// behind LVS with direct routing must be able to reply from them.
 struct ExemptAddresses {
     groups: Vec<Vec<IpAddr>>,
     map: Map,
     held: Vec<IpAddr>,
 }
 
-/// Whether an address stays open for packets. One that Latido has put there does not.
-fn is_spared(address: &netlink::IfAddress) -> bool {
+/// Whether the address is on the loopback interface and was not added by Latido.
+fn is_exempt(address: &netlink::IfAddress) -> bool {
     address.index == LOOPBACK && address.is_the_machines()
 }
 
 impl ExemptAddresses {
     /// Updates the programs' map.
-    fn look(&mut self, socket: &mut NetlinkSocket) -> io::Result<()> {
+    fn refresh(&mut self, socket: &mut NetlinkSocket) -> io::Result<()> {
         let held = socket.addresses()?;
         let held: Vec<IpAddr> =
-            held.iter().filter(|it| is_spared(it)).map(|it| it.address).collect();
+            held.iter().filter(|it| is_exempt(it)).map(|it| it.address).collect();
         for (group, addresses) in (0u32..).zip(&self.groups) {
             for address in addresses {
                 let is = held.contains(address);
@@ -500,7 +501,11 @@ fn load(
 
 /// Inherits the predecessor's deadlines. A group gets the earliest of its addresses' deadlines; an
 /// address that was not gated had none.
-fn carry_over(old: &BpfProgram, groups: &[Vec<IpAddr>], deadlines: &SharedWords) -> io::Result<()> {
+fn inherit_deadlines(
+    old: &BpfProgram,
+    groups: &[Vec<IpAddr>],
+    deadlines: &SharedWords,
+) -> io::Result<()> {
     let (mut numbers, mut dues) = (None, None);
     for map in old.maps()? {
         match map.name()?.as_str() {

@@ -37,14 +37,14 @@ pub struct RivalDaemon {
 /// any of `addresses`.
 ///
 /// # Errors
-/// The kernel's.
+/// A netlink or bpf(2) call fails.
 pub fn look_after_others(tag: Tag, addresses: &[IpAddr]) -> io::Result<Others> {
     let mut socket = NetlinkSocket::open()?;
     let mut others = Others::default();
     let strangers = attach::strangers(&mut socket, tag)?;
     let mut seen: Vec<Tag> = Vec::new();
-    for stranger in &strangers {
-        let theirs = stranger.tag;
+    for gate in &strangers {
+        let theirs = gate.tag;
         if seen.contains(&theirs) {
             continue;
         }
@@ -56,7 +56,7 @@ pub fn look_after_others(tag: Tag, addresses: &[IpAddr]) -> io::Result<Others> {
             others.removed.extend(places);
             continue;
         }
-        let Some(address) = shared(stranger, addresses)? else { continue };
+        let Some(address) = shared(gate, addresses)? else { continue };
         let dirs = other_daemons::directories();
         others.in_the_way.push(RivalDaemon {
             address,
@@ -68,8 +68,8 @@ pub fn look_after_others(tag: Tag, addresses: &[IpAddr]) -> io::Result<Others> {
 }
 
 /// The first of these addresses that the other gate covers, if it can be inspected.
-fn shared(stranger: &attach::ForeignProgram, addresses: &[IpAddr]) -> io::Result<Option<IpAddr>> {
-    let maps = stranger.program.as_ref().and_then(|program| program.maps().ok());
+fn shared(gate: &attach::ForeignProgram, addresses: &[IpAddr]) -> io::Result<Option<IpAddr>> {
+    let maps = gate.program.as_ref().and_then(|program| program.maps().ok());
     for map in maps.unwrap_or_default() {
         if map.name()? != GROUPS_MAP {
             continue;
@@ -89,7 +89,7 @@ type OthersFn = Box<dyn Fn(Others) + Send + Sync>;
 pub(super) struct GateScanner {
     tag: Tag,
     addresses: Vec<IpAddr>,
-    tell: OnceLock<OthersFn>,
+    report: OnceLock<OthersFn>,
     /// The time of the last scan, and the conflicts it found.
     last: Mutex<(Option<Instant>, Vec<RivalDaemon>)>,
 }
@@ -97,27 +97,27 @@ pub(super) struct GateScanner {
 impl GateScanner {
     pub(super) fn new(tag: Tag, groups: &[Vec<IpAddr>]) -> GateScanner {
         let addresses = groups.iter().flatten().copied().collect();
-        GateScanner { tag, addresses, tell: OnceLock::new(), last: Mutex::default() }
+        GateScanner { tag, addresses, report: OnceLock::new(), last: Mutex::default() }
     }
 
-    pub(super) fn begin(&self, tell: OthersFn) {
-        // The first one stays.
-        let _ = self.tell.set(tell);
+    pub(super) fn begin(&self, report: OthersFn) {
+        // Only the first callback is kept.
+        let _ = self.report.set(report);
     }
 
     /// Scans if a scan is due.
-    pub(super) fn look(&self) {
-        let Some(tell) = self.tell.get() else { return };
+    pub(super) fn scan_if_due(&self) {
+        let Some(report) = self.report.get() else { return };
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         if last.0.is_some_and(|at| at.elapsed() < AUDIT) {
             return;
         }
         match look_after_others(self.tag, &self.addresses) {
             Ok(others) => {
-                let news = last.1 != others.in_the_way;
+                let changed = last.1 != others.in_the_way;
                 *last = (Some(Instant::now()), others.in_the_way.clone());
-                if news || !others.removed.is_empty() {
-                    tell(others);
+                if changed || !others.removed.is_empty() {
+                    report(others);
                 }
             }
             Err(error) => {

@@ -1,7 +1,7 @@
-//! The gate's program: which packets pass, and which do not.
+//! The gate's eBPF packet filter.
 //!
-//! It sees every frame that arrives at or leaves through an interface. A frame is about a gated
-//! address if it arrives *for* it or leaves *from* it:
+//! It sees every frame that enters or leaves an interface. A frame matches a gated address if it
+//! arrives *for* it or leaves *from* it:
 //!
 //! ```text
 //!            arriving                              leaving
@@ -11,25 +11,23 @@
 //!  NDP       a solicitation for it                 an advertisement of it
 //! ```
 //!
-//! The other way round (this node as a client of the address, which the other node owns) passes
-//! always. While the group's deadline lies ahead, everything passes. Once it is over:
+//! Other frames always pass, so this node can be a client of an address that its peer owns.
+//! Matching frames pass until the group's deadline. After it:
 //!
-//! * packets for and from an address that the machine itself has on its loopback interface pass: a
-//!   real server behind a load balancer, which nobody finds by ARP;
-//! * what this machine itself says or answers is dropped;
-//! * what it only forwards (a router between the owner and its clients) passes as long as the
-//!   address is not one of its own: `bpf_fib_lookup` tells. That is asked only about packets that
-//!   would otherwise be dropped.
+//! * IP packets pass if the address is also on the loopback interface, as on a real server behind a
+//!   load balancer; ARP and NDP are still dropped;
+//! * traffic to or from this machine is dropped;
+//! * forwarded packets pass unless the address is local, so this node can route between the owner
+//!   and its clients. `bpf_fib_lookup` decides that, and runs only for packets that would otherwise
+//!   be dropped.
 //!
-//! A tag that the hardware or the kernel has taken off stands beside the frame and is no
-//! obstacle; up to two that stand in it (802.1Q, 802.1ad) are stepped over. The source and
-//! destination of IPv6 stand in front of all extension headers; neighbour discovery may stand
-//! behind up to four (RFC 6980 forbids to fragment it, and Linux ignores such). Fragments have
-//! addresses as whole packets have. Everything is read by `bpf_skb_load_bytes`, wherever in a
-//! non-linear packet it lies; what is too short to be read is no packet and passes.
+//! VLAN tags that were moved into metadata do not matter, and up to two tags in the frame (802.1Q,
+//! 802.1ad) are skipped. Neighbour discovery is recognized after up to four IPv6 extension headers;
+//! Linux ignores it if fragmented (RFC 6980). IP fragments match like whole packets. All reads use
+//! `bpf_skb_load_bytes`, which handles non-linear packets. Truncated packets pass.
 //!
-//! The clock is `bpf_ktime_get_boot_ns` (Linux 5.8), which counts a machine's sleep. A deadline
-//! is two words of 32 bits that overlap, so that no machine can tear it (`deadline`).
+//! The clock is `bpf_ktime_get_boot_ns` (Linux 5.8), which includes suspend. The module `deadline`
+//! describes the encoding of deadlines.
 use super::assembler::{Assembler, If, Label, Reg, Size};
 use super::deadline;
 use crate::bpf::BpfDirection;
@@ -39,8 +37,8 @@ use std::ffi::CStr;
 use std::ops::Range;
 use std::os::fd::BorrowedFd;
 
-/// `bpf_fib_lookup` is for programs under the GPL alone: this program, and nothing else of Latido,
-/// may also be had under the GNU General Public License, version 2.
+/// `bpf_fib_lookup` requires a GPL-compatible program. So this eBPF program, and no other part of
+/// Latido, is also available under the GNU General Public License, version 2.
 pub(super) const LICENCE: &CStr = c"Dual MIT/GPL";
 
 /// Go on with the next program or filter (`TCX_NEXT`, `TC_ACT_UNSPEC`).
@@ -48,10 +46,10 @@ pub(super) const PASS: i32 = -1;
 /// `TCX_DROP`, `TC_ACT_SHOT`.
 pub(super) const DROP: i32 = 2;
 
-/// Beside a group's number: the machine has the address on its loopback interface as well.
+/// A flag in a group's number: the address is also on the loopback interface.
 pub(super) const HELD: u32 = 0x100;
 
-// The kernel's functions, by number.
+// eBPF helper ids.
 const MAP_LOOKUP: i32 = 1;
 const LOAD_BYTES: i32 = 26;
 const FIB_LOOKUP: i32 = 69;
@@ -61,10 +59,10 @@ const BOOT_NS: i32 = 125;
 const SKB_INGRESS_INDEX: i16 = 36;
 const SKB_INDEX: i16 = 40;
 
-// The stack, below its end. An address is a key of 16 bytes; IPv4 is mapped (::ffff:a.b.c.d).
+// Stack offsets from the frame pointer. The key is a 16-byte address, with IPv4 as ::ffff:a.b.c.d.
 const KEY: i16 = -16;
 const KEY_V4: i16 = KEY + 12;
-/// What was read of the packet: EtherType and the first 20 bytes behind it, which are aligned.
+/// A copy of the EtherType and the next 20 bytes, placed so that those bytes are aligned.
 const HEAD: i16 = -42;
 const HEAD_LEN: i32 = 22;
 const HEAD_L3: i16 = HEAD + 2;
@@ -105,7 +103,7 @@ pub(super) struct ProgramMaps<'a> {
     pub(super) deadlines: BorrowedFd<'a>,
 }
 
-/// The program for one direction. `R6`: the packet; `R7`: where in it we are.
+/// Assembles the program for one direction. `R6` holds the packet, `R7` the current offset in it.
 pub(super) fn program(direction: BpfDirection, maps: ProgramMaps<'_>) -> Option<Vec<[u8; 8]>> {
     let mut build = GateBuilder::new(direction, maps);
     let (arp, ipv4, ipv6) = (build.code.label(), build.code.label(), build.code.label());
@@ -137,7 +135,7 @@ impl<'a> GateBuilder<'a> {
         GateBuilder { code, direction, maps, pass, drop }
     }
 
-    /// Reads the EtherType and what follows it, behind all tags, and goes to what it is.
+    /// Skips VLAN tags, reads the start of the packet, and branches on its EtherType.
     fn dispatch(&mut self, arp: Label, ipv4: Label, ipv6: Label) {
         for step in 0..=VLANS_MAX {
             let tagged = self.code.label();
@@ -149,7 +147,7 @@ impl<'a> GateBuilder<'a> {
             if step < VLANS_MAX {
                 self.code.jump_if(R1, If::Equal, half([0x81, 0x00]), tagged);
                 self.code.jump_if(R1, If::NotEqual, half([0x88, 0xa8]), self.pass);
-                self.code.here(tagged);
+                self.code.bind(tagged);
                 self.code.add(R7, VLAN_LEN);
             }
         }
@@ -162,11 +160,11 @@ impl<'a> GateBuilder<'a> {
             BpfDirection::Ingress => 16,
             BpfDirection::Egress => 12,
         };
-        self.code.here(start);
+        self.code.bind(start);
         self.code.load(Size::Word, R1, Fp, HEAD_L3 + at);
         self.key_v4();
-        self.judge(self.pass, closed, true);
-        self.code.here(closed);
+        self.check_deadline(self.pass, closed, true);
+        self.code.bind(closed);
         self.unless_only_forwarded(2, |code| {
             code.load(Size::Word, R1, Fp, KEY_V4);
             code.store(Size::Word, Fp, FIB_TO, R1);
@@ -180,7 +178,7 @@ impl<'a> GateBuilder<'a> {
         const OPERATION: i16 = HEAD_L3 + 6;
         const SENDER_AT: i32 = 2 + 14;
         const TARGET_AT: i32 = 2 + 24;
-        self.code.here(start);
+        self.code.bind(start);
         for (at, wanted) in [(PROTOCOL, [0x08, 0x00]), (LENGTHS, [6, 4])] {
             self.code.load(Size::Half, R1, Fp, at);
             self.code.jump_if(R1, If::NotEqual, half(wanted), self.pass);
@@ -191,14 +189,14 @@ impl<'a> GateBuilder<'a> {
             self.code.jump_if(R9, If::NotEqual, half([0, 1]), self.pass);
             self.code.load(Size::Word, R8, Fp, KEY_V4);
             self.read(TARGET_AT, KEY_V4, 4);
-            // Who asks for its own address announces it: our neighbour table must learn.
+            // Pass a gratuitous ARP (sender = target), so that we learn the new owner.
             self.code.load(Size::Word, R1, Fp, KEY_V4);
             self.code.subtract_reg(R1, R8);
             self.code.jump_if_32(R1, If::Equal, 0, self.pass);
         }
         self.code.load(Size::Word, R1, Fp, KEY_V4);
         self.key_v4();
-        self.judge(self.pass, self.drop, false);
+        self.check_deadline(self.pass, self.drop, false);
     }
 
     fn ipv6(&mut self, start: Label) {
@@ -208,23 +206,24 @@ impl<'a> GateBuilder<'a> {
             BpfDirection::Ingress => 24,
             BpfDirection::Egress => 8,
         };
-        self.code.here(start);
+        self.code.bind(start);
         self.code.load(Size::Byte, R8, Fp, NEXT);
         self.read(2 + at, KEY, 16);
-        self.judge(payload, closed, true);
-        self.code.here(closed);
+        self.check_deadline(payload, closed, true);
+        self.code.bind(closed);
         self.unless_only_forwarded(10, |code| {
             for half in [0, 8] {
                 code.load(Size::Double, R1, Fp, KEY + half);
                 code.store(Size::Double, Fp, FIB_TO + half, R1);
             }
         });
-        self.code.here(payload);
+        self.code.bind(payload);
         self.code.add(R7, 2 + IPV6_LEN);
         self.discovery();
     }
 
-    /// Neighbour discovery (RFC 4861), behind extension headers. `R8`: what is at `R7`.
+    /// Matches neighbour discovery (RFC 4861) after any extension headers. `R8` is the type of the
+    /// header at `R7`.
     fn discovery(&mut self) {
         const TARGET_AT: i32 = 8;
         let message = self.code.label();
@@ -235,7 +234,7 @@ impl<'a> GateBuilder<'a> {
                 self.code.jump_if(R8, If::Equal, kind, extension);
             }
             self.code.jump(self.pass);
-            self.code.here(extension);
+            self.code.bind(extension);
             self.read(0, HEAD, 2);
             self.code.load(Size::Byte, R8, Fp, HEAD);
             self.code.load(Size::Byte, R1, Fp, HEAD + 1);
@@ -244,7 +243,7 @@ impl<'a> GateBuilder<'a> {
             self.code.add_reg(R7, R1);
         }
         self.code.jump_if(R8, If::NotEqual, NEXT_ICMPV6, self.pass);
-        self.code.here(message);
+        self.code.bind(message);
         self.read(0, HEAD, 1);
         self.code.load(Size::Byte, R1, Fp, HEAD);
         let kind = match self.direction {
@@ -253,7 +252,7 @@ impl<'a> GateBuilder<'a> {
         };
         self.code.jump_if(R1, If::NotEqual, kind, self.pass);
         self.read(TARGET_AT, KEY, 16);
-        self.judge(self.pass, self.drop, false);
+        self.check_deadline(self.pass, self.drop, false);
     }
 
     /// Fills a part of the stack with zeros. Its ends are multiples of eight.
@@ -263,7 +262,7 @@ impl<'a> GateBuilder<'a> {
         }
     }
 
-    /// Copies `len` bytes of the packet, from `R7 + at`, to the stack; passes what is shorter.
+    /// Copies `len` bytes from the packet offset `R7 + at` to the stack. A shorter packet passes.
     fn read(&mut self, at: i32, to: i16, len: i32) {
         self.code.copy(R1, R6);
         self.code.copy(R2, R7);
@@ -283,12 +282,11 @@ impl<'a> GateBuilder<'a> {
         self.code.store(Size::Word, Fp, KEY_V4, R1);
     }
 
-    /// Goes to `open` if the key is nobody's address or its group's deadline lies ahead, else to
-    /// `closed`. The deadline lies ahead if its lower word is more than now, by at most
-    /// [`deadline::AHEAD_MAX`] (modulo 2³²), and its upper word says this era or the next.
-    /// `packet`: this is an IP packet, not ARP or neighbour discovery. IP packets pass if the
-    /// address is [`HELD`].
-    fn judge(&mut self, open: Label, closed: Label, packet: bool) {
+    /// Jumps to `open` if the key is not gated or its deadline is valid, otherwise to `closed`. A
+    /// deadline is valid if its lower word is 1 to [`deadline::AHEAD_MAX`] ticks ahead (modulo 2³²)
+    /// and its era is the current or next one. `packet` is true for IP packets, which also pass if
+    /// the address is [`HELD`], and false for ARP and NDP.
+    fn check_deadline(&mut self, open: Label, closed: Label, packet: bool) {
         let group_mask = GROUPS_MAX as i32 - 1;
         self.code.map(R1, self.maps.groups);
         self.code.address(R2, Fp, KEY);
@@ -317,12 +315,12 @@ impl<'a> GateBuilder<'a> {
 
     /// Drops the packet, unless this machine only forwards it and the address is not its own.
     fn unless_only_forwarded(&mut self, family: i32, put_address: impl FnOnce(&mut Assembler)) {
-        // The interface by which it came; none: it was made here.
-        let came_by = match self.direction {
+        // The ingress interface, which is 0 for a locally generated packet.
+        let ingress_index = match self.direction {
             BpfDirection::Ingress => SKB_INDEX,
             BpfDirection::Egress => SKB_INGRESS_INDEX,
         };
-        self.code.load(Size::Word, R7, R6, came_by);
+        self.code.load(Size::Word, R7, R6, ingress_index);
         self.code.jump_if(R7, If::Equal, 0, self.drop);
         self.clear(FIB..FIB + FIB_LEN);
         self.code.store_number(Size::Byte, Fp, FIB, family);
@@ -333,8 +331,8 @@ impl<'a> GateBuilder<'a> {
         self.code.set(R3, i32::from(FIB_LEN));
         self.code.set(R4, 0);
         self.code.call(FIB_LOOKUP);
-        // 0: there is a way to it. 6, 7, 8: there is one, by a tunnel, to a neighbour not known
-        // yet, for smaller packets. The rest: it is ours, or not forwarded at all.
+        // The packet is forwarded on SUCCESS (0), UNSUPP_LWT (6), NO_NEIGH (7) and FRAG_NEEDED (8).
+        // Any other result means that it is local or not forwarded.
         self.code.jump_if(R0, If::Equal, 0, self.pass);
         self.code.subtract(R0, 6);
         self.code.jump_if_32(R0, If::AtMost, 2, self.pass);
@@ -342,9 +340,9 @@ impl<'a> GateBuilder<'a> {
     }
 
     fn endings(&mut self) {
-        self.code.here(self.pass);
-        self.code.leave(PASS);
-        self.code.here(self.drop);
-        self.code.leave(DROP);
+        self.code.bind(self.pass);
+        self.code.exit_with(PASS);
+        self.code.bind(self.drop);
+        self.code.exit_with(DROP);
     }
 }

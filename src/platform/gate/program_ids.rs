@@ -1,25 +1,25 @@
-//! The numbers of a gate's programs, in its runtime directory.
+//! The file in the runtime directory that records the ids of a gate's programs.
 //!
-//! The programs of a gate on tcx have names, but only a process with CAP_SYS_ADMIN may read them,
-//! and hardening.conf takes that away. A daemon could then not find the gate that a killed daemon
-//! has left, and that gate would silence the addresses for good. So each daemon notes the numbers
-//! of its programs for the next one.
+//! Reading the names of tcx programs needs CAP_SYS_ADMIN, which hardening.conf removes. Without
+//! this file, a hardened daemon could not find a killed daemon's gate, which would silence the
+//! addresses permanently.
 use crate::clock;
 use std::io;
 use std::path::{Path, PathBuf};
 
 const FILE: &str = "gate";
 
-/// Where they are noted, if anywhere.
+/// The file's path; `None` if ids are not saved.
 #[derive(Clone, Debug, Default)]
-pub(super) struct GateNote(Option<PathBuf>);
+pub(super) struct ProgramIdFile(Option<PathBuf>);
 
-impl GateNote {
-    pub(super) fn of_directory(dir: &Path) -> GateNote {
-        GateNote(Some(dir.join(FILE)))
+impl ProgramIdFile {
+    pub(super) fn of_directory(dir: &Path) -> ProgramIdFile {
+        ProgramIdFile(Some(dir.join(FILE)))
     }
 
-    /// What a predecessor has noted. After another boot the numbers are other people's.
+    /// The saved ids. Ids from an earlier boot are ignored, because they now belong to other
+    /// programs.
     pub(super) fn read(&self) -> Vec<u32> {
         let text = self.0.as_ref().and_then(|path| std::fs::read_to_string(path).ok());
         let text = text.unwrap_or_default();
@@ -30,7 +30,7 @@ impl GateNote {
         words.filter_map(|word| word.parse().ok()).collect()
     }
 
-    /// Notes the present ones; none: nothing needs to be known.
+    /// Saves `ids`, or removes the file if there are none.
     pub(super) fn write(&self, ids: &[u32]) -> io::Result<()> {
         let Some(path) = &self.0 else { return Ok(()) };
         if ids.is_empty() {

@@ -8,10 +8,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 const CONSUMER: &str = "latido";
-/// The chip of a bare number on most machines.
+/// The default chip for a pin given as a bare number.
 const FIRST: &str = "/dev/gpiochip0";
-/// The label of the chip that it means on a Raspberry Pi 5: that of the header, which is not the
-/// first chip with every kernel.
+/// The label of the Raspberry Pi 5's header chip, which some kernels do not list first.
 const HEADER: &str = "pinctrl-rp1";
 
 struct RequestedLine {
@@ -39,15 +38,15 @@ pub(super) fn output(pin: &Pin) -> io::Result<Box<dyn GpioOutput>> {
 
 pub(super) fn input(pin: &Pin, rest: Rest) -> io::Result<Box<dyn GpioInput>> {
     let bias = if (rest == Rest::Active) != pin.active_low { Bias::PullUp } else { Bias::PullDown };
-    // A chip without pull resistors ignores it: whoever wires that brings some.
+    // A chip without pull resistors ignores the bias, and needs external ones.
     Ok(Box::new(request(pin, |builder| _ = builder.as_input().with_bias(bias))?))
 }
 
-fn request(pin: &Pin, direct: impl Fn(&mut Builder)) -> io::Result<RequestedLine> {
+fn request(pin: &Pin, configure: impl Fn(&mut Builder)) -> io::Result<RequestedLine> {
     let (chip, line) = find(pin)?;
     let mut builder = Request::builder();
     builder.on_chip(&chip).with_consumer(CONSUMER).with_line(line);
-    direct(&mut builder);
+    configure(&mut builder);
     if pin.active_low {
         builder.as_active_low();
     }
@@ -74,16 +73,16 @@ fn find(pin: &Pin) -> io::Result<(PathBuf, u32)> {
             Ok((path, line.offset))
         }
         (chip, GpioLine::Number(number)) => {
-            let path = chip.as_deref().map_or_else(first, device);
-            // The crate's own error for this has no kind.
+            let path = chip.as_deref().map_or_else(default_chip, device);
+            // Check here, because gpiocdev's error for a missing chip has no `ErrorKind`.
             std::fs::metadata(&path)?;
             Ok((path, *number))
         }
     }
 }
 
-/// The chip whose lines have the numbers that people use.
-fn first() -> PathBuf {
+/// The chip that a bare pin number refers to.
+fn default_chip() -> PathBuf {
     let is_header = |path: &PathBuf| {
         let info = gpiocdev::Chip::from_path(path).and_then(|chip| chip.info());
         info.is_ok_and(|info| info.label == HEADER)

@@ -1,8 +1,8 @@
-//! Pins: a relay, a watchdog chip, lamps, a button.
+//! GPIO pins for relays, watchdog chips, lamps and buttons.
 //!
-//! A pin is written `gpiochip0:17` or `gpiochip0:RELAY` (chip and line of the kernel's character
-//! device), `RELAY` (the first line of that name), or `17`: that GPIO of a Raspberry Pi, by its
-//! registers; elsewhere that line of the first chip. A `!` in front: active low.
+//! A pin is written as chip and line (`gpiochip0:17`, `gpiochip0:RELAY`), as a line's name
+//! (`RELAY`), or as a number (`17`). A number means that GPIO on a Raspberry Pi, accessed through
+//! its registers, and that line of the first chip elsewhere. A leading `!` means active low.
 mod kernel;
 mod pi;
 pub mod simulated;
@@ -10,7 +10,7 @@ pub mod simulated;
 use latido_messages::{Message, msg};
 use std::{fmt, io};
 
-/// A pin as it is written.
+/// A parsed pin specification.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pin {
     chip: Option<String>,
@@ -25,7 +25,7 @@ enum GpioLine {
 }
 
 impl Pin {
-    /// Takes the notation apart; `None`: it is none.
+    /// Parses a pin specification; `None` if it is invalid.
     pub fn parse(text: &str) -> Option<Pin> {
         let (active_low, rest) = match text.strip_prefix('!') {
             Some(rest) => (true, rest),
@@ -35,10 +35,10 @@ impl Pin {
             Some((chip, line)) => (Some(chip), line),
             None => (None, rest),
         };
-        let odd = |part: &str| {
+        let is_invalid = |part: &str| {
             part.is_empty() || part.contains(|c: char| c.is_whitespace() || c.is_control())
         };
-        if odd(line) || chip.is_some_and(odd) {
+        if is_invalid(line) || chip.is_some_and(is_invalid) {
             return None;
         }
         let number = line.parse().ok().filter(|_| line.bytes().all(|byte| byte.is_ascii_digit()));
@@ -70,25 +70,25 @@ impl fmt::Display for Pin {
     }
 }
 
-/// A pin that this machine drives. Active and inactive, whatever the level is.
+/// An output pin. Values are logical, so active low is already accounted for.
 pub trait GpioOutput: Send {
-    /// Drives it.
+    /// Sets the pin's state.
     ///
     /// # Errors
-    /// Those of the kernel.
+    /// The kernel reports an error.
     fn set(&mut self, active: bool) -> io::Result<()>;
 }
 
-/// A pin that something else drives.
+/// An input pin.
 pub trait GpioInput: Send {
     /// Whether it is active.
     ///
     /// # Errors
-    /// Those of the kernel.
+    /// The kernel reports an error.
     fn is_active(&mut self) -> io::Result<bool>;
 }
 
-/// What pulls a pin that nobody drives: what a broken wire reads.
+/// The state to which an undriven input is pulled, and which a broken wire therefore reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rest {
     /// It reads active.
@@ -97,39 +97,38 @@ pub enum Rest {
     Inactive,
 }
 
-/// Takes a pin to drive it, inactive to begin with.
+/// Requests a pin as an output, initially inactive.
 ///
 /// # Errors
-/// There is no such pin, or somebody else drives it.
+/// The pin does not exist or is in use.
 pub fn output(pin: &Pin) -> io::Result<Box<dyn GpioOutput>> {
     match registers(pin) {
         Some(gpio) => pi::output(&gpio, pin),
         None => kernel::output(pin),
     }
-    .map_err(|error| named(pin, &error))
+    .map_err(|error| with_context(pin, &error))
 }
 
-/// Takes a pin to read it.
+/// Requests a pin as an input.
 ///
 /// # Errors
-/// There is no such pin, or somebody else has it.
+/// The pin does not exist or is in use.
 pub fn input(pin: &Pin, rest: Rest) -> io::Result<Box<dyn GpioInput>> {
     match registers(pin) {
         Some(gpio) => pi::input(&gpio, pin, rest),
         None => kernel::input(pin, rest),
     }
-    .map_err(|error| named(pin, &error))
+    .map_err(|error| with_context(pin, &error))
 }
 
-/// A Raspberry Pi's registers, for a bare number. `None`: the kernel's character device serves the
-/// pin. That is so for every other notation, on other machines, on models that the library does not
-/// know, and with kernels that do not give the registers out (no `/dev/gpiomem`).
+/// The Raspberry Pi's registers, if the pin is a bare number, rppal knows the model, and
+/// `/dev/gpiomem` is available. Otherwise the character device is used.
 fn registers(pin: &Pin) -> Option<rppal::gpio::Gpio> {
     let bare = pin.chip.is_none() && matches!(pin.line, GpioLine::Number(_));
     if bare { rppal::gpio::Gpio::new().ok() } else { None }
 }
 
-fn named(pin: &Pin, error: &io::Error) -> io::Error {
+fn with_context(pin: &Pin, error: &io::Error) -> io::Error {
     let fix = match error.kind() {
         io::ErrorKind::NotFound => msg!(pin_fix_missing),
         io::ErrorKind::ResourceBusy => msg!(pin_fix_busy),

@@ -1,10 +1,10 @@
-//! Pins that are wires in memory, for tests.
+//! In-memory pins for tests.
 use super::{GpioInput, GpioOutput};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
-/// A wire: whoever drives it, and whoever reads it.
+/// A pin that is both input and output. Clones share its state.
 #[derive(Clone, Debug, Default)]
 pub struct SimulatedPin {
     active: Arc<AtomicBool>,
@@ -13,7 +13,7 @@ pub struct SimulatedPin {
 }
 
 impl SimulatedPin {
-    /// What it is driven to.
+    /// Its current state.
     pub fn is_active(&self) -> bool {
         self.active.load(Ordering::SeqCst)
     }
@@ -23,7 +23,7 @@ impl SimulatedPin {
         self.active.store(active, Ordering::SeqCst);
     }
 
-    /// From now on the kernel refuses it.
+    /// Makes reads and writes fail, or work again.
     pub fn refuse(&self, broken: bool) {
         self.broken.store(broken, Ordering::SeqCst);
     }

@@ -33,9 +33,9 @@ const SYN_RECV_FRESH_S: u32 = 59;
 pub enum Handshake {
     /// The client has reacted to the server's answer.
     Completed,
-    /// It has not, for at least a second.
+    /// The client has not reacted for at least a second.
     Unanswered,
-    /// It is too early to say, or the entry is no TCP connection.
+    /// It is too early to say, or the entry is not a TCP connection.
     Unknown,
 }
 
@@ -201,7 +201,7 @@ impl ConnectionSender {
             ServiceKey::Mark(mark) | ServiceKey::Mark6(mark) => mark,
             ServiceKey::Tcp(_) | ServiceKey::Udp(_) => 0,
         };
-        // The receiver renews a persistence entry by this time from now on.
+        // The receiver uses this timeout whenever it renews the persistence entry.
         let persistence = service.persistence.filter(|_| entry.is_persistence());
         let expires_s =
             if self.expires { 1 } else { persistence.map_or(entry.expires_s, |it| it.seconds) };

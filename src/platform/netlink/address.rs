@@ -30,7 +30,7 @@ pub struct IfAddress {
     pub broadcast: Option<IpAddr>,
     /// Label (IPv4): the interface's name, or that with a colon and more; at most 15 bytes.
     pub label: Option<String>,
-    /// How far it is valid.
+    /// Its scope.
     pub scope: Scope,
     /// `IFA_F_*`.
     pub flags: Flags,
@@ -61,7 +61,7 @@ impl Flags {
     pub const SECONDARY: Flags = Flags(0x01);
     /// IPv6: usable at once, without duplicate address detection.
     pub const NODAD: Flags = Flags(0x02);
-    /// IPv6: somebody else has it.
+    /// IPv6: duplicate address detection found a conflict.
     pub const DADFAILED: Flags = Flags(0x08);
     /// Its preferred lifetime is over.
     pub const DEPRECATED: Flags = Flags(0x20);
@@ -78,22 +78,22 @@ impl Flags {
     }
 }
 
-/// Lifetimes of an address in seconds, from when it was set (in a request) or left (in a list).
+/// An address's lifetimes in seconds: the full time in a request, the remaining time in a listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lifetime {
-    /// For so long it may be chosen as a source address; at most `valid`.
+    /// How long it may be chosen as a source address; at most `valid`.
     pub preferred: u32,
-    /// Then the kernel removes it. Not 0.
+    /// The time until the kernel removes it. Must not be 0.
     pub valid: u32,
 }
 
 impl Lifetime {
-    /// No end.
+    /// Never expires.
     pub const FOREVER: Lifetime = Lifetime { preferred: u32::MAX, valid: u32::MAX };
 }
 
 impl IfAddress {
-    /// An address of global scope without an end.
+    /// A permanent address with global scope.
     pub fn new(index: u32, address: IpAddr, prefix: u8) -> Self {
         IfAddress {
             index,
@@ -109,12 +109,13 @@ impl IfAddress {
 }
 
 impl IfAddress {
-    /// In seconds. Latido gives a group's address a lifetime of one second and renews it: one with
-    /// a longer lifetime than this was set by somebody else.
+    /// The longest lifetime, in seconds, that identifies a floating address. Latido assigns those
+    /// for one second at a time.
     pub const RENEWED: u32 = 5;
 
-    /// Whether it is the machine's own: by its network configuration, DHCP, SLAAC or by hand. (Also
-    /// a lease of DHCP ends by lifetime; in its last seconds nothing is lost with it.)
+    /// Whether the address comes from the machine's network configuration, DHCP, SLAAC or an
+    /// administrator, rather than from Latido. A DHCP lease in its last seconds is misclassified,
+    /// which is harmless.
     pub fn is_the_machines(&self) -> bool {
         self.lifetime.valid > Self::RENEWED
     }
@@ -136,7 +137,7 @@ impl NetlinkSocket {
     /// Adds an address.
     ///
     /// # Errors
-    /// The kernel's: `EXIST` if it is there already, `NODEV` without the interface.
+    /// For example `EXIST` if it is there already, `NODEV` without the interface.
     pub fn add_address(&mut self, address: &IfAddress) -> NetlinkResult<()> {
         self.put_address(address, NLM_F_CREATE | NLM_F_EXCL)
     }
@@ -145,7 +146,7 @@ impl NetlinkSocket {
     /// and prefix; an IPv4 label stays as it is).
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn replace_address(&mut self, address: &IfAddress) -> NetlinkResult<()> {
         self.put_address(address, NLM_F_CREATE | NLM_F_REPLACE)
     }
@@ -169,10 +170,10 @@ impl NetlinkSocket {
         self.command(request, || format!("set the address {address}"))
     }
 
-    /// Removes an address. `Ok(false)`: it was not there (any more), nor was its interface.
+    /// Removes an address. Returns false if the address or its interface did not exist.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn delete_address(&mut self, address: &IfAddress) -> NetlinkResult<bool> {
         let mut request = NetlinkRequest::new(RTM_DELADDR, NLM_F_ACK);
         put_identity(&mut request, address);
@@ -190,7 +191,7 @@ impl NetlinkSocket {
     /// Every address of every interface.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn addresses(&mut self) -> NetlinkResult<Vec<IfAddress>> {
         self.dump(RTM_GETADDR, &[0; IFADDRMSG], "list the IP addresses", parse)
     }

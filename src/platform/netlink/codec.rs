@@ -1,7 +1,7 @@
-//! Bytes of rtnetlink(7): requests are built into, and replies read from, bounded buffers.
+//! Encoding and decoding of rtnetlink(7) messages in bounded buffers.
 //!
-//! A request that does not fit, or a reply that is cut short or lies about its lengths, ends the
-//! iteration; nothing here can panic on what the kernel (or a fuzzer) says.
+//! An oversized request is rejected, and a truncated or malformed reply ends the iteration. No
+//! input can cause a panic.
 
 /// Bytes of `struct nlmsghdr`.
 pub(super) const HEADER: usize = 16;
@@ -97,7 +97,7 @@ pub(super) struct NetlinkMessage<'a> {
     pub(super) kind: u16,
     pub(super) flags: u16,
     pub(super) sequence: u32,
-    /// Of the socket that asked for it; 0: nobody did.
+    /// The port id of the requesting socket, or 0 for the kernel.
     pub(super) port: u32,
     pub(super) payload: &'a [u8],
 }

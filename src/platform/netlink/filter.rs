@@ -47,7 +47,7 @@ pub struct TcFilter {
     pub handle: u32,
     /// The program's name in the filter.
     pub name: String,
-    /// The program's number.
+    /// The program's id.
     pub program: Option<u32>,
 }
 
@@ -65,7 +65,7 @@ impl NetlinkSocket {
     /// Adds a `clsact` to an interface; false if it already has one.
     ///
     /// # Errors
-    /// The kernel's: `NOENT` or `NOTSUP` without `CONFIG_NET_SCH_INGRESS`.
+    /// For example `NOENT` or `NOTSUP` without `CONFIG_NET_SCH_INGRESS`.
     pub fn add_clsact(&mut self, index: u32) -> NetlinkResult<bool> {
         let flags = NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL;
         let mut request = NetlinkRequest::new(RTM_NEWQDISC, flags);
@@ -81,7 +81,7 @@ impl NetlinkSocket {
     /// Removes an interface's `clsact` and all its filters.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn delete_clsact(&mut self, index: u32) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_DELQDISC, NLM_F_ACK);
         request.put(&header(index, CLSACT_HANDLE, TC_H_CLSACT, 0));
@@ -92,7 +92,7 @@ impl NetlinkSocket {
     /// The filters on a hook, in the order in which they run; none if there is no `clsact`.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn filters(&mut self, hook: Hook) -> NetlinkResult<Vec<TcFilter>> {
         let what = "list the filters of an interface";
         let header = header(hook.index, 0, hook.parent(), 0);
@@ -100,7 +100,7 @@ impl NetlinkSocket {
             Err(error) if matches!(error.errno(), Errno::INVAL | Errno::NODEV) => Vec::new(),
             found => found?,
         };
-        // Each priority begins with an entry for itself.
+        // The dump has a header entry with handle 0 for each priority.
         found.retain(|filter| filter.handle != 0);
         Ok(found)
     }
@@ -108,7 +108,7 @@ impl NetlinkSocket {
     /// Attaches a program to a hook, atomically replacing any with this priority and handle.
     ///
     /// # Errors
-    /// The kernel's: `INVAL` or `NOENT` if the priority is taken by another kind of filter.
+    /// For example `INVAL` or `NOENT` if the priority is taken by another kind of filter.
     pub fn put_filter(
         &mut self,
         hook: Hook,
@@ -130,7 +130,7 @@ impl NetlinkSocket {
     /// Removes a `bpf` filter. A missing filter is not an error.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn delete_filter(&mut self, hook: Hook, priority: u16, handle: u32) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_DELTFILTER, NLM_F_ACK);
         request.put(&header(hook.index, handle, hook.parent(), info(priority)));

@@ -124,7 +124,7 @@ impl IpvsSocket {
     /// All virtual services for TCP, UDP and firewall marks, including those of other programs.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn services(&mut self) -> NetlinkResult<Vec<IpvsService>> {
         let mut found = Vec::new();
         let request = request(self.family, GET_SERVICE, NLM_F_DUMP);
@@ -135,7 +135,7 @@ impl IpvsSocket {
     /// The real servers of a service.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn servers(&mut self, key: ServiceKey) -> NetlinkResult<Vec<(IpvsServer, TrafficCounts)>> {
         let mut found = Vec::new();
         let mut request = request(self.family, GET_SERVER, NLM_F_DUMP);
@@ -180,7 +180,7 @@ impl IpvsSocket {
     /// The interface and the ID of a sync daemon, if it runs.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn daemon(&mut self, role: SyncDaemon) -> NetlinkResult<Option<(String, u32)>> {
         let mut found = None;
         self.dump(request(self.family, GET_DAEMON, NLM_F_DUMP), DAEMON, &mut |fields| {

@@ -49,7 +49,7 @@ pub struct Interface {
     /// Switched on (`IFF_UP`).
     pub up: bool,
     /// Has a carrier (`IFF_LOWER_UP`): the cable is plugged in and the other end is alive. Never
-    /// true while it is switched off.
+    /// true while it is down.
     pub carrier: bool,
     /// Its operational state (RFC 2863).
     pub oper_state: OperState,
@@ -88,14 +88,13 @@ impl Interface {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u16)]
 pub enum Ipv4Setting {
-    /// Packets whose sender is not reached by the interface: 0 pass, 1 dropped, 2 dropped if the
-    /// sender is not reached at all.
+    /// The reverse path filter: 0 off, 1 strict, 2 loose.
     RpFilter = 8,
-    /// The sender's address of ARP requests: 0 any, 2 the best of the interface itself.
+    /// The source address of ARP requests: 0 any local address, 2 the interface's best address.
     ArpAnnounce = 18,
     /// ARP requests are answered for: 0 any address of this machine, 1 those of the interface.
     ArpIgnore = 19,
-    /// When the first address of a network is removed, the others: 0 go with it, 1 stay.
+    /// Whether secondary addresses survive the removal of the primary: 0 no, 1 yes.
     PromoteSecondaries = 20,
     /// The reverse path lookup of [`RpFilter`](Self::RpFilter): 0 ignores the packet's mark.
     SrcValidMark = 24,
@@ -128,11 +127,11 @@ pub enum LinkKind<'a> {
     Bridge,
     /// An interface that discards all packets.
     Dummy,
-    /// A cable with two ends.
+    /// A veth pair.
     Veth {
         /// Name of the other end.
         peer: &'a str,
-        /// Where the other end goes; `None`: it stays here.
+        /// The namespace of the other end; `None` for the current one.
         peer_namespace: Option<NamespaceRef<'a>>,
     },
     /// A further Ethernet address on another interface (bridge mode).
@@ -155,7 +154,7 @@ impl NetlinkSocket {
     /// Every interface.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn links(&mut self) -> NetlinkResult<Vec<Interface>> {
         self.dump(RTM_GETLINK, &header(0, 0, 0), "list the network interfaces", parse)
     }
@@ -163,7 +162,7 @@ impl NetlinkSocket {
     /// The interface of this name; `None` if there is none.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn link(&mut self, name: &str) -> NetlinkResult<Option<Interface>> {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(0, 0, 0));
@@ -174,7 +173,7 @@ impl NetlinkSocket {
     /// The interface of this index; `None` if there is none.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn link_by_index(&mut self, index: u32) -> NetlinkResult<Option<Interface>> {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
@@ -189,7 +188,7 @@ impl NetlinkSocket {
         let mut found = None;
         match self.exchange(&mut request, |kind, payload| found = parse(kind, payload)) {
             Ok(_) => Ok(found),
-            // A name longer than any interface can have: there is none of that name.
+            // ERANGE means that the name is too long for any interface.
             Err(failure) if matches!(failure.errno, Errno::NODEV | Errno::RANGE) => Ok(None),
             Err(failure) => Err(failure.of(what())),
         }
@@ -198,7 +197,7 @@ impl NetlinkSocket {
     /// Switches an interface on or off.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn set_up(&mut self, index: u32, up: bool) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_NEWLINK, NLM_F_ACK);
         request.put(&header(index, if up { IFF_UP } else { 0 }, IFF_UP));
@@ -207,10 +206,10 @@ impl NetlinkSocket {
         })
     }
 
-    /// Renames an interface; older kernels want it switched off.
+    /// Renames an interface. Older kernels require it to be down.
     ///
     /// # Errors
-    /// The kernel's; names have 1 to 15 bytes.
+    /// Any error from the kernel; names have 1 to 15 bytes.
     pub fn rename(&mut self, index: u32, name: &str) -> NetlinkResult<()> {
         let mut request = change(index);
         request.text(IFLA_IFNAME, name);
@@ -220,7 +219,7 @@ impl NetlinkSocket {
     /// Sets an interface's MAC address.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn set_mac(&mut self, index: u32, mac: [u8; 6]) -> NetlinkResult<()> {
         let mut request = change(index);
         request.attribute(IFLA_ADDRESS, &mac);
@@ -230,7 +229,7 @@ impl NetlinkSocket {
     /// Sets an interface's alias; an empty string removes it.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn set_alias(&mut self, index: u32, alias: &str) -> NetlinkResult<()> {
         let mut request = change(index);
         request.attribute(IFLA_IFALIAS, alias.as_bytes());
@@ -240,7 +239,7 @@ impl NetlinkSocket {
     /// Reads an IPv4 setting of an interface; `None` without IPv4.
     ///
     /// # Errors
-    /// The kernel's; `NODEV` without the interface.
+    /// For example `NODEV` without the interface.
     pub fn ipv4_setting(&mut self, index: u32, setting: Ipv4Setting) -> NetlinkResult<Option<u32>> {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
@@ -256,11 +255,11 @@ impl NetlinkSocket {
         }
     }
 
-    /// Whether this machine is a router for IPv6 on an interface, as far as the kernel's own
-    /// neighbour advertisements say so (`/proc/sys/net/ipv6/conf/…/forwarding`).
+    /// Whether IPv6 forwarding is enabled on an interface. This determines the router flag in the
+    /// kernel's neighbour advertisements.
     ///
     /// # Errors
-    /// The kernel's; `NODEV` without the interface.
+    /// For example `NODEV` without the interface.
     pub fn routes_ipv6(&mut self, index: u32) -> NetlinkResult<bool> {
         let mut request = NetlinkRequest::new(RTM_GETLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
@@ -281,7 +280,7 @@ impl NetlinkSocket {
     /// Changes an interface's IPv4 settings.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn set_ipv4(&mut self, index: u32, settings: &[(Ipv4Setting, u32)]) -> NetlinkResult<()> {
         let mut request = change(index);
         let families = request.nest(IFLA_AF_SPEC);
@@ -296,21 +295,21 @@ impl NetlinkSocket {
         self.command(request, || format!("configure IPv4 on interface {index}: {settings:?}"))
     }
 
-    /// Moves an interface to another network namespace, where it arrives switched off and may get
+    /// Moves an interface to another network namespace, where it arrives down and may get
     /// another index.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn move_to(&mut self, index: u32, namespace: NamespaceRef<'_>) -> NetlinkResult<()> {
         let mut request = change(index);
         put_namespace(&mut request, namespace);
         self.command(request, || format!("move interface {index} to {namespace:?}"))
     }
 
-    /// Makes a virtual interface (switched off) and returns its index.
+    /// Makes a virtual interface (down) and returns its index.
     ///
     /// # Errors
-    /// The kernel's: `EXIST` for a name that is taken, `NOTSUP` for a kind it does not know.
+    /// For example `EXIST` for a name that is taken, `NOTSUP` for a kind it does not know.
     pub fn add_link(&mut self, name: &str, kind: LinkKind<'_>) -> NetlinkResult<u32> {
         let what = || format!("create interface {name} ({kind:?})");
         let mut request = NetlinkRequest::new(RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL);
@@ -350,10 +349,10 @@ impl NetlinkSocket {
         }
     }
 
-    /// Makes an interface a port of a bridge, or of nothing.
+    /// Adds an interface to a bridge or, with `None`, removes it.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn set_master(&mut self, index: u32, master: Option<u32>) -> NetlinkResult<()> {
         let mut request = change(index);
         request.number(IFLA_MASTER, master.unwrap_or(0));
@@ -363,7 +362,7 @@ impl NetlinkSocket {
     /// Isolates a bridge's port: it exchanges nothing with other isolated ports.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn set_isolated(&mut self, index: u32, isolated: bool) -> NetlinkResult<()> {
         let mut request = change(index);
         let info = request.nest(IFLA_LINKINFO);
@@ -378,7 +377,7 @@ impl NetlinkSocket {
     /// Deletes a virtual interface; a veth's other end goes with it.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn delete_link(&mut self, index: u32) -> NetlinkResult<()> {
         let mut request = NetlinkRequest::new(RTM_DELLINK, NLM_F_ACK);
         request.put(&header(index, 0, 0));
@@ -386,7 +385,7 @@ impl NetlinkSocket {
     }
 }
 
-/// Of an interface's description: the kernel lists the settings in the order of their numbers.
+/// Extracts a setting from a link message, which lists the settings in numerical order from 1.
 fn ipv4_setting(payload: &[u8], setting: Ipv4Setting) -> Option<u32> {
     let values = settings(payload, libc::AF_INET as u16, IFLA_INET_CONF)?;
     u32_at(values, (usize::from(setting as u16) - 1) * 4)

@@ -1,8 +1,8 @@
 //! Links, addresses and routes of the network namespace in which the socket was opened.
 //!
-//! Our own small codec for rtnetlink(7): the daemon needs a dozen messages of it. [`NetlinkSocket`]
-//! asks and waits for the kernel's answer (microseconds; the kernel answers before `sendto`
-//! returns), [`NetlinkMonitor`] listens.
+//! The daemon needs only a dozen rtnetlink(7) messages, so it has its own small codec.
+//! [`NetlinkSocket`] makes synchronous requests, which take microseconds. [`NetlinkMonitor`]
+//! receives change notifications.
 mod address;
 mod codec;
 mod filter;
@@ -48,9 +48,9 @@ const NLMSGERR_ATTR_MSG: u16 = 1;
 
 /// The kernel never puts more than 32 KiB into one datagram; it fits its dumps to our buffer.
 const BUFFER: usize = 16 * 1024;
-/// The kernel answers at once; this bounds a kernel that does not.
+/// A safety limit: the kernel normally answers immediately.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
-/// How often a dump is repeated that changed while it was read.
+/// The maximum number of attempts at a dump that is interrupted by changes.
 const DUMP_ATTEMPTS: usize = 5;
 
 /// A request that the kernel refused, or that never reached it.
@@ -92,7 +92,7 @@ impl From<NetlinkError> for io::Error {
     }
 }
 
-/// Why an exchange failed: the error number and the kernel's own words.
+/// An errno and the kernel's extended error message.
 struct KernelError {
     errno: Errno,
     kernel: String,
@@ -121,7 +121,7 @@ impl NetlinkSocket {
     /// Opens a socket in the calling thread's network namespace; it stays there.
     ///
     /// # Errors
-    /// The kernel's, with what was tried.
+    /// The socket cannot be created.
     pub fn open() -> io::Result<Self> {
         Self::of(None)
     }
@@ -153,7 +153,7 @@ impl NetlinkSocket {
         self.sequence
     }
 
-    /// The same for finished messages that have the latest sequence number.
+    /// Like [`Self::exchange`], for encoded messages that carry the current sequence number.
     fn transact(
         &mut self,
         bytes: &[u8],
@@ -161,7 +161,7 @@ impl NetlinkSocket {
     ) -> std::result::Result<bool, KernelError> {
         let kernel = SocketAddrNetlink::new(0, 0);
         retry(|| rustix::net::sendto(&self.fd, bytes, SendFlags::empty(), &kernel))?;
-        let mut whole = true;
+        let mut consistent = true;
         loop {
             let buffer = &mut self.buffer[..];
             let (_, length) =
@@ -172,9 +172,11 @@ impl NetlinkSocket {
                 if message.sequence != self.sequence {
                     continue; // the late answer to a request that was given up
                 }
-                whole &= message.flags & NLM_F_DUMP_INTR == 0;
+                consistent &= message.flags & NLM_F_DUMP_INTR == 0;
                 match message.kind {
-                    NLMSG_ERROR | NLMSG_DONE => return verdict(&message).map(|()| whole),
+                    NLMSG_ERROR | NLMSG_DONE => {
+                        return decode_status(&message).map(|()| consistent);
+                    }
                     kind => each(kind, message.payload),
                 }
             }
@@ -202,10 +204,10 @@ impl NetlinkSocket {
             let mut found = Vec::new();
             let mut request = NetlinkRequest::new(kind, NLM_F_DUMP);
             request.put(header);
-            let whole = self
+            let consistent = self
                 .exchange(&mut request, |kind, payload| found.extend(read(kind, payload)))
                 .map_err(|failure| failure.of(what))?;
-            if whole {
+            if consistent {
                 return Ok(found);
             }
         }
@@ -219,8 +221,8 @@ impl AsFd for NetlinkSocket {
     }
 }
 
-/// What an error or done message says.
-fn verdict(message: &codec::NetlinkMessage<'_>) -> std::result::Result<(), KernelError> {
+/// Decodes the status in an `NLMSG_ERROR` or `NLMSG_DONE` message.
+fn decode_status(message: &codec::NetlinkMessage<'_>) -> std::result::Result<(), KernelError> {
     let code = u32_at(message.payload, 0).unwrap_or(0) as i32;
     if code == 0 {
         return Ok(());
@@ -251,7 +253,7 @@ fn retry<T>(mut call: impl FnMut() -> rustix::io::Result<T>) -> rustix::io::Resu
 /// A bound netlink socket that is a member of `groups` (`RTMGRP_*`).
 fn open_socket(protocol: Option<Protocol>, flags: SocketFlags, groups: u32) -> io::Result<OwnedFd> {
     let fd = rustix::net::socket_with(AddressFamily::NETLINK, SocketType::RAW, flags, protocol)?;
-    // The kernel's own words in its refusals, without a copy of our request.
+    // Ask for extended error messages, without a copy of the request.
     for option in [libc::NETLINK_EXT_ACK, libc::NETLINK_CAP_ACK] {
         set_option(&fd, option);
     }
@@ -259,7 +261,7 @@ fn open_socket(protocol: Option<Protocol>, flags: SocketFlags, groups: u32) -> i
     Ok(fd)
 }
 
-/// Switches on a netlink option; older kernels refuse, and we do without.
+/// Enables a netlink option, ignoring errors from older kernels.
 #[allow(unsafe_code)]
 fn set_option(fd: &OwnedFd, option: libc::c_int) {
     let on: libc::c_int = 1;

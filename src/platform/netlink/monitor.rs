@@ -24,7 +24,7 @@ const ROUTING: u32 = 0x40 | 0x80 | 0x400 | 1 << 18;
 /// Something that changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NetChange {
-    /// An interface: its present state, whatever of it changed.
+    /// An interface changed. The fields give its current state.
     Link {
         /// Its index.
         index: u32,
@@ -47,8 +47,8 @@ pub enum NetChange {
         prefix: u8,
         /// Added or changed; else removed.
         added: bool,
-        /// Port of the netlink socket by which it was done; a process's first socket has the
-        /// number of the process. 0: the kernel did it by itself.
+        /// The port id of the netlink socket that made the change, which is the PID for a process's
+        /// first socket. 0 means the kernel.
         by: u32,
     },
     /// Changes were lost: there were more than the socket's buffer holds. Ask a
@@ -90,7 +90,7 @@ impl fmt::Display for IfName {
     }
 }
 
-/// A non-blocking socket that hears every change of links and addresses in its namespace.
+/// A non-blocking socket that receives the link and address changes in its namespace.
 #[derive(Debug)]
 pub struct NetlinkMonitor {
     fd: OwnedFd,
@@ -105,7 +105,7 @@ impl NetlinkMonitor {
     /// this, so that no change falls between.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn open() -> io::Result<Self> {
         Self::of(LINKS | ADDRESSES)
     }
@@ -113,17 +113,17 @@ impl NetlinkMonitor {
     /// As [`NetlinkMonitor::open`], but of links alone.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn links_only() -> io::Result<Self> {
         Self::of(LINKS)
     }
 
-    /// As [`NetlinkMonitor::open`], but of links and of routing: rules, default routes, and the
-    /// local route that comes and goes with an address. Those changes have no details, and are
-    /// reported as [`NetChange::Overrun`]. The renewal of an address is not heard.
+    /// Like [`NetlinkMonitor::open`], for links and routing. Changes to rules, default routes and
+    /// an address's local route are reported as [`NetChange::Overrun`], without details. Address
+    /// renewals are not reported.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn routing() -> io::Result<Self> {
         Self::of(LINKS | ROUTING)
     }
@@ -163,7 +163,7 @@ impl NetlinkMonitor {
 fn parse(message: &NetlinkMessage<'_>) -> Option<NetChange> {
     let payload = message.payload;
     match message.kind {
-        // Other families speak of ports (a bridge's "gone" is no end of the interface).
+        // Only AF_UNSPEC: with AF_BRIDGE, RTM_DELLINK means that a port left its bridge.
         RTM_NEWLINK | RTM_DELLINK if *payload.first()? == 0 => {
             let flags = u32_at(payload, 8)?;
             let name = attributes(payload.get(IFINFOMSG..)?)

@@ -15,7 +15,7 @@ impl NetlinkSocket {
     /// The Ethernet address of a neighbour on an interface, if the kernel knows it now.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn neighbour_mac(&mut self, index: u32, address: IpAddr) -> NetlinkResult<Option<[u8; 6]>> {
         let mut header = [0; NDMSG];
         header[0] = family(address);

@@ -31,7 +31,7 @@ const CT_MARK: u32 = 3;
 const LINK_HEADER: u32 = 0;
 const NETWORK_HEADER: u32 = 1;
 
-/// Where packets meet a chain: `NF_INET_*`.
+/// The netfilter hook of a chain: `NF_INET_*`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NftHook {
     Prerouting = 0,
@@ -47,11 +47,11 @@ impl NftHook {
     }
 }
 
-/// A part of a rule, which ends at the first condition that is not met.
+/// A condition or action in a rule. Evaluation stops at the first unmet condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NftStep {
     /// `iif N`
-    CameBy(u32),
+    InputInterface(u32),
     /// `ether saddr MAC`
     FromMac([u8; 6]),
     /// `ip saddr NETWORK/BITS`; the address is the first one of its network.
@@ -83,7 +83,7 @@ impl Nftables {
 
     /// How many rules a table has.
     pub(crate) fn count(&mut self, table: &str) -> NetlinkResult<usize> {
-        let is_its = |_, payload: &[u8]| {
+        let in_table = |_, payload: &[u8]| {
             let mut all = attributes(payload.get(INET.len()..)?);
             all.any(|(kind, name)| kind == 1 && text(name) == table).then_some(())
         };
@@ -92,10 +92,10 @@ impl Nftables {
         header.extend((table.len() as u16 + 5).to_ne_bytes());
         header.extend(1u16.to_ne_bytes());
         header.extend(table.bytes().chain([0]));
-        Ok(self.0.dump(GET_RULE, &header, "list the nftables rules", is_its)?.len())
+        Ok(self.0.dump(GET_RULE, &header, "list the nftables rules", in_table)?.len())
     }
 
-    /// Gives a table these rules and no others; without any it is removed.
+    /// Replaces all rules of a table, or removes the table if `rules` is empty.
     pub(crate) fn replace(&mut self, table: &str, rules: &[NftRule]) -> NetlinkResult<()> {
         let sequence = self.0.next_sequence();
         let (mut batch, mut fits) = (Vec::new(), true);
@@ -103,19 +103,19 @@ impl Nftables {
             Some(bytes) => batch.extend_from_slice(bytes),
             None => fits = false,
         };
-        // Only the last message is acknowledged; the refusal of any other comes before that.
+        // Only the last message requests an acknowledgement. Errors for the others arrive first.
         let last = |is_last: bool| if is_last { NLM_F_ACK } else { 0 };
         add(batch_mark(BATCH_BEGIN));
-        add(about(table, NEW_TABLE, NLM_F_CREATE));
-        add(about(table, DELETE_TABLE, last(rules.is_empty())));
+        add(table_request(table, NEW_TABLE, NLM_F_CREATE));
+        add(table_request(table, DELETE_TABLE, last(rules.is_empty())));
         if !rules.is_empty() {
-            add(about(table, NEW_TABLE, NLM_F_CREATE));
+            add(table_request(table, NEW_TABLE, NLM_F_CREATE));
             add(chain(table, NftHook::Prerouting));
             add(chain(table, NftHook::Forward));
         }
         for (number, (hook, steps)) in rules.iter().enumerate() {
             let flags = NLM_F_CREATE | NLM_F_APPEND | last(number + 1 == rules.len());
-            let mut request = about(table, NEW_RULE, flags);
+            let mut request = table_request(table, NEW_RULE, flags);
             request.text(2, hook.name());
             let expressions = request.nest(4);
             steps.iter().for_each(|step| step.put(&mut request));
@@ -137,7 +137,7 @@ fn batch_mark(kind: u16) -> NetlinkRequest {
     request
 }
 
-fn about(table: &str, kind: u16, flags: u16) -> NetlinkRequest {
+fn table_request(table: &str, kind: u16, flags: u16) -> NetlinkRequest {
     let mut request = NetlinkRequest::new(kind, flags);
     request.put(&INET);
     request.text(1, table);
@@ -145,7 +145,7 @@ fn about(table: &str, kind: u16, flags: u16) -> NetlinkRequest {
 }
 
 fn chain(table: &str, hook: NftHook) -> NetlinkRequest {
-    let mut request = about(table, NEW_CHAIN, NLM_F_CREATE);
+    let mut request = table_request(table, NEW_CHAIN, NLM_F_CREATE);
     request.text(3, hook.name());
     let nest = request.nest(4);
     request.attribute(1, &(hook as u32).to_be_bytes());
@@ -208,7 +208,9 @@ fn from_network(to: &mut NetlinkRequest, network: IpAddr, bits: u8) {
 impl NftStep {
     fn put(self, to: &mut NetlinkRequest) {
         match self {
-            NftStep::CameBy(index) => key_equals(to, "meta", META_IIF, &index.to_ne_bytes()),
+            NftStep::InputInterface(index) => {
+                key_equals(to, "meta", META_IIF, &index.to_ne_bytes())
+            }
             NftStep::FromMac(mac) => {
                 load(to, LINK_HEADER, 6, 6);
                 equals(to, &mac);

@@ -36,22 +36,22 @@ pub struct KernelRoute {
 }
 
 impl NetlinkSocket {
-    /// Where what is meant for other networks goes.
+    /// The default gateways for IPv4 and IPv6.
     pub fn gateways(&mut self) -> Vec<IpAddr> {
-        // Addresses of documentation, which nobody has: they go where everything goes.
+        // Documentation addresses normally have no specific route, so they take the default one.
         let anywhere: [IpAddr; 2] = [
             Ipv4Addr::new(192, 0, 2, 1).into(),
             Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1).into(),
         ];
-        let ways = anywhere.into_iter().filter_map(|to| self.route_to(to, None).ok()?);
-        ways.filter_map(|route| route.gateway).collect()
+        let routes = anywhere.into_iter().filter_map(|to| self.route_to(to, None).ok()?);
+        routes.filter_map(|route| route.gateway).collect()
     }
 
     /// The route to `address`, leaving through interface `through` if that is given; `None` if
     /// there is none.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn route_to(
         &mut self,
         address: IpAddr,
@@ -64,7 +64,7 @@ impl NetlinkSocket {
     /// none.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn route_from(
         &mut self,
         source: IpAddr,
@@ -109,7 +109,7 @@ impl NetlinkSocket {
     /// Adds a route to `destination` (address, prefix length): over `gateway`, or on the link.
     ///
     /// # Errors
-    /// The kernel's: `EXIST` if it is there, `NETUNREACH` for a gateway that is not on the link.
+    /// For example `EXIST` if it is there, `NETUNREACH` for a gateway that is not on the link.
     pub fn add_route(
         &mut self,
         destination: (IpAddr, u8),

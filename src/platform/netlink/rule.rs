@@ -24,38 +24,38 @@ const TO_TABLE: u8 = 1;
 const INVERT: u8 = 2;
 /// Bytes of `struct fib_rule_hdr`.
 const HEADER: usize = 12;
-/// The interface that a packet of this machine's own comes in by, for a rule.
+/// The input interface by which a rule matches locally generated packets.
 const LOOPBACK: &str = "lo";
 
-/// Packets for which all of this is so are looked up in a table.
+/// A policy routing rule. Packets that match all its selectors are looked up in `table`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RoutingRule {
-    /// The rules with the lowest number come first; of equal ones, the one that was added first.
+    /// Lower numbers are evaluated first; equal ones in the order in which they were added.
     pub priority: u32,
-    /// They come from this network (address, prefix length).
+    /// The IPv4 source network (address, prefix length).
     pub from: Option<(Ipv4Addr, u8)>,
-    /// They go to this network.
+    /// The IPv4 destination network.
     pub to: Option<(Ipv4Addr, u8)>,
-    /// They have this mark, in the bits of `mask`.
+    /// The firewall mark, compared under `mask`.
     pub mark: Option<u32>,
-    /// This machine itself sends them.
+    /// Matches only locally generated packets.
     pub own: bool,
     /// The table.
     pub table: u32,
-    /// Of what is found there only routes with a longer prefix count.
+    /// `suppress_prefixlength`: ignores routes whose prefix is this long or shorter.
     pub longer_than: Option<u32>,
     /// The bits of the mark that are compared.
     pub mask: u32,
-    /// It is for the packets for which all of this is not so.
+    /// Inverts the match.
     pub inverted: bool,
     /// It is a rule for IPv6.
     pub ipv6: bool,
-    /// They come from this IPv6 network.
+    /// The IPv6 source network.
     pub from6: Option<(Ipv6Addr, u8)>,
 }
 
 impl RoutingRule {
-    /// For every packet.
+    /// A rule that matches every IPv4 packet.
     pub fn new(priority: u32, table: u32) -> RoutingRule {
         RoutingRule {
             priority,
@@ -78,7 +78,7 @@ impl RoutingRule {
         header[0] = if self.ipv6 { libc::AF_INET6 } else { libc::AF_INET } as u8;
         (header[1], header[2]) = (bits(self.to), self.from6.map_or(bits(self.from), |it| it.1));
         header[8..].copy_from_slice(&u32::from(INVERT * u8::from(self.inverted)).to_ne_bytes());
-        // The attribute has room for all tables.
+        // The table goes into `FRA_TABLE`, because the header field has only eight bits.
         (header[4], header[7]) = (libc::RT_TABLE_UNSPEC, TO_TABLE);
         let mut request = NetlinkRequest::new(kind, NLM_F_ACK | flags);
         request.put(&header);
@@ -106,8 +106,8 @@ impl RoutingRule {
         request
     }
 
-    /// The rule, and whether it is ours. `None`: it is no rule for a table, or it says something
-    /// that this type cannot hold.
+    /// Parses a rule, and returns whether it is ours. `None` if it is not a table lookup or has
+    /// selectors that this type cannot represent.
     fn parse(kind: u16, payload: &[u8]) -> Option<(RoutingRule, bool)> {
         let header = payload.first_chunk::<HEADER>()?;
         let ipv6 = header[0] == libc::AF_INET6 as u8;
@@ -132,7 +132,7 @@ impl RoutingRule {
                 }
                 (FRA_TABLE, _) => rule.table = u32_at(value, 0)?,
                 (FRA_PROTOCOL, _) => {}
-                // What a newer kernel adds to all rules must not hide ours.
+                // Ignore unknown attributes on our own rules, because a newer kernel may add some.
                 _ if !ours => return None,
                 _ => {}
             }
@@ -147,10 +147,10 @@ fn is_ours(payload: &[u8]) -> bool {
 }
 
 impl NetlinkSocket {
-    /// The IPv4 rules that this program has made, in the order in which they count.
+    /// The IPv4 rules that Latido added, in evaluation order.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn own_rules(&mut self) -> NetlinkResult<Vec<RoutingRule>> {
         Ok(self.rules(true)?.0)
     }
@@ -174,19 +174,19 @@ impl NetlinkSocket {
         Ok((of(true), of(false)))
     }
 
-    /// Adds a rule, behind those of the same priority; even if there is one like it.
+    /// Adds a rule after those with the same priority, even if it is a duplicate.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn add_rule(&mut self, rule: &RoutingRule) -> NetlinkResult<()> {
         let request = rule.request(RTM_NEWRULE, NLM_F_CREATE);
         self.command(request, || format!("add a routing rule for table {}", rule.table))
     }
 
-    /// Removes the first rule that is like this. False: there is none.
+    /// Removes the first matching rule. Returns false if there is none.
     ///
     /// # Errors
-    /// The kernel's.
+    /// Any error from the kernel.
     pub fn delete_rule(&mut self, rule: &RoutingRule) -> NetlinkResult<bool> {
         let what = || format!("remove a routing rule for table {}", rule.table);
         match self.command(rule.request(RTM_DELRULE, 0), what) {

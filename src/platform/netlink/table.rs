@@ -291,10 +291,10 @@ impl TableRoute {
         let left = left.filter(|left| *left != 0).map(|left| (left as i32 / 100).max(1) as u32);
         let left = left.filter(|left| *left < 1 << 24);
         route.set(RTA_EXPIRES, left.map(|left| left.to_ne_bytes().to_vec()));
-        if let Some((_, ways)) =
+        if let Some((_, next_hops)) =
             route.attributes.iter_mut().find(|(kind, _)| *kind == RTA_MULTIPATH)
         {
-            keep_given_flags(ways);
+            clear_status_flags(next_hops);
         }
         Some(route)
     }
@@ -319,12 +319,12 @@ impl TableRoute {
 }
 
 /// Clears the status flags in each `struct rtnexthop`.
-fn keep_given_flags(ways: &mut [u8]) {
+fn clear_status_flags(next_hops: &mut [u8]) {
     let mut at = 0;
-    while let Some(length) = u16_at(ways, at).map(usize::from)
+    while let Some(length) = u16_at(next_hops, at).map(usize::from)
         && length >= RTNEXTHOP
     {
-        if let Some(flags) = ways.get_mut(at + 2) {
+        if let Some(flags) = next_hops.get_mut(at + 2) {
             *flags &= RTNH_F_ONLINK;
         }
         at += length.next_multiple_of(4);

@@ -1,10 +1,9 @@
-//! A watchdog that stays open while one engine follows another.
+//! A store that keeps the watchdog device open across engine restarts.
 //!
-//! Whoever closes the device pets it once more, and so does whoever opens it: a daemon that is
-//! killed and started again would let a machine live on that was to be reset. So the supervisor has
-//! a *drawer*, a pair of sockets that every engine inherits. An engine puts the open device in, as
-//! a message to its successor: as long as that lies there, nothing is closed. The kernel empties it
-//! when the supervisor and the engine have both gone.
+//! Both closing and opening the device pet it, so restarting the engine could postpone a reset that
+//! is due. To avoid that, the supervisor has a socket pair that every engine inherits. An engine
+//! sends the device's descriptor into it, and the queued message keeps the device open for the next
+//! engine. The kernel discards it when both processes have exited.
 use super::WatchdogRequest;
 use rustix::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd, RawFd};
 use rustix::fs::FileType;
@@ -18,10 +17,10 @@ use std::mem::MaybeUninit;
 use std::path::Path;
 use std::sync::OnceLock;
 
-/// Tells an engine whose child it must be, and the numbers of both ends.
+/// The variable that passes the supervisor's PID and both descriptors to an engine.
 const ENV: &str = "LATIDO_DRAWER";
 
-/// This process's, if it is an engine with a supervisor.
+/// The store that this engine inherited from its supervisor, if any.
 static INHERITED: OnceLock<FdStore> = OnceLock::new();
 
 /// Holds one open device for the next engine.
@@ -32,10 +31,10 @@ pub struct FdStore {
 }
 
 impl FdStore {
-    /// An empty one, for the supervisor. Whatever it starts inherits it.
+    /// Creates an empty store, which all children of this process inherit.
     ///
     /// # Errors
-    /// Those of `socketpair(2)`.
+    /// `socketpair(2)` fails.
     pub fn new() -> io::Result<FdStore> {
         let (family, flags) = (AddressFamily::UNIX, SocketFlags::NONBLOCK);
         let (into, out) = socketpair(family, SocketType::SEQPACKET, flags, None)?;
@@ -48,7 +47,7 @@ impl FdStore {
         (ENV, format!("{} {into} {out}", std::process::id()))
     }
 
-    /// Puts a device in, which was asked for a timeout of so many seconds, in the place of another.
+    /// Stores a device and its requested timeout in seconds, replacing any previous one.
     fn keep(&self, device: BorrowedFd<'_>, asked: u32) -> io::Result<()> {
         while self.take().is_some() {}
         let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
@@ -60,7 +59,7 @@ impl FdStore {
         Ok(())
     }
 
-    /// Takes out what is in it.
+    /// Removes and returns the stored device and timeout.
     fn take(&self) -> Option<(OwnedFd, u32)> {
         let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
         let mut rights = RecvAncillaryBuffer::new(&mut space);
@@ -74,7 +73,7 @@ impl FdStore {
         Some((device?, u32::from_le_bytes(text)))
     }
 
-    /// Takes `device` out, if it is that one.
+    /// Like [`Self::take`], but only if the stored device is `device`.
     fn take_this(&self, device: &Path) -> Option<(OwnedFd, u32)> {
         let (kept, asked) = self.take()?;
         let number = rustix::fs::fstat(&kept).ok()?.st_rdev;
@@ -86,17 +85,18 @@ impl FdStore {
     }
 }
 
-/// For an engine, before it starts anything: what it starts must not keep the device open.
+/// Adopts the supervisor's store. An engine must call this before starting children, which would
+/// otherwise keep the device open.
 pub fn inherit() {
-    let Some(drawer) = std::env::var(ENV).ok().and_then(|text| found(&text)) else { return };
-    let _ = INHERITED.set(drawer);
+    let Some(store) = std::env::var(ENV).ok().and_then(|text| from_variable(&text)) else { return };
+    let _ = INHERITED.set(store);
 }
 
-fn found(text: &str) -> Option<FdStore> {
+fn from_variable(text: &str) -> Option<FdStore> {
     let mut numbers = text.split(' ').map(str::parse::<RawFd>);
     let mut next = || numbers.next()?.ok();
     let (parent, into, out) = (next()?, next()?, next()?);
-    // A script that inherits the variable has other descriptors of these numbers.
+    // In a script that inherited the variable, these numbers name other descriptors.
     let ours = rustix::process::getppid()?.as_raw_nonzero().get() == parent;
     (ours && into != out).then(|| Some(FdStore { into: socket(into)?, out: socket(out)? }))?
 }
@@ -114,23 +114,23 @@ fn socket(number: RawFd) -> Option<OwnedFd> {
     (known && fcntl_setfd(&fd, FdFlags::CLOEXEC).is_ok()).then_some(fd)
 }
 
-/// The device as a predecessor has left it, and the timeout that it was asked for.
+/// Takes the device that the previous engine stored, with its requested timeout.
 pub(super) fn take(device: &Path) -> Option<(OwnedFd, u32)> {
     INHERITED.get()?.take_this(device)
 }
 
-/// It stays open from now on, whatever becomes of this engine.
+/// Keeps the device open even if this engine dies.
 pub(super) fn keep(device: BorrowedFd<'_>, wanted: &WatchdogRequest) {
-    if let Some(drawer) = INHERITED.get() {
-        // Without that a restart pets it, as it does without a supervisor.
-        let _ = drawer.keep(device, wanted.seconds());
+    if let Some(store) = INHERITED.get() {
+        // If this fails, a restart pets the device, as it does without a supervisor.
+        let _ = store.keep(device, wanted.seconds());
     }
 }
 
-/// It is to be closed.
+/// Drops the stored descriptor, so that the device can be closed.
 pub(super) fn forget() {
-    if let Some(drawer) = INHERITED.get() {
-        drop(drawer.take());
+    if let Some(store) = INHERITED.get() {
+        drop(store.take());
     }
 }
 
@@ -144,36 +144,36 @@ mod tests {
     fn a_device_stays_open_until_it_is_taken_out() {
         let (ours, path) = terminal();
         let open = || rustix::fs::open(&path, OFlags::RDWR | OFlags::NOCTTY, Mode::empty());
-        // Whoever holds one end of a terminal sees the last close of the other.
+        // The master gets POLLHUP when the last descriptor of the slave is closed.
         let closed = || {
             let mut fds = [rustix::event::PollFd::new(&ours, rustix::event::PollFlags::IN)];
             let now = rustix::event::Timespec { tv_sec: 0, tv_nsec: 0 };
             rustix::event::poll(&mut fds, Some(&now)).expect("polled");
             fds[0].revents().contains(rustix::event::PollFlags::HUP)
         };
-        let drawer = FdStore::new().expect("a drawer");
-        drawer.keep(open().expect("opened").as_fd(), 10).expect("kept");
+        let store = FdStore::new().expect("a drawer");
+        store.keep(open().expect("opened").as_fd(), 10).expect("kept");
         assert!(!closed(), "its engine has gone, and it is open");
         let (_other, elsewhere) = terminal();
-        assert!(drawer.take_this(&elsewhere).is_none());
-        let (device, asked) = drawer.take_this(&path).expect("still there");
+        assert!(store.take_this(&elsewhere).is_none());
+        let (device, asked) = store.take_this(&path).expect("still there");
         assert_eq!(asked, 10);
         // The next engine leaves it to its own successor.
-        drawer.keep(device.as_fd(), 20).expect("kept");
-        drawer.keep(device.as_fd(), 30).expect("kept");
+        store.keep(device.as_fd(), 20).expect("kept");
+        store.keep(device.as_fd(), 30).expect("kept");
         drop(device);
         assert!(!closed());
-        assert_eq!(drawer.take().expect("one").1, 30);
-        assert!(drawer.take().is_none() && closed(), "it was there once");
+        assert_eq!(store.take().expect("one").1, 30);
+        assert!(store.take().is_none() && closed(), "it was there once");
     }
 
     #[test]
     fn only_a_child_of_the_supervisor_finds_it() {
-        let drawer = FdStore::new().expect("a drawer");
-        let (_, text) = drawer.variable();
+        let store = FdStore::new().expect("a drawer");
+        let (_, text) = store.variable();
         // This process is the supervisor, not its child.
         for text in [text.as_str(), "", "1", "x y z", "1 2 3 4"] {
-            assert!(found(text).is_none(), "{text}");
+            assert!(from_variable(text).is_none(), "{text}");
         }
     }
 }

@@ -6,10 +6,10 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
-/// A process.
+/// A process that has a watchdog device open.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WatchdogHolder {
-    /// Its number.
+    /// Its PID.
     pub pid: u32,
     /// Its name.
     pub name: String,
@@ -48,28 +48,27 @@ pub fn holder(device: &Path) -> Option<WatchdogHolder> {
     Some(WatchdogHolder { pid, name: name.trim().to_owned() })
 }
 
-/// How long the init system lets the device wait, where the kernel does not tell: Raspberry Pi OS
-/// before May 2025 shows nothing of its watchdogs. Unknown is as long as systemd's own default. It
-/// is asked once in a boot: a new engine has no time to wait for it. `runtime`: where the answer
-/// stays.
+/// The watchdog timeout that systemd uses, or 60 s if it is unknown. Needed where sysfs lacks it,
+/// as on Raspberry Pi OS before May 2025. The answer is cached in `runtime`, because a restarting
+/// engine has no time to run `systemctl`.
 pub fn kept_by_init(runtime: &Path) -> Duration {
     const UNKNOWN: Duration = Duration::from_secs(60);
-    const PATIENCE: Duration = Duration::from_secs(2);
+    const TIMEOUT: Duration = Duration::from_secs(2);
     let file = runtime.join("init-watchdog");
-    let told = std::fs::read_to_string(&file).ok();
-    let answer = told.or_else(|| {
+    let cached = std::fs::read_to_string(&file).ok();
+    let answer = cached.or_else(|| {
         let mut command = Command::new("systemctl");
         command.args(["show", "--property=RuntimeWatchdogUSec", "--value"]);
-        let answer = printed_by(command, PATIENCE)?;
-        // Else the next one asks again.
+        let answer = printed_by(command, TIMEOUT)?;
+        // If this fails, the next engine asks again.
         let _ = std::fs::write(&file, &answer);
         Some(answer)
     });
-    answer.and_then(|text| spelled_out(&text)).filter(|span| !span.is_zero()).unwrap_or(UNKNOWN)
+    answer.and_then(|text| parse_time_span(&text)).filter(|span| !span.is_zero()).unwrap_or(UNKNOWN)
 }
 
 /// A time as systemd writes it (systemd.time(7)), such as `1min 30s`.
-fn spelled_out(text: &str) -> Option<Duration> {
+fn parse_time_span(text: &str) -> Option<Duration> {
     let mut sum = Duration::ZERO;
     for word in text.split_whitespace() {
         let at = word.find(|letter: char| letter.is_ascii_alphabetic()).unwrap_or(word.len());
@@ -88,7 +87,7 @@ fn spelled_out(text: &str) -> Option<Duration> {
     Some(sum)
 }
 
-/// The device's number; the old name of the first watchdog counts as its new one.
+/// The device number. The legacy `/dev/watchdog` maps to that of `/dev/watchdog0`.
 fn number(path: &Path) -> Option<u64> {
     let known = std::fs::metadata(path).ok().filter(|known| known.file_type().is_char_device())?;
     let legacy = rustix::fs::makedev(10, 130);
@@ -104,7 +103,7 @@ mod tests {
 
     #[test]
     fn times_are_read_as_systemd_writes_them() {
-        let seconds = |text| spelled_out(text).map(|span| span.as_secs_f64());
+        let seconds = |text| parse_time_span(text).map(|span| span.as_secs_f64());
         assert_eq!(seconds("1min 30s\n"), Some(90.0));
         assert_eq!(seconds("15s"), Some(15.0));
         assert_eq!(seconds("0"), Some(0.0));

@@ -141,15 +141,15 @@ pub struct SysfsInfo {
 impl SysfsInfo {
     /// The maximum time from last feeding the watchdog to the reset, if the timeout is known.
     pub fn bound(&self) -> Option<Duration> {
-        let habit = DriverQuirk::of(self.identity.as_deref().unwrap_or_default());
-        Some(habit.bound(Duration::from_secs(self.timeout?.into())))
+        let quirk = DriverQuirk::of(self.identity.as_deref().unwrap_or_default());
+        Some(quirk.bound(Duration::from_secs(self.timeout?.into())))
     }
 }
 
 /// The maximum time to a reset if this timeout is requested, given the driver's known quirks.
 pub fn expected(device: &Path, timeout: Duration) -> Duration {
-    let habit = DriverQuirk::of(known(device).identity.as_deref().unwrap_or_default());
-    habit.bound(timeout.min(Duration::from_secs(habit.longest.into())))
+    let quirk = DriverQuirk::of(known(device).identity.as_deref().unwrap_or_default());
+    quirk.bound(timeout.min(Duration::from_secs(quirk.longest.into())))
 }
 
 /// Reads a device's properties from sysfs.

@@ -7,9 +7,9 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Written when the device had its time and the machine was still there.
+/// The last line if the machine survived the timeout.
 const NEVER: &str = "never";
-/// Between two marks, at least: each one waits for the disk.
+/// The minimum interval between marks. Each is synced to disk.
 pub const APART: Duration = Duration::from_millis(250);
 
 /// There is one file for each kind of device, so that a test of one does not replace the result of
@@ -42,7 +42,7 @@ impl ResetTest {
         Ok(ResetTest { file, begun })
     }
 
-    /// The machine is still there.
+    /// Records that the machine is still running.
     ///
     /// # Errors
     /// The file cannot be written.
@@ -51,7 +51,7 @@ impl ResetTest {
         self.file.sync_data()
     }
 
-    /// It should have been reset, and was not.
+    /// Records that the device failed to reset the machine.
     ///
     /// # Errors
     /// The file cannot be written.
@@ -64,14 +64,14 @@ impl ResetTest {
 /// What the last test of a device showed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ResetResult {
-    /// It reset the machine. The three times: the timeout that it had, how long the machine was
-    /// still seen to run, and by when it had certainly been reset.
+    /// The device reset the machine. The fields are its timeout, and the lower and upper bound of
+    /// the time to the reset.
     Resets(Duration, Duration, Duration),
-    /// It did not.
+    /// The device did not reset the machine. The field is the test's file.
     Never(PathBuf),
 }
 
-/// What is known of a device by a test; `None`: nothing, or the machine has not started since.
+/// The result of a device's last test; `None` if there was no test, or no reboot since it began.
 pub fn measured(state_dir: &Path, identity: &str) -> Option<ResetResult> {
     let path = file(state_dir, identity);
     let text = std::fs::read_to_string(&path).ok()?;
@@ -85,23 +85,23 @@ pub fn measured(state_dir: &Path, identity: &str) -> Option<ResetResult> {
     let marks: Vec<u64> = marks.iter().filter_map(|mark| mark.parse().ok()).collect();
     let now = clock::boot().ok()?;
     let last = *marks.last().filter(|_| then != now)?;
-    // The next mark was never finished: it may have waited as long for the disk as any before.
+    // The unfinished next mark may have taken as long as the slowest earlier one.
     let gaps = marks.windows(2).map(|pair| pair[1].saturating_sub(pair[0]));
     let gap = gaps.max().unwrap_or(0).max(APART.as_millis() as u64);
     let ms = Duration::from_millis;
-    // The engine may have petted it for the last time an eighth of the timeout before.
+    // The engine's last pet may precede the test's start by an eighth of the timeout.
     Some(ResetResult::Resets(timeout, ms(last), ms(last + 2 * gap) + timeout / 8))
 }
 
 impl ArmedInfo {
-    /// Counts with what was measured, where that says something: a test that was broken off, or
-    /// that ended by somebody's hand, has its last mark long before the device's time.
+    /// Adjusts `timeout` to a test's result. A test whose marks end well before the device's
+    /// timeout was aborted, and is ignored.
     pub fn count(&mut self, measured: &ResetResult) {
         let ResetResult::Resets(timeout, least, most) = measured else { return };
         if *timeout != self.said || *least < self.said * 3 / 4 {
             return;
         }
-        // Where the driver may take longer, the marks must exclude that it did.
+        // Drop a quirk's extra time only if the marks prove that the reset came sooner.
         let excluded = self.timeout == self.said || *most < self.timeout;
         let at_once = *least <= self.said * 11 / 10 && excluded;
         self.timeout = if at_once { self.said } else { self.timeout.max(*most) };
@@ -114,15 +114,15 @@ mod tests {
     use super::*;
     use latido_testing::TempDir;
 
-    const SAID: Duration = Duration::from_secs(10);
+    const REPORTED: Duration = Duration::from_secs(10);
 
-    /// What is counted after a test that left these marks, by a driver that may take twice its
-    /// time.
+    /// The timeout bound after a test with these marks, for a driver that may take twice its
+    /// timeout.
     fn counted(boot: &str, marks: &[&str]) -> Duration {
         let dir = TempDir::new();
         let text = format!("10\n{boot}\n{}\n", marks.join("\n"));
         std::fs::write(file(&dir, "iTCO_wdt"), text).expect("written");
-        let mut info = ArmedInfo { timeout: SAID * 2, said: SAID, ..ArmedInfo::default() };
+        let mut info = ArmedInfo { timeout: REPORTED * 2, said: REPORTED, ..ArmedInfo::default() };
         measured(&dir, "iTCO_wdt").inspect(|found| info.count(found));
         assert_eq!(measured(&dir, "Software Watchdog"), None, "another device");
         info.timeout
@@ -130,25 +130,25 @@ mod tests {
 
     #[test]
     fn the_last_mark_before_a_reset_tells_how_long_it_took() {
-        assert_eq!(counted("another boot", &["8900", "9150", "9400"]), SAID);
+        assert_eq!(counted("another boot", &["8900", "9150", "9400"]), REPORTED);
         let stalled = counted("another boot", &["250", "9800"]);
-        assert!(stalled > SAID * 2, "the disk stood still: {stalled:?}");
+        assert!(stalled > REPORTED * 2, "the disk stood still: {stalled:?}");
         let twice = counted("another boot", &["18500", "18800", "19100"]);
         assert_eq!(twice, Duration::from_millis(19_100 + 600 + 1_250));
-        assert_eq!(counted("another boot", &["250", "500", "3000"]), SAID * 2, "broken off");
+        assert_eq!(counted("another boot", &["250", "500", "3000"]), REPORTED * 2, "broken off");
         let now = clock::boot().expect("/proc is mounted");
-        assert_eq!(counted(&now, &["250", "9400"]), SAID * 2, "no reset since");
+        assert_eq!(counted(&now, &["250", "9400"]), REPORTED * 2, "no reset since");
     }
 
     #[test]
-    fn a_device_that_did_not_bite_is_remembered_whatever_is_tested_next() {
+    fn a_failed_test_survives_the_test_of_another_device() {
         let temp = TempDir::new();
         let dir = temp.path("state");
-        let mut marks = ResetTest::begin(&dir, "iTCO_wdt", SAID).expect("begun");
+        let mut marks = ResetTest::begin(&dir, "iTCO_wdt", REPORTED).expect("begun");
         marks.mark().expect("marked");
         assert_eq!(measured(&dir, "iTCO_wdt"), None, "under way");
         marks.never().expect("noted");
-        drop(ResetTest::begin(&dir, "Software Watchdog", SAID).expect("begun"));
+        drop(ResetTest::begin(&dir, "Software Watchdog", REPORTED).expect("begun"));
         assert_eq!(measured(&dir, "iTCO_wdt"), Some(ResetResult::Never(file(&dir, "iTCO_wdt"))));
     }
 }

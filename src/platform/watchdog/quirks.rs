@@ -1,25 +1,25 @@
 //! Quirks of watchdog drivers that do not behave as they report.
 //!
-//! Each line stands beside its source in docs/outside.md.
+//! docs/outside.md gives the source of each.
 use std::time::Duration;
 
 /// How a driver deviates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct DriverQuirk {
-    /// It takes more seconds than this, and then counts wrongly.
+    /// The longest timeout that works, in seconds. The driver accepts more, but miscounts it.
     pub(super) longest: u32,
-    /// It may let the timeout pass so many times before it resets the machine.
+    /// How many times the timeout may elapse before the reset.
     pub(super) rounds: u32,
 }
 
 impl DriverQuirk {
-    /// That of a driver, by how it calls itself.
+    /// The quirks of the driver with this identity.
     pub(super) fn of(identity: &str) -> DriverQuirk {
         let usual = DriverQuirk { longest: u32::MAX, rounds: 1 };
         match identity {
-            // 20 bits at 65536 a second; the kernel takes more and loses what is above.
+            // A 20-bit counter at 65536 Hz. The kernel accepts larger values and truncates them.
             "Broadcom BCM2835 Watchdog timer" => DriverQuirk { longest: 15, ..usual },
-            // Some boards reset at the second end of its timer only.
+            // Some boards reset only on the timer's second expiry.
             "iTCO_wdt" => DriverQuirk { rounds: 2, ..usual },
             _ => usual,
         }

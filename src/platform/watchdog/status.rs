@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-/// What resets this machine when it hangs; the best first.
+/// The mechanism that resets this machine when it hangs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Applies {
     /// Nothing is configured.
@@ -13,23 +13,23 @@ pub enum Applies {
     Nothing,
     /// A device: hardware, or the kernel's timer.
     Device(ArmedInfo),
-    /// The service manager reboots the machine when the service is silent for so long.
+    /// The service manager reboots the machine if the service is silent for this long.
     Manager(Duration),
-    /// This program reboots the machine when it cannot stop something; nothing does when it hangs.
+    /// Latido reboots the machine if it cannot stop a resource. Hangs are not covered.
     Reboot,
 }
 
-/// What was chosen when the engine started.
+/// The watchdog setup that the engine chose at start-up.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fact {
-    /// What applies.
+    /// The mechanism in use.
     pub applies: Applies,
-    /// This machine runs nothing any more so long after the last pet; what the leases count with.
+    /// The maximum time from the last pet until the machine stops. Leases rely on it.
     pub bound: Option<Duration>,
-    /// Why what would be better does not apply: each with its cure.
+    /// Why each better mechanism is unavailable, with the fix.
     pub passed_over: Vec<String>,
-    /// The service manager kills an engine that was silent for so long, and starts the service
-    /// again. That resets no machine, so nothing counts with it.
+    /// The silence after which the service manager restarts the daemon. Leases do not rely on it,
+    /// because the machine is not reset.
     pub restarts_after: Option<Duration>,
     /// The messages of `passed_over`, and of the device's texts.
     pub messages: MessageTable,
@@ -47,29 +47,29 @@ struct WatchdogShared {
 pub struct WatchdogStatus(Arc<WatchdogShared>);
 
 impl WatchdogStatus {
-    /// What was chosen.
+    /// The chosen setup.
     pub fn fact(&self) -> Fact {
         self.0.fact.get().cloned().unwrap_or_default()
     }
 
-    /// Notes what was chosen, once.
+    /// Records the chosen setup. Only the first call has an effect.
     pub fn choose(&self, fact: Fact) {
         let _ = self.0.fact.set(fact);
     }
 
-    /// Whether this machine is certainly reset within the bound once nobody pets it: by a device,
-    /// and one that could be petted the last time.
+    /// Whether a reset within the bound is guaranteed: a device is in use, its last pet succeeded,
+    /// and no test is running.
     pub fn works(&self) -> bool {
         let device = matches!(self.fact().applies, Applies::Device(_));
         device && self.errno() == 0 && !self.is_held_back()
     }
 
-    /// For a test: whether nobody is to pet it.
+    /// Whether `latido watchdog test` has suspended petting.
     pub fn is_held_back(&self) -> bool {
         self.0.held_back.load(Ordering::Acquire)
     }
 
-    /// For a test: nobody pets it any more, or again.
+    /// Suspends or resumes petting, for `latido watchdog test`.
     pub fn hold_back(&self, held_back: bool) {
         self.0.held_back.store(held_back, Ordering::Release);
     }

@@ -16,29 +16,29 @@ pub(super) fn terminal() -> (rustix::fd::OwnedFd, PathBuf) {
 
 /// A mock watchdog that records calls and resets nothing.
 #[derive(Clone)]
-struct Shim {
+struct MockDriver {
     support: Support,
     longest: u32,
     present: Arc<Mutex<u32>>,
-    said: Arc<Mutex<Vec<&'static str>>>,
+    calls: Arc<Mutex<Vec<&'static str>>>,
 }
 
-impl Shim {
-    fn new(options: u32, longest: u32) -> Shim {
-        Shim {
+impl MockDriver {
+    fn new(options: u32, longest: u32) -> MockDriver {
+        MockDriver {
             support: Support { options, identity: "Shim".into() },
             longest,
             present: Arc::new(Mutex::new(60)),
-            said: Arc::default(),
+            calls: Arc::default(),
         }
     }
 
-    fn said(&self) -> Vec<&'static str> {
-        self.said.lock().expect("said").clone()
+    fn calls(&self) -> Vec<&'static str> {
+        self.calls.lock().expect("said").clone()
     }
 }
 
-impl Driver for Shim {
+impl Driver for MockDriver {
     fn support(&self) -> io::Result<Support> {
         Ok(self.support.clone())
     }
@@ -71,12 +71,12 @@ impl Driver for Shim {
     }
 
     fn pet(&self) -> io::Result<()> {
-        self.said.lock().expect("said").push("pet");
+        self.calls.lock().expect("said").push("pet");
         Ok(())
     }
 
     fn allow_close(&self) -> io::Result<()> {
-        self.said.lock().expect("said").push("V");
+        self.calls.lock().expect("said").push("V");
         Ok(())
     }
 }
@@ -92,7 +92,7 @@ fn wanted(seconds: u64, pretimeout: Option<u64>) -> WatchdogRequest {
 const ALL: u32 = SETTIMEOUT | MAGICCLOSE | PRETIMEOUT;
 
 #[test]
-fn what_the_device_says_counts_not_what_was_asked_for() {
+fn the_reported_timeout_overrides_the_requested_one() {
     for (options, longest, asked, expected, remarks) in [
         (ALL, 60, 10, 10, 0),
         // The Raspberry Pi's watchdog.
@@ -100,7 +100,7 @@ fn what_the_device_says_counts_not_what_was_asked_for() {
         (ALL & !SETTIMEOUT, 60, 10, 60, 2),
         (ALL, 0, 10, 60, 2),
     ] {
-        let armed = Armed::arm(Shim::new(options, longest), None, &wanted(asked, None));
+        let armed = Armed::arm(MockDriver::new(options, longest), None, &wanted(asked, None));
         let info = armed.map_err(|why| why.to_string()).expect("armed").info().clone();
         assert_eq!(info.timeout, Duration::from_secs(expected), "{info:?}");
         assert_eq!(info.remarks.len(), remarks, "{info:?}");
@@ -109,80 +109,80 @@ fn what_the_device_says_counts_not_what_was_asked_for() {
 }
 
 #[test]
-fn what_a_driver_does_counts_not_what_it_says() {
-    for (identity, asked, said, counted) in [
+fn driver_quirks_override_the_reported_timeout() {
+    for (identity, asked, reported, counted) in [
         ("Broadcom BCM2835 Watchdog timer", 16, 15, 15),
         ("Broadcom BCM2835 Watchdog timer", 10, 10, 10),
         ("iTCO_wdt", 10, 10, 20),
         ("i6300ESB timer", 60, 60, 60),
     ] {
         // The kernel would accept a longer timeout.
-        let mut shim = Shim::new(ALL, 1000);
-        shim.support.identity = identity.into();
-        let armed = Armed::arm(shim.clone(), None, &wanted(asked, None));
+        let mut mock = MockDriver::new(ALL, 1000);
+        mock.support.identity = identity.into();
+        let armed = Armed::arm(mock.clone(), None, &wanted(asked, None));
         let info = armed.unwrap_or_else(|_| panic!("armed")).info().clone();
-        let told = (info.said.as_secs(), info.timeout.as_secs());
-        assert_eq!(told, (said, counted), "{identity}");
-        assert_eq!(info.remarks.is_empty(), said == asked && said == counted, "{info:?}");
+        let actual = (info.said.as_secs(), info.timeout.as_secs());
+        assert_eq!(actual, (reported, counted), "{identity}");
+        assert_eq!(info.remarks.is_empty(), reported == asked && reported == counted, "{info:?}");
         // A watchdog that an earlier version left with too long a timeout.
-        *shim.present.lock().expect("present") = u32::try_from(asked).expect("short");
-        let armed = Armed::take_over(shim.clone(), None, &wanted(asked, None));
+        *mock.present.lock().expect("present") = u32::try_from(asked).expect("short");
+        let armed = Armed::take_over(mock.clone(), None, &wanted(asked, None));
         drop(armed.unwrap_or_else(|_| panic!("armed")));
-        assert_eq!(u64::from(*shim.present.lock().expect("present")), said, "{identity}");
+        assert_eq!(u64::from(*mock.present.lock().expect("present")), reported, "{identity}");
     }
 }
 
 #[test]
-fn a_device_without_a_bound_is_let_go_again() {
-    let shim = Shim::new(ALL, 0);
+fn a_device_without_a_timeout_is_rejected_and_stopped() {
+    let mock = MockDriver::new(ALL, 0);
     for present in [0, u32::MAX] {
-        *shim.present.lock().expect("present") = present;
-        let why = Armed::arm(shim.clone(), None, &wanted(10, None)).err().expect("refused");
+        *mock.present.lock().expect("present") = present;
+        let why = Armed::arm(mock.clone(), None, &wanted(10, None)).err().expect("refused");
         assert!(why.to_string().contains("does not report its timeout"), "{why}");
-        assert_eq!(shim.said().last(), Some(&"V"), "stopped again");
+        assert_eq!(mock.calls().last(), Some(&"V"), "stopped again");
     }
 }
 
 #[test]
-fn a_device_that_stops_when_its_keeper_dies_is_none() {
+fn a_device_without_magic_close_is_rejected() {
     for nowayout in [None, Some(false)] {
-        let shim = Shim::new(ALL & !MAGICCLOSE, 60);
-        let why = Armed::arm(shim, nowayout, &wanted(10, None)).err().expect("refused");
+        let mock = MockDriver::new(ALL & !MAGICCLOSE, 60);
+        let why = Armed::arm(mock, nowayout, &wanted(10, None)).err().expect("refused");
         assert!(why.to_string().contains("nowayout=1"), "{why}");
     }
 }
 
 #[test]
-fn only_an_orderly_end_stops_it_and_nothing_where_there_is_no_way_out() {
+fn only_disarm_stops_a_device_and_not_with_nowayout() {
     for (options, nowayout, stops) in [
         (ALL, Some(false), true),
         (ALL, None, true),
         (ALL, Some(true), false),
         (ALL & !MAGICCLOSE, Some(true), false),
     ] {
-        let shim = Shim::new(options, 60);
-        let armed = Armed::arm(shim.clone(), nowayout, &wanted(10, None))
+        let mock = MockDriver::new(options, 60);
+        let armed = Armed::arm(mock.clone(), nowayout, &wanted(10, None))
             .unwrap_or_else(|_| panic!("armed"));
         armed.pet().expect("petted");
-        assert_eq!(shim.said(), ["pet", "pet"], "once to begin with");
+        assert_eq!(mock.calls(), ["pet", "pet"], "once to begin with");
         assert_eq!(armed.info().stoppable, stops);
         assert_eq!(armed.disarm(), stops);
-        let shim = Shim::new(options, 60);
-        drop(Armed::arm(shim.clone(), nowayout, &wanted(10, None)));
-        assert_eq!(shim.said(), ["pet"], "no magic: it goes on");
+        let mock = MockDriver::new(options, 60);
+        drop(Armed::arm(mock.clone(), nowayout, &wanted(10, None)));
+        assert_eq!(mock.calls(), ["pet"], "no magic: it goes on");
     }
 }
 
 #[test]
 fn a_successor_and_the_last_close_give_this_machine_no_more_time() {
-    let shim = Shim::new(ALL, 60);
-    let timeout = || *shim.present.lock().expect("present");
-    drop(Armed::arm(shim.clone(), None, &wanted(10, None)));
-    let armed = Armed::take_over(shim.clone(), None, &wanted(10, None));
+    let mock = MockDriver::new(ALL, 60);
+    let timeout = || *mock.present.lock().expect("present");
+    drop(Armed::arm(mock.clone(), None, &wanted(10, None)));
+    let armed = Armed::take_over(mock.clone(), None, &wanted(10, None));
     let armed = armed.unwrap_or_else(|_| panic!("armed"));
-    assert_eq!((shim.said(), timeout()), (vec!["pet"], 10), "it goes on as it was");
+    assert_eq!((mock.calls(), timeout()), (vec!["pet"], 10), "it goes on as it was");
     armed.leave(Duration::from_millis(3_900));
-    assert_eq!((shim.said(), timeout()), (vec!["pet"], 3));
+    assert_eq!((mock.calls(), timeout()), (vec!["pet"], 3));
 }
 
 #[test]
@@ -194,7 +194,7 @@ fn a_pretimeout_is_asked_for_only_where_there_is_one() {
         (SETTIMEOUT | MAGICCLOSE, Some(2), None),
         (ALL, Some(60), None),
     ] {
-        let armed = Armed::arm(Shim::new(options, 60), None, &wanted(10, pretimeout));
+        let armed = Armed::arm(MockDriver::new(options, 60), None, &wanted(10, pretimeout));
         let info = armed.unwrap_or_else(|_| panic!("armed")).info().clone();
         assert_eq!(info.pretimeout, expected.map(Duration::from_secs), "{info:?}");
         let complains = pretimeout.is_some() && expected.is_none();
@@ -204,7 +204,7 @@ fn a_pretimeout_is_asked_for_only_where_there_is_one() {
 }
 
 #[test]
-fn what_is_no_watchdog_says_what_it_takes() {
+fn a_missing_or_wrong_device_is_explained() {
     let wanted = WatchdogRequest { device: "/dev/no-such-watchdog".into(), ..wanted(10, None) };
     let why = open(&wanted).err().expect("refused").to_string();
     assert!(why.contains("does not exist") && why.contains("modprobe softdog"), "{why}");

@@ -11,7 +11,7 @@ fn lab() -> NetlinkSocket {
     NetlinkSocket::open().expect("netlink works")
 }
 
-/// An interface of this name (its other end is named after it); its index.
+/// Creates a veth pair `name` and `name-peer`, and returns the index of the first.
 fn cable(socket: &mut NetlinkSocket, name: &str) -> u32 {
     let peer = format!("{name}-peer");
     let kind = LinkKind::Veth { peer: &peer, peer_namespace: None };
@@ -77,7 +77,7 @@ fn links_are_made_found_changed_and_deleted() {
 }
 
 #[test]
-fn a_link_has_a_note_a_parent_and_settings() {
+fn a_link_has_an_alias_a_parent_and_settings() {
     let mut socket = lab();
     let parent = cable(&mut socket, "lato0");
     let index = socket.add_link("macvlan0", LinkKind::Macvlan { parent }).expect("a macvlan");
@@ -214,7 +214,7 @@ fn routes_tell_interface_and_prefix() {
 }
 
 #[test]
-fn the_monitor_hears_carrier_addresses_and_the_end() {
+fn the_monitor_reports_carrier_addresses_and_removal() {
     let mut socket = lab();
     let mut monitor = NetlinkMonitor::open().expect("a monitor");
     assert_eq!(monitor.next(), None);
@@ -275,7 +275,7 @@ fn a_monitor_that_was_not_read_says_that_it_lost_changes() {
 }
 
 #[test]
-fn rules_count_in_their_order_and_those_of_others_are_not_listed() {
+fn own_rules_are_listed_and_applied_in_order() {
     let mut socket = lab();
     let index = cable(&mut socket, "eth0");
     up(&mut socket, "eth0-peer");
@@ -306,7 +306,7 @@ fn rules_count_in_their_order_and_those_of_others_are_not_listed() {
     let from = socket.route_from(own.address, ip("198.51.100.1")).expect("a route");
     assert_eq!(by(from), Some(ip("192.0.2.2")));
 
-    // The first one of two that are alike goes.
+    // Of two identical rules, the first is deleted.
     socket.add_rule(&rules[0]).expect("the same once more");
     assert!(socket.delete_rule(&rules[0]).expect("it is there"));
     assert_eq!(socket.own_rules().expect("a list")[3], rules[0]);

@@ -68,16 +68,16 @@ fn discovery(kind: u8, target: Ipv6Addr, extensions: &[(u8, u8)]) -> Vec<u8> {
     ethernet(&[], 0x86dd, &ipv6_packet(OTHER_V6, to, extensions, &message))
 }
 
-struct Bench {
+struct Fixture {
     maps: GateMaps,
     words: SharedWords,
     ingress: BpfProgram,
     egress: BpfProgram,
 }
 
-impl Bench {
-    fn new() -> Bench {
-        // Its own loopback, which forwards nothing: an address counts as this machine's own.
+impl Fixture {
+    fn new() -> Fixture {
+        // A new namespace forwards nothing, so every address is treated as local.
         new_network().expect("these tests need root: run them as root");
         let (maps, words) = make_maps(&groups()).expect("maps");
         let tag = Tag::of(b"bench");
@@ -85,7 +85,7 @@ impl Bench {
             .expect("the verifier accepts it");
         let egress = load(tag, BpfDirection::Egress, &maps.groups, &maps.deadlines)
             .expect("the verifier accepts it");
-        Bench { maps, words, ingress, egress }
+        Fixture { maps, words, ingress, egress }
     }
 
     fn set(&self, group: usize, (lower, upper): (u32, u32)) {
@@ -101,7 +101,7 @@ impl Bench {
         self.set(1, deadline::CLOSED);
     }
 
-    /// What becomes of a frame on its way in and out: true if it passes.
+    /// Whether the frame passes on (ingress, egress).
     fn passes(&self, frame: &[u8]) -> (bool, bool) {
         let one = |program: &BpfProgram| match program.run(frame, 1).expect("it runs").0 {
             PASS => true,
@@ -112,7 +112,7 @@ impl Bench {
     }
 }
 
-/// Every frame that matters, with what becomes of it (in, out) while the gate is closed.
+/// Test frames, and whether each passes a closed gate on (ingress, egress).
 fn cases() -> Vec<(&'static str, Vec<u8>, (bool, bool))> {
     let (v4, v6) = (v4(), v6());
     let zero = Ipv4Addr::UNSPECIFIED;
@@ -160,60 +160,60 @@ fn cases() -> Vec<(&'static str, Vec<u8>, (bool, bool))> {
 }
 
 #[test]
-fn closed_it_drops_what_is_for_or_from_the_address_and_nothing_else() {
-    let bench = Bench::new();
-    bench.close();
+fn a_closed_gate_drops_only_traffic_of_its_addresses() {
+    let fixture = Fixture::new();
+    fixture.close();
     for (what, frame, expected) in cases() {
-        assert_eq!(bench.passes(&frame), expected, "{what} (in, out)");
+        assert_eq!(fixture.passes(&frame), expected, "{what} (in, out)");
     }
 }
 
 #[test]
-fn open_it_passes_everything() {
-    let bench = Bench::new();
-    bench.open(60_000_000);
+fn an_open_gate_passes_everything() {
+    let fixture = Fixture::new();
+    fixture.open(60_000_000);
     for (what, frame, _) in cases() {
-        assert_eq!(bench.passes(&frame), (true, true), "{what} (in, out)");
+        assert_eq!(fixture.passes(&frame), (true, true), "{what} (in, out)");
     }
 }
 
 #[test]
 fn each_group_has_a_deadline_of_its_own() {
-    let bench = Bench::new();
-    bench.open(60_000_000);
+    let fixture = Fixture::new();
+    fixture.open(60_000_000);
     let first = ipv4("198.51.100.1".parse().expect("an address"), OTHER_V4);
-    assert_eq!(bench.passes(&first), (true, false));
-    bench.set(0, deadline::words(in_micros(60_000_000), clock::now(), 0));
-    bench.close();
-    assert_eq!(bench.passes(&first), (true, true));
-    assert_eq!(bench.passes(&ipv4(v4(), OTHER_V4)), (true, false));
-    assert_eq!(bench.maps.groups.get(&key(v4().into())).expect("asked"), Some(1));
+    assert_eq!(fixture.passes(&first), (true, false));
+    fixture.set(0, deadline::words(in_micros(60_000_000), clock::now(), 0));
+    fixture.close();
+    assert_eq!(fixture.passes(&first), (true, true));
+    assert_eq!(fixture.passes(&ipv4(v4(), OTHER_V4)), (true, false));
+    assert_eq!(fixture.maps.groups.get(&key(v4().into())).expect("asked"), Some(1));
 }
 
 #[test]
 fn it_closes_by_itself_when_the_deadline_has_come() {
-    let bench = Bench::new();
+    let fixture = Fixture::new();
     let frame = ipv4(v4(), OTHER_V4);
     for _ in 0..20 {
         let until = in_micros(5_000);
-        bench.set(1, deadline::words(until, clock::now(), 0));
+        fixture.set(1, deadline::words(until, clock::now(), 0));
         let mut last_open = clock::now();
         loop {
             let before = clock::now();
-            if !bench.passes(&frame).1 {
+            if !fixture.passes(&frame).1 {
                 break;
             }
             last_open = before;
             assert!(before < until, "still open {:?} after its end", before.since(until));
         }
-        // It may have stood still in between, so only a bound that is always right.
+        // This thread may be delayed, so only the upper bound can be asserted.
         assert!(last_open <= until);
     }
 }
 
 #[test]
-fn a_deadline_of_another_era_or_far_away_is_none() {
-    let bench = Bench::new();
+fn a_deadline_in_another_era_or_too_far_ahead_is_closed() {
+    let fixture = Fixture::new();
     let frame = ipv4(v4(), OTHER_V4);
     let (lower, upper) = deadline::words(in_micros(60_000_000), clock::now(), 0);
     for (what, words, open) in [
@@ -223,18 +223,18 @@ fn a_deadline_of_another_era_or_far_away_is_none() {
         ("further than any", (lower.wrapping_add(deadline::AHEAD_MAX), upper), false),
         ("past", (lower.wrapping_sub(1 << 21), upper), false),
     ] {
-        bench.set(1, words);
-        assert_eq!(bench.passes(&frame).1, open, "{what}");
+        fixture.set(1, words);
+        assert_eq!(fixture.passes(&frame).1, open, "{what}");
     }
 }
 
 #[test]
-fn what_is_cut_short_passes() {
-    let bench = Bench::new();
+fn truncated_frames_pass() {
+    let fixture = Fixture::new();
     for (_, frame, _) in cases() {
         for length in 14..frame.len() {
             // The kernel runs no program on an IP packet that is shorter than its header.
-            for program in [&bench.ingress, &bench.egress] {
+            for program in [&fixture.ingress, &fixture.egress] {
                 let verdict = program.run(&frame[..length], 1).map_or(PASS, |(verdict, _)| verdict);
                 assert!([PASS, DROP].contains(&verdict), "{verdict}");
             }
@@ -245,8 +245,8 @@ fn what_is_cut_short_passes() {
         (arp(1, OTHER_V4, v4()), 42),
         (discovery(135, v6(), &[(0, 0)]), 14 + 40 + 8 + 24),
     ] {
-        assert_eq!(bench.passes(&frame[..whole - 1]), (true, true));
-        assert!(!bench.passes(&frame[..whole]).0);
+        assert_eq!(fixture.passes(&frame[..whole - 1]), (true, true));
+        assert!(!fixture.passes(&frame[..whole]).0);
     }
 }
 
@@ -254,7 +254,7 @@ fn what_is_cut_short_passes() {
 #[test]
 #[ignore = "prints figures for docs/gate.md"]
 fn figures_of_the_gate() {
-    let bench = Bench::new();
+    let fixture = Fixture::new();
     let echo = [128, 0, 0, 0, 0, 0, 0, 0];
     let v6_frame = |from, to| ethernet(&[], 0x86dd, &ipv6_packet(from, to, &[], &echo));
     let frames = [
@@ -270,12 +270,16 @@ fn figures_of_the_gate() {
         ("NS, gated address, open", discovery(135, v6(), &[])),
         ("neither IP nor ARP", ethernet(&[], 0x88cc, &[0; 46])),
     ];
-    bench.open(250_000_000);
+    fixture.open(250_000_000);
     for (what, frame) in &frames {
         let best = |program: &BpfProgram| {
             let run = |_| program.run(frame, 1_000_000).expect("it runs").1;
             (0..5).map(run).min().expect("five")
         };
-        println!("{what:40} in {:4} ns, out {:4} ns", best(&bench.ingress), best(&bench.egress));
+        println!(
+            "{what:40} in {:4} ns, out {:4} ns",
+            best(&fixture.ingress),
+            best(&fixture.egress)
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! The gate on interfaces, with a neighbour who asks; by both ways of attaching.
+//! Tests of the gate on real interfaces, with both attachment methods.
 use super::*;
 use crate::netlink::{Flags, Hook, IfAddress, LinkKind, NamespaceRef, OperState};
 use crate::packet;
@@ -11,18 +11,18 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
 use std::thread::sleep;
 
-const WAYS: [AttachMethod; 2] = [AttachMethod::Tcx, AttachMethod::Clsact];
+const METHODS: [AttachMethod; 2] = [AttachMethod::Tcx, AttachMethod::Clsact];
 const LONG: u64 = 60_000_000;
 const MS: Duration = Duration::from_millis(1);
 
-/// A namespace that lives as long as a thread in it; things are done there by that thread.
-struct Place {
+/// A network namespace with a thread that runs jobs in it.
+struct TestNamespace {
     jobs: mpsc::Sender<Box<dyn FnOnce() + Send>>,
     file: File,
 }
 
-impl Place {
-    fn new() -> Place {
+impl TestNamespace {
+    fn new() -> TestNamespace {
         let (jobs, queue) = mpsc::channel::<Box<dyn FnOnce() + Send>>();
         let (report, arrived) = mpsc::channel();
         std::thread::spawn(move || {
@@ -32,7 +32,7 @@ impl Place {
                 job();
             }
         });
-        Place { jobs, file: arrived.recv().expect("a namespace") }
+        TestNamespace { jobs, file: arrived.recv().expect("a namespace") }
     }
 
     fn run<T: Send + 'static>(&self, job: impl FnOnce() -> T + Send + 'static) -> T {
@@ -45,7 +45,7 @@ impl Place {
         self.run(|| NetlinkSocket::open().expect("netlink"))
     }
 
-    /// Runs a program there; what it printed.
+    /// Runs a command in the namespace and returns its output.
     fn command(&self, line: &str) -> String {
         let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
         let output = self
@@ -56,30 +56,30 @@ impl Place {
     }
 }
 
-/// Two nodes on a cable: `near0` with the gated addresses, `far0` who asks.
+/// Two namespaces on a veth pair: the gated node on `near0`, and a client on `far0`.
 struct Lab {
-    node: Place,
-    client: Place,
+    node: TestNamespace,
+    client: TestNamespace,
     near: u32,
     far: u32,
 }
 
 impl Lab {
     fn new() -> Lab {
-        let (node, client) = (Place::new(), Place::new());
+        let (node, client) = (TestNamespace::new(), TestNamespace::new());
         let (near, far) = cable(&node, &client, "near0", "far0");
         for (place, index, texts) in [
             (&node, near, ["192.0.2.2", "2001:db8::2"]),
             (&client, far, ["192.0.2.1", "2001:db8::1"]),
         ] {
             for text in texts {
-                give(place, index, text);
+                add_address(place, index, text);
             }
         }
-        give(&node, near, V4);
-        give(&node, near, V6);
+        add_address(&node, near, V4);
+        add_address(&node, near, V6);
         let lab = Lab { node, client, near, far };
-        // Whoever is asked answers by UDP, from the address that was asked.
+        // One UDP echo server per address, so that replies have the right source.
         for text in ["192.0.2.2", V4, "2001:db8::2", V6] {
             lab.serve(text);
         }
@@ -97,12 +97,12 @@ impl Lab {
         });
     }
 
-    fn gate(&self, way: AttachMethod) -> Gate {
+    fn gate(&self, method: AttachMethod) -> Gate {
         self.node
             .run(move || {
                 Gate::open_by(
-                    way,
-                    (Tag::of(b"living"), &GateNote::default()),
+                    method,
+                    (Tag::of(b"living"), &ProgramIdFile::default()),
                     &groups(),
                     Default::default(),
                 )
@@ -110,32 +110,32 @@ impl Lab {
             .expect("a gate")
     }
 
-    /// Asks an address; true if it answers.
-    fn asks(&self, text: &'static str) -> bool {
-        self.asks_for(text, 60 * MS)
+    /// Whether the address answers a UDP request.
+    fn answers(&self, text: &'static str) -> bool {
+        self.answers_within(text, 60 * MS)
     }
 
-    fn asks_for(&self, text: &'static str, patience: Duration) -> bool {
+    fn answers_within(&self, text: &'static str, timeout: Duration) -> bool {
         self.client.run(move || {
             let target = SocketAddr::new(text.parse().expect("an address"), 700);
             let any = if target.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
             let socket = UdpSocket::bind(any).expect("bound");
-            socket.set_read_timeout(Some(patience)).expect("set");
+            socket.set_read_timeout(Some(timeout)).expect("set");
             socket.send_to(b"who", target).expect("sent");
             socket.recv_from(&mut [0; 64]).is_ok()
         })
     }
 
-    /// Asks until it answers, each time from the Ethernet address on.
-    fn hears(&self, text: &'static str) {
+    /// Waits until the address answers, repeating ARP or NDP for each attempt.
+    fn wait_for_answer(&self, text: &'static str) {
         wait_until(text, || {
-            self.forget();
-            self.asks(text)
+            self.flush_neighbours();
+            self.answers(text)
         });
     }
 
-    /// Forgets who has which Ethernet address, so that it must be asked for again.
-    fn forget(&self) {
+    /// Flushes the client's neighbour cache.
+    fn flush_neighbours(&self) {
         self.client.command("ip neigh flush dev far0");
     }
 
@@ -159,8 +159,8 @@ impl Lab {
     }
 }
 
-/// An Ethernet cable between two namespaces, switched on at both ends; the two indices.
-fn cable(one: &Place, other: &Place, near: &str, far: &str) -> (u32, u32) {
+/// Connects two namespaces with a veth pair, brings it up, and returns both interface indices.
+fn cable(one: &TestNamespace, other: &TestNamespace, near: &str, far: &str) -> (u32, u32) {
     let mut socket = one.socket();
     let there = Some(NamespaceRef::Fd(other.file.as_fd()));
     let kind = LinkKind::Veth { peer: far, peer_namespace: there };
@@ -178,80 +178,80 @@ fn cable(one: &Place, other: &Place, near: &str, far: &str) -> (u32, u32) {
     (near, far)
 }
 
-fn give(place: &Place, index: u32, text: &str) {
+fn add_address(place: &TestNamespace, index: u32, text: &str) {
     let address: IpAddr = text.parse().expect("an address");
     let mut wanted = IfAddress::new(index, address, if address.is_ipv4() { 24 } else { 64 });
     wanted.flags = Flags::NODAD;
     place.socket().add_address(&wanted).expect("added");
 }
 
-fn take(place: &Place, index: u32, text: &str) {
+fn remove_address(place: &TestNamespace, index: u32, text: &str) {
     let address: IpAddr = text.parse().expect("an address");
     let prefix = if address.is_ipv4() { 24 } else { 64 };
     place.socket().delete_address(&IfAddress::new(index, address, prefix)).expect("removed");
 }
 
 #[test]
-fn an_address_speaks_while_somebody_vouches_for_it() {
-    for way in WAYS {
+fn an_address_answers_only_while_its_gate_is_open() {
+    for method in METHODS {
         let lab = Lab::new();
         // Before there is a gate.
         for text in [V4, V6, "192.0.2.2", "2001:db8::2"] {
-            lab.hears(text);
+            lab.wait_for_answer(text);
         }
-        let gate = lab.gate(way);
+        let gate = lab.gate(method);
         assert_eq!(gate.ungated().list(), [""; 0]);
-        assert!(!lab.asks(V4) && !lab.asks(V6), "{way:?}: closed is how it starts");
-        assert!(lab.asks("192.0.2.2") && lab.asks("2001:db8::2"), "other addresses");
-        lab.forget();
-        assert!(!lab.asks(V4) && !lab.asks(V6), "{way:?}: nor by ARP or NDP");
+        assert!(!lab.answers(V4) && !lab.answers(V6), "{method:?}: closed is how it starts");
+        assert!(lab.answers("192.0.2.2") && lab.answers("2001:db8::2"), "other addresses");
+        lab.flush_neighbours();
+        assert!(!lab.answers(V4) && !lab.answers(V6), "{method:?}: nor by ARP or NDP");
         let table = lab.client.command("ip neigh show dev far0");
         for line in table.lines().filter(|line| line.starts_with(V4) || line.starts_with(V6)) {
-            assert!(line.contains("INCOMPLETE") || line.contains("FAILED"), "{way:?}: {line}");
+            assert!(line.contains("INCOMPLETE") || line.contains("FAILED"), "{method:?}: {line}");
         }
         gate.vouch(1, in_micros(LONG));
-        lab.hears(V4);
-        lab.hears(V6);
+        lab.wait_for_answer(V4);
+        lab.wait_for_answer(V6);
         gate.close(1);
-        assert!(!lab.asks(V4) && !lab.asks(V6), "{way:?}: closed again");
+        assert!(!lab.answers(V4) && !lab.answers(V6), "{method:?}: closed again");
         gate.vouch(0, in_micros(LONG));
-        assert!(!lab.asks(V4), "another group's deadline");
+        assert!(!lab.answers(V4), "another group's deadline");
     }
 }
 
 #[test]
 fn it_closes_by_itself_within_a_few_milliseconds() {
-    for way in WAYS {
+    for method in METHODS {
         let lab = Lab::new();
-        let gate = lab.gate(way);
+        let gate = lab.gate(method);
         gate.vouch(1, in_micros(LONG));
-        lab.hears(V4);
+        lab.wait_for_answer(V4);
         for _ in 0..5 {
             let end = in_micros(50_000);
             gate.vouch(1, end);
             let mut last = clock::now();
             loop {
                 let asked = clock::now();
-                if lab.asks_for(V4, 5 * MS) {
+                if lab.answers_within(V4, 5 * MS) {
                     last = asked;
                 } else if asked > end {
                     break;
                 }
             }
-            assert!(last < end, "{way:?}: answered {:?} after its end", last.since(end));
+            assert!(last < end, "{method:?}: answered {:?} after its end", last.since(end));
         }
     }
 }
 
 #[test]
 fn a_client_on_the_silent_node_reaches_the_owner() {
-    for way in WAYS {
+    for method in METHODS {
         let lab = Lab::new();
         for text in [V4, V6] {
-            take(&lab.node, lab.near, text);
-            give(&lab.client, lab.far, text);
+            remove_address(&lab.node, lab.near, text);
+            add_address(&lab.client, lab.far, text);
         }
-        let _gate = lab.gate(way);
+        let _gate = lab.gate(method);
         let owner = lab.client.run(|| UdpSocket::bind((V4, 701)).expect("bound"));
         let owner_v6 = lab.client.run(|| UdpSocket::bind((V6, 701)).expect("bound"));
         for owner in [owner, owner_v6] {
@@ -271,17 +271,17 @@ fn a_client_on_the_silent_node_reaches_the_owner() {
 
 #[test]
 fn a_router_between_owner_and_client_forwards() {
-    for way in WAYS {
+    for method in METHODS {
         let lab = Lab::new();
         for text in [V4, V6] {
-            take(&lab.node, lab.near, text);
+            remove_address(&lab.node, lab.near, text);
         }
         // client — node (router, gated) — owner
-        let owner = Place::new();
+        let owner = TestNamespace::new();
         let (side, end) = cable(&lab.node, &owner, "side0", "end0");
-        give(&lab.node, side, "198.18.0.1");
-        give(&owner, end, "198.18.0.2");
-        give(&owner, end, V4);
+        add_address(&lab.node, side, "198.18.0.1");
+        add_address(&owner, end, "198.18.0.2");
+        add_address(&owner, end, V4);
         lab.node.command("ip route add 192.0.2.20/32 via 198.18.0.2");
         lab.client.command("ip route add 192.0.2.20/32 via 192.0.2.2");
         owner.command("ip route add 192.0.2.1/32 via 198.18.0.1");
@@ -294,27 +294,27 @@ fn a_router_between_owner_and_client_forwards() {
                 let _ = echo.send_to(&[0; 64][..length], from);
             }
         });
-        lab.hears(V4);
-        let gate = lab.gate(way);
-        assert!(lab.asks(V4), "{way:?}: closed, but the address is somebody else's");
+        lab.wait_for_answer(V4);
+        let gate = lab.gate(method);
+        assert!(lab.answers(V4), "{method:?}: closed, but the address is somebody else's");
         // Now it is this machine's own.
         lab.node.command("ip route del 192.0.2.20/32");
-        give(&lab.node, lab.near, V4);
-        assert!(!lab.asks(V4));
+        add_address(&lab.node, lab.near, V4);
+        assert!(!lab.answers(V4));
         gate.vouch(1, in_micros(LONG));
-        lab.hears(V4);
+        lab.wait_for_answer(V4);
     }
 }
 
 #[test]
 fn every_interface_is_gated_and_those_that_come_later() {
-    for way in WAYS {
+    for method in METHODS {
         let lab = Lab::new();
-        let gate = lab.gate(way);
+        let gate = lab.gate(method);
         // Linux answers for the address on any interface; here on one that is new.
         let (second, other) = cable(&lab.node, &lab.client, "near1", "far1");
         let there = |index: u32| {
-            let programs = lab.node.run(move || match way {
+            let programs = lab.node.run(move || match method {
                 AttachMethod::Tcx => BpfDirection::BOTH
                     .map(|side| bpf_attached(index, side))
                     .iter()
@@ -330,15 +330,15 @@ fn every_interface_is_gated_and_those_that_come_later() {
             programs == 2
         };
         wait_until("gated", || there(second));
-        let hears = |index| packet::PacketSocket::receiver(index, 0x0806).expect("a socket");
-        let ears = lab.client.run(move || hears(other));
+        let receiver = |index| packet::PacketSocket::receiver(index, 0x0806).expect("a socket");
+        let listener = lab.client.run(move || receiver(other));
         let request = arp_request();
         let mut buffer = [0; 128];
-        let mut answered = |frame: &[u8], patience: Duration| {
-            ears.send(other, frame).expect("sent");
+        let mut answered = |frame: &[u8], timeout: Duration| {
+            listener.send(other, frame).expect("sent");
             let start = std::time::Instant::now();
-            while start.elapsed() < patience {
-                while let Some(bytes) = ears.receive(&mut buffer).expect("received") {
+            while start.elapsed() < timeout {
+                while let Some(bytes) = listener.receive(&mut buffer).expect("received") {
                     if bytes.len() > 22 && bytes[20..22] == [0, 2] {
                         return true;
                     }
@@ -347,9 +347,9 @@ fn every_interface_is_gated_and_those_that_come_later() {
             }
             false
         };
-        assert!(!answered(&request, 30 * MS), "{way:?}: on the second interface");
+        assert!(!answered(&request, 30 * MS), "{method:?}: on the second interface");
         gate.vouch(1, in_micros(LONG));
-        assert!(answered(&request, Duration::from_secs(2)), "{way:?}");
+        assert!(answered(&request, Duration::from_secs(2)), "{method:?}");
         // A port of a bridge is not gated, the bridge is.
         let bridge = lab.node.socket().add_link("bridge0", LinkKind::Bridge).expect("a bridge");
         lab.node.socket().set_master(second, Some(bridge)).expect("a port");
@@ -370,15 +370,15 @@ fn arp_request() -> Vec<u8> {
 }
 
 #[test]
-fn the_next_one_takes_over_without_a_gap() {
-    for way in WAYS {
+fn a_gate_is_replaced_without_a_gap() {
+    for method in METHODS {
         let lab = Lab::new();
-        let first = lab.gate(way);
+        let first = lab.gate(method);
         let end = in_micros(1_500_000);
         first.vouch(1, end);
-        lab.hears(V4);
+        lab.wait_for_answer(V4);
         drop(first);
-        // Asked all the time while it is exchanged, several times.
+        // Keep sending requests while the gate is replaced.
         for _ in 0..5 {
             let next = {
                 let (node, client) = (&lab.node, &lab);
@@ -386,15 +386,15 @@ fn the_next_one_takes_over_without_a_gap() {
                     let opened = scope.spawn(move || {
                         node.run(move || {
                             Gate::open_by(
-                                way,
-                                (Tag::of(b"living"), &GateNote::default()),
+                                method,
+                                (Tag::of(b"living"), &ProgramIdFile::default()),
                                 &groups(),
                                 Default::default(),
                             )
                         })
                     });
                     while !opened.is_finished() {
-                        assert!(client.asks_for(V4, 200 * MS), "{way:?}: a gap");
+                        assert!(client.answers_within(V4, 200 * MS), "{method:?}: a gap");
                     }
                     opened.join().expect("no panic").expect("a gate")
                 })
@@ -402,11 +402,11 @@ fn the_next_one_takes_over_without_a_gap() {
             drop(next);
         }
         assert!(clock::now() < end, "the machine is too slow for this test");
-        wait_until("the old deadline still holds", || !lab.asks(V4));
+        wait_until("the old deadline still holds", || !lab.answers(V4));
         assert!(clock::now() >= Instant::from_micros(end.micros() - 200));
-        assert!(!lab.asks(V6), "it stays closed");
-        // Other addresses in other places: nothing opens by mistake.
-        let last = lab.gate(way);
+        assert!(!lab.answers(V6), "it stays closed");
+        // Regrouping the addresses must not open the gate by mistake.
+        let last = lab.gate(method);
         last.vouch(0, in_micros(LONG));
         last.vouch(1, in_micros(LONG));
         drop(last);
@@ -415,33 +415,33 @@ fn the_next_one_takes_over_without_a_gap() {
             .node
             .run(move || {
                 Gate::open_by(
-                    way,
-                    (Tag::of(b"living"), &GateNote::default()),
+                    method,
+                    (Tag::of(b"living"), &ProgramIdFile::default()),
                     &moved,
                     Default::default(),
                 )
             })
             .expect("a gate");
-        assert!(!lab.asks(V4), "{way:?}: an address of its group was not vouched for");
-        lab.hears(V6); // no longer a group's
+        assert!(!lab.answers(V4), "{method:?}: an address of its group was not vouched for");
+        lab.wait_for_answer(V6); // no longer a group's
         drop(gate);
     }
 }
 
 #[test]
 fn a_gate_of_another_runtime_directory_is_noticed() {
-    for way in WAYS {
+    for method in METHODS {
         let lab = Lab::new();
         let strangers = |tag: &'static [u8]| {
             lab.node.run(move || super::super::super::strangers(Tag::of(tag))).expect("looked")
         };
         assert_eq!(strangers(b"other"), [""; 0]);
-        let gate = lab.gate(way);
-        assert_eq!(strangers(b"living"), [""; 0], "{way:?}: ours");
+        let gate = lab.gate(method);
+        assert_eq!(strangers(b"living"), [""; 0], "{method:?}: ours");
         let places = |tag: &'static [u8]| {
             lab.node.run(move || super::super::super::places(Tag::of(tag))).expect("looked")
         };
-        assert!(!places(b"living").is_empty() && places(b"other").is_empty(), "{way:?}");
+        assert!(!places(b"living").is_empty() && places(b"other").is_empty(), "{method:?}");
         drop(gate);
         let name = Tag::of(b"living").to_string();
         let found = strangers(b"other");
@@ -449,7 +449,7 @@ fn a_gate_of_another_runtime_directory_is_noticed() {
     }
 }
 
-/// As in hardening.conf: nobody may look at programs then.
+/// Runs `job` without permission to inspect programs, as under hardening.conf.
 fn without_sys_admin<T: Send + 'static>(job: impl FnOnce() -> T + Send + 'static) -> T {
     let all = CapabilitySet::NET_ADMIN | CapabilitySet::NET_RAW | CapabilitySet::BPF;
     let sets = CapabilitySets { effective: all, permitted: all, inheritable: all };
@@ -461,7 +461,7 @@ fn without_sys_admin<T: Send + 'static>(job: impl FnOnce() -> T + Send + 'static
 }
 
 #[test]
-fn a_gate_of_before_is_found_whatever_rights_its_successor_has() {
+fn an_old_gate_is_found_with_or_without_sys_admin() {
     let dir = TempDir::new();
     let lab = Lab::new();
     let open = |hardened: bool| {
@@ -475,65 +475,67 @@ fn a_gate_of_before_is_found_whatever_rights_its_successor_has() {
     for hardened in [false, true, true, false, false] {
         let gate = open(hardened);
         assert_eq!(gate.ungated().list(), [""; 0], "hardened: {hardened}");
-        assert!(!lab.asks(V4), "hardened: {hardened}: closed is how it starts");
+        assert!(!lab.answers(V4), "hardened: {hardened}: closed is how it starts");
         gate.vouch(0, in_micros(LONG));
         gate.vouch(1, in_micros(LONG));
-        lab.hears(V4);
-        lab.hears(V6);
+        lab.wait_for_answer(V4);
+        lab.wait_for_answer(V6);
         gate.close(0);
         gate.close(1);
     }
     drop(open(false));
     let swept = dir.to_path_buf();
     lab.node.run(move || without_sys_admin(move || sweep_directory(&swept))).expect("swept");
-    lab.hears(V4);
+    lab.wait_for_answer(V4);
 }
 
 #[test]
 fn nothing_is_left_behind_and_others_stay() {
-    for way in WAYS {
+    for method in METHODS {
         let lab = Lab::new();
         let before = lab.programs();
-        let gate = lab.gate(way);
+        let gate = lab.gate(method);
         assert_ne!(lab.programs(), before);
         let removed = lab.node.run(move || gate.remove());
         let error = removed.expect_err("the address is still there");
         assert!(error.to_string().contains("is still on this machine"), "{error}");
-        assert!(!lab.asks(V4), "{way:?}: it stays closed");
+        assert!(!lab.answers(V4), "{method:?}: it stays closed");
         for text in [V4, V6] {
-            take(&lab.node, lab.near, text);
+            remove_address(&lab.node, lab.near, text);
         }
-        let gate = lab.gate(way);
+        let gate = lab.gate(method);
         lab.node.run(move || gate.remove()).expect("removed");
-        assert_eq!(lab.programs(), before, "{way:?}");
+        assert_eq!(lab.programs(), before, "{method:?}");
 
         // Somebody else's clsact and filters: one that accepts all, and before it one that drops.
         lab.node.socket().add_clsact(lab.near).expect("a clsact");
         for egress in [false, true] {
             let hook = Hook { index: lab.near, egress };
-            for (handle, program) in [(1, theirs(None)), (2, theirs(Some([192, 0, 2, 77])))] {
+            for (handle, program) in
+                [(1, foreign_filter(None)), (2, foreign_filter(Some([192, 0, 2, 77])))]
+            {
                 lab.node.socket().put_filter(hook, (1, handle), "theirs", program).expect("put");
             }
         }
         let before = lab.programs();
-        let gate = lab.gate(way);
-        give(&lab.node, lab.near, "192.0.2.77");
-        give(&lab.node, lab.near, "192.0.2.78");
-        give(&lab.node, lab.near, V4);
+        let gate = lab.gate(method);
+        add_address(&lab.node, lab.near, "192.0.2.77");
+        add_address(&lab.node, lab.near, "192.0.2.78");
+        add_address(&lab.node, lab.near, V4);
         lab.serve("192.0.2.77");
         lab.serve("192.0.2.78");
-        assert!(!lab.asks("192.0.2.77"), "{way:?}: their filter works");
-        lab.hears("192.0.2.78");
-        assert!(!lab.asks(V4), "{way:?}: and so does ours, in front of one that accepts");
-        take(&lab.node, lab.near, V4);
+        assert!(!lab.answers("192.0.2.77"), "{method:?}: their filter works");
+        lab.wait_for_answer("192.0.2.78");
+        assert!(!lab.answers(V4), "{method:?}: and so does ours, in front of one that accepts");
+        remove_address(&lab.node, lab.near, V4);
         lab.node.run(move || gate.remove()).expect("removed");
-        assert_eq!(lab.programs(), before, "{way:?}");
+        assert_eq!(lab.programs(), before, "{method:?}");
     }
 }
 
-/// A program that drops what is for an address and goes on with the rest; or accepts everything,
-/// which ends the list of filters.
-fn theirs(dropped: Option<[u8; 4]>) -> BpfProgram {
+/// A third-party filter. It drops packets to `dropped` and passes the rest on; with `None` it
+/// accepts everything, which skips later filters.
+fn foreign_filter(dropped: Option<[u8; 4]>) -> BpfProgram {
     use super::super::super::assembler::{Assembler, If, Reg, Size};
     let mut code = Assembler::new();
     if let Some(address) = dropped {
@@ -545,17 +547,17 @@ fn theirs(dropped: Option<[u8; 4]>) -> BpfProgram {
         code.jump_if(Reg::R0, If::NotEqual, 0, other);
         code.load(Size::Word, Reg::R1, Reg::Fp, -8);
         code.jump_if_32(Reg::R1, If::NotEqual, i32::from_ne_bytes(address), other);
-        code.leave(2);
-        code.here(other);
-        code.leave(-1);
+        code.exit_with(2);
+        code.bind(other);
+        code.exit_with(-1);
     } else {
-        code.leave(0);
+        code.exit_with(0);
     }
     BpfProgram::load("theirs", &code.finish().expect("a program"), c"GPL").expect("loaded")
 }
 
 /// A program that sends everything out through another interface.
-fn diversion(index: u32) -> BpfProgram {
+fn redirect_filter(index: u32) -> BpfProgram {
     use super::super::super::assembler::{Assembler, Reg};
     const REDIRECT: i32 = 23;
     let mut code = Assembler::new();
@@ -567,19 +569,19 @@ fn diversion(index: u32) -> BpfProgram {
 }
 
 #[test]
-fn a_tag_that_stands_beside_the_frame_is_no_obstacle() {
-    for way in WAYS {
+fn frames_with_a_stripped_vlan_tag_are_gated() {
+    for method in METHODS {
         let lab = Lab::new();
-        let (side, ears) = cable(&lab.node, &lab.client, "side0", "ears0");
-        // Linux has taken the first tag off before anybody sees the frame. What passes the gate
-        // comes back to us by another cable.
+        let (side, listener) = cable(&lab.node, &lab.client, "side0", "ears0");
+        // Linux strips the first tag before the gate runs. Frames that pass the gate are redirected
+        // back to the client over a second cable.
         let hook = Hook { index: lab.near, egress: false };
         let mut socket = lab.node.socket();
         socket.add_clsact(lab.near).expect("a clsact");
-        socket.put_filter(hook, (9, 9), "theirs", diversion(side)).expect("put");
-        let gate = lab.gate(way);
+        socket.put_filter(hook, (9, 9), "theirs", redirect_filter(side)).expect("put");
+        let gate = lab.gate(method);
         let heard =
-            lab.client.run(move || packet::PacketSocket::receiver(ears, 0x0003).expect("ears"));
+            lab.client.run(move || packet::PacketSocket::receiver(listener, 0x0003).expect("ears"));
         let mac = lab.node.socket().link_by_index(lab.near).expect("asked").expect("there").mac;
         let frame = |to: [u8; 4], tags: &[[u8; 4]]| {
             let mut frame = mac.expect("it has one").to_vec();
@@ -592,7 +594,7 @@ fn a_tag_that_stands_beside_the_frame_is_no_obstacle() {
         };
         let far = lab.far;
         let mut buffer = [0; 128];
-        // The marker comes after: when it is there, all that passed before it is there too.
+        // A marker follows the test frame. Once it arrives, the result is known.
         let mut passed = |tags: &[[u8; 4]]| {
             heard.send(far, &frame([192, 0, 2, 20], tags)).expect("sent");
             heard.send(far, &frame([192, 0, 2, 99], tags)).expect("sent");
@@ -612,23 +614,23 @@ fn a_tag_that_stands_beside_the_frame_is_no_obstacle() {
         let (inner, outer) = ([0x81, 0, 0, 5], [0x88, 0xa8, 0, 6]);
         for tags in [&[][..], &[inner], &[outer, inner]] {
             gate.close(1);
-            assert!(!passed(tags), "{way:?}: {tags:?}");
+            assert!(!passed(tags), "{method:?}: {tags:?}");
             gate.vouch(1, in_micros(LONG));
-            assert!(passed(tags), "{way:?}: {tags:?}");
+            assert!(passed(tags), "{method:?}: {tags:?}");
         }
     }
 }
 
 #[test]
-fn a_program_that_somebody_took_off_comes_back() {
+fn a_detached_program_is_reattached() {
     let lab = Lab::new();
     let gate = lab.gate(AttachMethod::Clsact);
-    assert!(!lab.asks(V4));
+    assert!(!lab.answers(V4));
     lab.node.command("tc qdisc del dev near0 clsact");
-    lab.hears(V4);
-    // Any news of an interface makes it look; else it looks every ten seconds.
+    lab.wait_for_answer(V4);
+    // A link event triggers reattachment without waiting for the ten-second audit.
     lab.node.command("ip link set near0 mtu 1400");
-    wait_until("closed again", || !lab.asks(V4));
+    wait_until("closed again", || !lab.answers(V4));
     drop(gate);
 }
 
@@ -644,16 +646,16 @@ fn two_capabilities_are_enough() {
         lab.node.run(move || Gate::open(Tag::of(tag), &groups())).expect("a gate")
     };
     let first = gate(b"living");
-    assert!(!lab.asks(V4));
+    assert!(!lab.answers(V4));
     first.vouch(1, in_micros(LONG));
-    lab.hears(V4);
+    lab.wait_for_answer(V4);
     drop(first);
     let second = gate(b"living");
-    assert!(!lab.asks(V4), "closed until it is vouched for");
+    assert!(!lab.answers(V4), "closed until it is vouched for");
     second.vouch(1, in_micros(LONG));
-    lab.hears(V4);
+    lab.wait_for_answer(V4);
     for text in [V4, V6] {
-        take(&lab.node, lab.near, text);
+        remove_address(&lab.node, lab.near, text);
     }
     lab.node.run(move || second.remove()).expect("removed");
     let qdiscs = lab.node.command("tc qdisc show dev near0");
@@ -661,7 +663,7 @@ fn two_capabilities_are_enough() {
 }
 
 #[test]
-fn where_it_is_not_permitted_the_reason_says_so() {
+fn a_permission_error_names_the_capability() {
     let error = std::thread::spawn(|| {
         new_network().expect("root");
         let none = CapabilitySet::empty();
@@ -675,16 +677,16 @@ fn where_it_is_not_permitted_the_reason_says_so() {
     assert!(text.contains("not permitted") && text.contains("CAP_BPF"), "{text}");
 }
 
-/// Name of the environment variable that turns the test below into the process that vouches.
+/// The environment variable that makes the test below act as the child that renews the deadline.
 const CHILD: &str = "LATIDO_TEST_VOUCHES";
 
-fn vouching_process(lab: &Lab) -> Child {
+fn renewing_process(lab: &Lab) -> Child {
     let program = std::env::current_exe().expect("this program");
     lab.node.run(move || {
         Command::new(program)
             .args([
                 "--exact",
-                "gate::tests::as_root::interfaces::whoever_vouches_is_stopped_or_killed",
+                "gate::tests::as_root::interfaces::a_stopped_or_killed_daemon_is_silenced",
             ])
             .env(CHILD, "1")
             .stdout(Stdio::null())
@@ -695,7 +697,7 @@ fn vouching_process(lab: &Lab) -> Child {
 }
 
 #[test]
-fn whoever_vouches_is_stopped_or_killed() {
+fn a_stopped_or_killed_daemon_is_silenced() {
     const LEASE: u64 = 40_000;
     if std::env::var_os(CHILD).is_some() {
         let gate = Gate::open(Tag::of(b"living"), &groups()).expect("a gate");
@@ -706,37 +708,40 @@ fn whoever_vouches_is_stopped_or_killed() {
     }
     for signal in ["STOP", "KILL"] {
         let lab = Lab::new();
-        let mut child = vouching_process(&lab);
+        let mut child = renewing_process(&lab);
         let near = lab.near;
         let gated = || lab.node.run(move || bpf_attached(near, BpfDirection::Egress).len() == 1);
         wait_until("the gate is there", gated);
-        lab.hears(V4);
-        lab.hears(V6);
+        lab.wait_for_answer(V4);
+        lab.wait_for_answer(V6);
         let pid = rustix::process::Pid::from_child(&child);
         let number = if signal == "STOP" {
             rustix::process::Signal::STOP
         } else {
             rustix::process::Signal::KILL
         };
-        let struck = clock::now();
+        let signalled = clock::now();
         rustix::process::kill_process(pid, number).expect("struck");
         // `kill` returns before the signal takes effect, and until then the child renews its lease.
         let options = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
         waitid(WaitId::Pid(pid), options).expect("it is stopped or dead");
-        let struck_by = clock::now();
-        let mut last = struck;
-        while clock::now().since(struck_by).micros() < 4 * LEASE {
+        let stopped_at = clock::now();
+        let mut last = signalled;
+        while clock::now().since(stopped_at).micros() < 4 * LEASE {
             let asked = clock::now();
-            if lab.asks_for(V4, 5 * MS) {
+            if lab.answers_within(V4, 5 * MS) {
                 last = asked;
             }
         }
-        let silent = last.since(struck_by).micros();
-        println!("SIG{signal}: last answer after {} ms", last.since(struck).micros() as f64 / 1e3);
+        let silent = last.since(stopped_at).micros();
+        println!(
+            "SIG{signal}: last answer after {} ms",
+            last.since(signalled).micros() as f64 / 1e3
+        );
         assert!(silent <= LEASE, "SIG{signal}: answered {silent} µs after it");
-        assert!(!lab.asks(V4) && !lab.asks(V6), "SIG{signal}");
+        assert!(!lab.answers(V4) && !lab.answers(V6), "SIG{signal}");
         let _ = child.kill();
         let _ = child.wait();
-        assert!(!lab.asks(V4), "no process is left, and it is closed");
+        assert!(!lab.answers(V4), "no process is left, and it is closed");
     }
 }
