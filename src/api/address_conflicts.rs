@@ -1,4 +1,4 @@
-//! Other machines that have an address which is in service here.
+//! Address conflicts: other machines that use one of this node's floating addresses.
 use super::report::{GroupReport, Report};
 use latido_core::io::NodeState;
 use latido_messages::{Message, msg};
@@ -12,17 +12,16 @@ pub struct RivalReport {
     pub group: String,
     /// The address.
     pub address: String,
-    /// The Ethernet address that it says the address lives at.
+    /// The MAC address that it claims for the address.
     pub mac: String,
-    /// The interface by which that was heard.
+    /// The interface on which the claim was received.
     pub interface: String,
-    /// How long ago it said so last.
+    /// Milliseconds since its last claim.
     pub last_ms: u64,
     /// The address is that of this machine's default gateway.
     pub gateway: bool,
 }
 
-/// What needs attention.
 pub(super) fn problems(report: &Report) -> Vec<Message> {
     let runs = |name: &str| {
         let ours = |group: &&GroupReport| group.owner.as_ref() == Some(&report.node);
@@ -30,7 +29,7 @@ pub(super) fn problems(report: &Report) -> Vec<Message> {
     };
     let rivals = report.rivals.iter().filter(|rival| runs(&rival.group));
     let silent = report.nodes.iter().find(|node| !node.me && node.state == NodeState::Dead);
-    let say = |rival: &RivalReport| {
+    let describe = |rival: &RivalReport| {
         let RivalReport { group, address, mac, interface, last_ms, gateway } = rival;
         if *gateway {
             let fix = msg!(rival_router_fix);
@@ -39,5 +38,5 @@ pub(super) fn problems(report: &Report) -> Vec<Message> {
         let (last, silent) = (last_ms / 1000, silent.map(|node| &node.name));
         msg!(rival_machine, address, group, mac, interface, last, silent)
     };
-    rivals.map(say).collect()
+    rivals.map(describe).collect()
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BalanceReport {
-    /// True.
+    /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
     /// [`SCHEMA`](crate::report::SCHEMA).
     pub schema: u32,

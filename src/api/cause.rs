@@ -1,11 +1,11 @@
 //! The diagnosed causes of a peer's silence.
 
-/// What a peer's silence comes from, as far as can be seen from here.
+/// The likely cause of a peer's silence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SilenceCause {
     /// None of our own references answers either: this node is cut off.
     Us,
-    /// Frames in its name come, but our key does not open them.
+    /// Frames arrive under its name, but our key does not decrypt them.
     Key,
     /// Its machine answers (ICMP, ARP), but no heartbeat comes: hung or stopped.
     Hung,
@@ -13,14 +13,14 @@ pub enum SilenceCause {
     Carrier,
     /// The modem lines of a serial link dropped.
     Lines,
-    /// On a serial link bytes come that are no frames.
+    /// A serial link receives bytes that are not valid frames.
     Noise,
     /// Nothing at all on any path.
     Silent,
 }
 
 impl SilenceCause {
-    /// The word that programs read.
+    /// Its name in JSON.
     pub fn word(self) -> &'static str {
         match self {
             SilenceCause::Us => "us",

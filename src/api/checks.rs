@@ -10,42 +10,41 @@ pub struct PlacedCheck {
     pub group: String,
     /// The resource's name.
     pub resource: String,
-    /// Their places and its own: how [`CheckFinding`] names it.
+    /// The id by which a [`CheckFinding`] refers to it.
     pub place: CheckId,
-    /// What is asked, and how often.
+    /// What is checked, and how often.
     pub check: Check,
-    /// So long after its start the resource may still be on its way to the first good answer.
+    /// The start-up grace period: how long the resource may take to pass for the first time.
     #[serde(default)]
     pub patience: Duration,
-    /// It is to be asked now: the resource runs here, and is not being started again.
+    /// Whether the check should run now: the resource runs here and is not restarting.
     #[serde(default)]
     pub active: bool,
-    /// Another number after each start of the resource: what was asked before says nothing about
-    /// it.
+    /// Changes on each start of the resource, so that results from an earlier run are ignored.
     #[serde(default)]
     pub run: u64,
 }
 
-/// A check by its numbers: that of the group, of the resource in it, and its own.
+/// The indices of a check's group, of its resource in the group, and of the check itself.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct CheckId(pub usize, pub usize, pub usize);
 
-/// What a check has come to.
+/// The result of a check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckFinding {
-    /// Which.
+    /// The check.
     pub place: CheckId,
-    /// Of which [run](PlacedCheck::run).
+    /// The resource's [run](PlacedCheck::run) that was checked.
     #[serde(default)]
     pub run: u64,
     /// The last answer, or why there was none.
     pub text: String,
-    /// That answer was good.
+    /// Whether the last attempt passed.
     #[serde(default)]
     pub well: bool,
-    /// It has been bad so often that it counts as failed.
+    /// Whether enough attempts have failed for the check to count as failed.
     pub failed: bool,
-    /// While the answers are bad: so many milliseconds ago the first of them was asked for.
+    /// Milliseconds since the first of the current failed attempts began.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bad_for_ms: Option<u64>,
     /// The response times since the last finding, in microseconds; none for a bad answer.
@@ -56,13 +55,13 @@ pub struct CheckFinding {
     pub certificate_expires: Option<i64>,
 }
 
-/// The checks that the companion `watch` has to ask.
+/// The checks that the companion `watch` runs.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ChecksReport {
-    /// True.
+    /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
-    /// Each with whether it is to be asked now.
+    /// The checks of all resources, including inactive ones.
     pub checks: Vec<PlacedCheck>,
     /// For `all-checks`: the `[[balance]]` tables, as TOML.
     #[serde(skip_serializing_if = "String::is_empty")]

@@ -11,23 +11,23 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// Longest wait for one reply. The daemon answers within two seconds, even if its engine hangs.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long to try again when there are too many clients.
-const CROWD_PATIENCE: Duration = Duration::from_secs(2);
+const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause between those retries.
-const CROWD_PAUSE: Duration = Duration::from_millis(50);
+const BUSY_PAUSE: Duration = Duration::from_millis(50);
 
 /// How long to wait for the state of new links to settle.
-const SETTLING_PATIENCE: Duration = Duration::from_secs(5);
+const SETTLING_TIMEOUT: Duration = Duration::from_secs(5);
 /// Polling interval during that wait.
 const SETTLING_PAUSE: Duration = Duration::from_millis(20);
 
 /// Timeout of a key trial. It takes one heartbeat if all peers have the key, and otherwise 24
 /// heartbeats (at least two seconds) plus the dead time.
-const TRIAL: Duration = Duration::from_secs(120);
+const TRIAL_TIMEOUT: Duration = Duration::from_secs(120);
 /// Polling interval during a trial.
-const LOOK: Duration = Duration::from_millis(10);
+const TRIAL_PAUSE: Duration = Duration::from_millis(10);
 /// Every node has reported its current state after this many heartbeats, even if one was lost and
 /// one was sent before the change.
 pub const HEARD: u32 = 4;
@@ -106,11 +106,11 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn restricted(mut self) -> Result<OwnedFd, ClientError> {
-        self.give(&ControlRequest::of(Order::Restrict))?;
+        self.send_checked(&ControlRequest::of(Order::Restrict))?;
         Ok(self.into_stream().into())
     }
 
-    /// The same for the web companion: it can do what the status page offers.
+    /// Restricts the connection to what the status page needs.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -123,7 +123,7 @@ impl Client {
         &mut self,
         request: &ControlRequest,
     ) -> Result<T, ClientError> {
-        let line = self.ask(request)?;
+        let line = self.exchange(request)?;
         let answer: ControlReply = self.read(&line)?;
         if answer.ok { self.read(&line) } else { Err(ClientError::Refused(answer)) }
     }
@@ -152,7 +152,7 @@ impl Client {
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn restricted_to(mut self, companion: &str) -> Result<OwnedFd, ClientError> {
         let name = Some(companion.to_owned());
-        self.give(&ControlRequest { name, ..ControlRequest::of(Order::Restrict) })?;
+        self.send_checked(&ControlRequest { name, ..ControlRequest::of(Order::Restrict) })?;
         Ok(self.into_stream().into())
     }
 
@@ -186,9 +186,9 @@ impl Client {
     /// [`ClientError::Lost`].
     pub fn next_events(&mut self) -> Result<EventsReport, ClientError> {
         // A reply arrives at least every ten seconds.
-        let patience = self.stream.get_ref().set_read_timeout(Some(3 * PATIENCE));
+        let timeout = self.stream.get_ref().set_read_timeout(Some(3 * TIMEOUT));
         let mut line = String::new();
-        let read = patience.and_then(|()| self.stream.read_line(&mut line));
+        let read = timeout.and_then(|()| self.stream.read_line(&mut line));
         match read {
             Ok(0) => Err(self.lost(io::ErrorKind::UnexpectedEof.into())),
             Ok(_) => self.read(&line),
@@ -214,7 +214,7 @@ impl Client {
         self.send(&request).map(drop)
     }
 
-    /// The same, with the checks of real servers.
+    /// Like [`Self::checks`], including the checks of real servers.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -222,7 +222,7 @@ impl Client {
         self.report(&ControlRequest::of(Order::AllChecks))
     }
 
-    /// The same, with the checks that a standby repeats.
+    /// Like [`Self::all_checks`], including the checks that a standby repeats.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
@@ -243,7 +243,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn order(&mut self, order: Order, groups: &[String]) -> Result<ControlReply, ClientError> {
-        self.give(&ControlRequest { groups: groups.to_vec(), ..ControlRequest::of(order) })
+        self.send_checked(&ControlRequest { groups: groups.to_vec(), ..ControlRequest::of(order) })
     }
 
     /// Sends a command about a node. Without `sure`, the reply only describes what it would do.
@@ -256,7 +256,7 @@ impl Client {
         node: &str,
         sure: bool,
     ) -> Result<ControlReply, ClientError> {
-        self.give(&ControlRequest {
+        self.send_checked(&ControlRequest {
             node: Some(node.to_owned()),
             sure,
             ..ControlRequest::of(order)
@@ -269,41 +269,41 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn reload(&mut self, sure: bool) -> Result<ControlReply, ClientError> {
-        self.reload_within(sure, PATIENCE)
+        self.reload_within(sure, TIMEOUT)
     }
 
-    /// The same with a longer timeout: removed resources may take `patience` to stop.
+    /// Like [`Self::reload`], with a timeout that allows removed resources to stop.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn reload_within(
         &mut self,
         sure: bool,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<ControlReply, ClientError> {
         self.send_within(
             &ControlRequest { sure, ..ControlRequest::of(Order::Reload) },
-            Some(patience),
+            Some(timeout),
         )
     }
 
-    /// Sends a request whose reply may take so long; `None`: the daemon sets the limit.
+    /// Sends a request with a custom timeout; `None` waits until the daemon replies.
     ///
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn send_within(
         &mut self,
         request: &ControlRequest,
-        patience: Option<Duration>,
+        timeout: Option<Duration>,
     ) -> Result<ControlReply, ClientError> {
-        let wait = |client: &Client, patience| {
-            let set = client.stream.get_ref().set_read_timeout(patience);
+        let wait = |client: &Client, timeout| {
+            let set = client.stream.get_ref().set_read_timeout(timeout);
             set.map_err(|error| client.lost(error))
         };
         // Zero is not a valid timeout.
-        wait(self, patience.map(|it| it.max(Duration::from_millis(100))))?;
-        let answer = self.give(request);
-        wait(self, Some(PATIENCE))?;
+        wait(self, timeout.map(|it| it.max(Duration::from_millis(100))))?;
+        let answer = self.send_checked(request);
+        wait(self, Some(TIMEOUT))?;
         answer
     }
 
@@ -312,7 +312,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn try_key(&mut self, key: u8) -> Result<ControlReply, ClientError> {
-        self.give(&ControlRequest { key: Some(key), ..ControlRequest::of(Order::TryKey) })
+        self.send_checked(&ControlRequest { key: Some(key), ..ControlRequest::of(Order::TryKey) })
     }
 
     /// Runs a trial and returns the nodes that accept this key; `None`: it timed out.
@@ -322,7 +322,7 @@ impl Client {
     pub fn who_accepts(&mut self, key: u8) -> Result<Option<Vec<String>>, ClientError> {
         self.try_key(key)?;
         let started = Instant::now();
-        while started.elapsed() < TRIAL {
+        while started.elapsed() < TRIAL_TIMEOUT {
             let trial = self.status()?.trial.filter(|trial| trial.key == key);
             match trial {
                 Some(trial) if trial.over => return Ok(Some(trial.opened)),
@@ -330,7 +330,7 @@ impl Client {
                 None => self.try_key(key).map(drop)?,
                 Some(_) => {}
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(TRIAL_PAUSE);
         }
         Ok(None)
     }
@@ -341,7 +341,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn order_meant(&mut self, order: Order, sure: bool) -> Result<ControlReply, ClientError> {
-        self.give(&ControlRequest { sure, ..ControlRequest::of(order) })
+        self.send_checked(&ControlRequest { sure, ..ControlRequest::of(order) })
     }
 
     /// Sends a request.
@@ -349,11 +349,11 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn send(&mut self, request: &ControlRequest) -> Result<ControlReply, ClientError> {
-        self.give(request)
+        self.send_checked(request)
     }
 
-    fn give(&mut self, request: &ControlRequest) -> Result<ControlReply, ClientError> {
-        let line = self.ask(request)?;
+    fn send_checked(&mut self, request: &ControlRequest) -> Result<ControlReply, ClientError> {
+        let line = self.exchange(request)?;
         let answer: ControlReply = self.read(&line)?;
         if answer.ok { Ok(answer) } else { Err(ClientError::Refused(answer)) }
     }
@@ -363,7 +363,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn status_line(&mut self) -> Result<String, ClientError> {
-        let line = self.ask(&ControlRequest::of(Order::Status))?;
+        let line = self.exchange(&ControlRequest::of(Order::Status))?;
         let answer: ControlReply = self.read(&line)?;
         if answer.ok { Ok(line) } else { Err(ClientError::Refused(answer)) }
     }
@@ -385,7 +385,7 @@ impl Client {
     /// # Errors
     /// [`ClientError::Refused`] or [`ClientError::Lost`].
     pub fn settled_status(&mut self) -> Result<Report, ClientError> {
-        let until = Instant::now() + SETTLING_PATIENCE;
+        let until = Instant::now() + SETTLING_TIMEOUT;
         loop {
             let report = self.status()?;
             let mut links = report.nodes.iter().flat_map(|node| &node.links);
@@ -405,22 +405,22 @@ impl Client {
     }
 
     /// Sends a request, and retries for a while if there are too many clients.
-    fn ask(&mut self, request: &ControlRequest) -> Result<String, ClientError> {
-        let until = Instant::now() + CROWD_PATIENCE;
+    fn exchange(&mut self, request: &ControlRequest) -> Result<String, ClientError> {
+        let until = Instant::now() + BUSY_TIMEOUT;
         loop {
-            let line = self.ask_once(request)?;
-            let crowded = line.len() < 4096
+            let line = self.exchange_once(request)?;
+            let is_busy = line.len() < 4096
                 && serde_json::from_str::<ControlReply>(&line)
                     .is_ok_and(|answer| answer.why.as_deref() == Some(TOO_MANY));
-            if !crowded || Instant::now() >= until {
+            if !is_busy || Instant::now() >= until {
                 return Ok(line);
             }
-            std::thread::sleep(CROWD_PAUSE);
+            std::thread::sleep(BUSY_PAUSE);
             self.stream = BufReader::new(open(&self.path)?);
         }
     }
 
-    fn ask_once(&mut self, request: &ControlRequest) -> Result<String, ClientError> {
+    fn exchange_once(&mut self, request: &ControlRequest) -> Result<String, ClientError> {
         let mut line = String::new();
         let mut text = serde_json::to_string(request).map_err(|error| self.lost(error.into()))?;
         text.push('\n');
@@ -462,8 +462,8 @@ fn open(path: &Path) -> Result<UnixStream, ClientError> {
         _ => ClientError::Lost(path.to_owned(), error),
     })?;
     stream
-        .set_read_timeout(Some(PATIENCE))
-        .and_then(|()| stream.set_write_timeout(Some(PATIENCE)))
+        .set_read_timeout(Some(TIMEOUT))
+        .and_then(|()| stream.set_write_timeout(Some(TIMEOUT)))
         .map_err(|error| ClientError::Lost(path.to_owned(), error))?;
     Ok(stream)
 }

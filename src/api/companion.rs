@@ -91,7 +91,7 @@ pub fn main<S>(
         if let Err(why) = privileges(&settings).keep() {
             return CompanionExit::Failed(why);
         }
-        // Only now: a change of the user clears it.
+        // Set this last, because changing the user clears it.
         if after_engine == AfterEngine::Killed {
             let _ = set_parent_process_death_signal(Some(Signal::KILL));
         }
@@ -116,7 +116,7 @@ pub fn of_witness(name: &CStr, work: impl FnOnce(UnixStream) -> io::Result<Infal
         |client, ()| {
             let witness = client.into_stream();
             if witness.peer_addr().is_err() {
-                return CompanionExit::Failed(BY_HAND.to_owned());
+                return CompanionExit::Failed(NO_ENGINE.to_owned());
             }
             let Err(error) = work(witness);
             CompanionExit::Failed(error.to_string())
@@ -132,12 +132,12 @@ fn run<S>(
     match settings(&mut client) {
         Ok(settings) => work(client, settings),
         Err(refusal @ ClientError::Refused(_)) => refusal.into(),
-        Err(_) => CompanionExit::Failed(BY_HAND.to_owned()),
+        Err(_) => CompanionExit::Failed(NO_ENGINE.to_owned()),
     }
 }
 
 /// No engine answers on standard input.
-const BY_HAND: &str = "this command is for internal use: see `latido --help`";
+const NO_ENGINE: &str = "this command is for internal use: see `latido --help`";
 
 /// Calls `turn` until it fails.
 pub fn repeat(mut turn: impl FnMut() -> Result<(), ClientError>) -> CompanionExit {
@@ -180,10 +180,10 @@ mod tests {
     }
 
     #[test]
-    fn only_a_connection_lost_after_the_start_is_no_failure() {
+    fn only_a_disconnect_after_start_up_is_a_clean_exit() {
         let (yes, no) = ("{\"ok\":true,\"checks\":[]}\n", "{\"ok\":false,\"why\":\"x\"}\n");
         let refused = CompanionExit::Failed("the engine refused: x".to_owned());
-        assert_eq!(exit_after(""), CompanionExit::Failed(BY_HAND.to_owned()));
+        assert_eq!(exit_after(""), CompanionExit::Failed(NO_ENGINE.to_owned()));
         assert_eq!(exit_after(no), refused);
         assert_eq!(exit_after(&[yes, yes, no].concat()), refused);
         assert_eq!(exit_after(yes), CompanionExit::Ended);

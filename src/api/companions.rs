@@ -10,15 +10,15 @@ use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
-/// The companion `sync` has reported so many seconds after the start.
+/// Seconds after start-up by which the companion `sync` should have reported.
 const FIRST_REPORT_S: u64 = 30;
 
-/// Everything that the companion `sync` works by. It has secrets in it: it goes over the control
-/// socket alone.
+/// The settings of the companion `sync`. They contain secrets, so they are only sent over the
+/// control socket.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SyncSettings {
-    /// True.
+    /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
     /// The cluster's name.
     pub cluster: String,
@@ -26,14 +26,14 @@ pub struct SyncSettings {
     pub node: String,
     /// All nodes.
     pub nodes: Vec<String>,
-    /// What is carried.
+    /// The `[[sync]]` tables.
     pub syncs: Vec<FileSync>,
     /// For each of them: the nodes that may own its group.
     pub members: Vec<Vec<String>>,
-    /// Keys by which the nodes know each other when they are set up, each with its number; the
-    /// first one seals. None: heartbeats are not sealed, either.
+    /// Numbered keys with which the nodes authenticate each other; the first is the active key.
+    /// Empty if heartbeats are not authenticated.
     pub keys: Vec<(u8, [u8; 32])>,
-    /// Where it keeps what must outlive a reboot.
+    /// Its state directory, which survives reboots.
     pub place: PathBuf,
     /// The runtime directory.
     pub runtime: PathBuf,
@@ -46,17 +46,17 @@ impl std::fmt::Debug for SyncSettings {
     }
 }
 
-/// Everything that the companion `uplink` works by.
+/// The settings of the companion `uplink`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UplinkSettings {
-    /// True.
+    /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
     /// This node.
     pub node: String,
-    /// The ways out of this node, best first.
+    /// The uplinks, most preferred first.
     pub uplinks: Vec<Uplink>,
-    /// The one that somebody wants to be used.
+    /// The uplink chosen with `latido uplink use`.
     pub by_hand: Option<String>,
 }
 
@@ -71,7 +71,7 @@ pub enum SyncRole {
     Waits,
 }
 
-/// The files of a group.
+/// The replication status of a group's files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SyncReport {
@@ -79,14 +79,14 @@ pub struct SyncReport {
     pub group: String,
     /// sends, receives or waits.
     pub role: StateWord<SyncRole>,
-    /// Who receives from this node, or the one that sends to it.
+    /// The nodes that receive from this one, or the node that sends to it.
     pub peers: Vec<SyncPeerReport>,
     /// Conflict copies that this node keeps.
     pub kept: u64,
-    /// What needs somebody, each with what to do.
+    /// Problems that need attention, each with its fix.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub troubles: Vec<String>,
-    /// Why this node is a worse place for the group: its files are too old.
+    /// Set if this node's files are outdated, with the reason. That lowers its rank for the group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub behind: Option<String>,
     /// They are `behind` only because they were not compared yet, as after each restart.
@@ -94,7 +94,7 @@ pub struct SyncReport {
     pub unverified: bool,
 }
 
-/// One other node, and the files that are under way to it or from it.
+/// The replication status between this node and one peer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SyncPeerReport {
@@ -102,42 +102,42 @@ pub struct SyncPeerReport {
     pub node: String,
     /// It is connected.
     pub connected: bool,
-    /// Everything was compared once since the last takeover: from then on it is known what is
-    /// missing there.
+    /// Whether a full comparison has finished since the last takeover, so that the backlog is
+    /// known.
     pub complete: bool,
-    /// The oldest change that the receiver lacks was made so many seconds ago; 0: it has all.
+    /// The age in seconds of the oldest change that the receiver lacks; 0 if it is up to date.
     pub lag_s: u64,
-    /// It lacks so many files, as far as it is known.
+    /// The number of files that the receiver is known to lack.
     pub files: u64,
-    /// These have so many bytes.
+    /// Their total size.
     pub bytes: u64,
 }
 
-/// The ways out of a node.
+/// The status of this node's uplinks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UplinksReport {
-    /// Best first.
+    /// The uplinks, most preferred first.
     pub ways: Vec<UplinkReport>,
-    /// Somebody has said which one is used: `latido uplink use`.
+    /// Whether an uplink was chosen with `latido uplink use`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub by_hand: bool,
-    /// That one; it is used whenever it works.
+    /// The chosen uplink, which is used whenever it works.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wanted: Option<String>,
-    /// The one that is used has been used for so many seconds.
+    /// Seconds since the active uplink was selected.
     pub used_s: u64,
-    /// Why that is not the best one, and when it will be.
+    /// Why the preferred uplink is not active, and when it will be.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_best: Option<String>,
-    /// Why this node has no way out, if it has none.
+    /// Why no uplink works, if none does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub none: Option<String>,
-    /// While a way is down: a name server that answers by the one that is used. The machine's own
-    /// may be the router that has died.
+    /// While an uplink is down: a name server reachable through the active one. The machine's usual
+    /// name server may be the failed router.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name_server: Option<Ipv4Addr>,
-    /// What needs somebody, each with what to do.
+    /// Problems that need attention, each with its fix.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub troubles: Vec<String>,
     /// What else decides where packets go: a VPN, another default route, IPv6.
@@ -145,18 +145,18 @@ pub struct UplinksReport {
     pub notes: Vec<String>,
 }
 
-/// How a way out is.
+/// The state of an uplink.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UplinkState {
     /// The Internet answers.
     Up,
-    /// It does not.
+    /// The Internet does not answer.
     Down,
-    /// That is not known yet.
+    /// There is no result yet.
     Unknown,
 }
 
-/// One way out.
+/// The status of one uplink.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UplinkReport {
@@ -169,17 +169,17 @@ pub struct UplinkReport {
     pub gateway: Option<String>,
     /// up, down or unknown.
     pub state: StateWord<UplinkState>,
-    /// This machine's packets leave by it.
+    /// Whether it is the active uplink.
     pub used: bool,
-    /// What speaks against it, or what was answered last.
+    /// The reason for its failure, or the last probe's result.
     pub why: String,
-    /// Seconds since it is so.
+    /// Seconds in this state.
     pub since_s: u64,
 }
 
 impl Report {
-    /// Whether this condition is bad only because a group's files were not compared yet. That
-    /// places the group, and is no reason for a notification.
+    /// Whether this condition is bad only because a group's files have not been compared yet. That
+    /// affects placement, but should not trigger a notification.
     pub fn awaits_comparison(&self, condition: &str) -> bool {
         let mut groups = self.groups.iter().map(|group| &group.name);
         groups.find(|group| FileSync::condition(group) == condition).is_some_and(|group| {
@@ -190,8 +190,8 @@ impl Report {
 }
 
 impl ControlRequest {
-    /// A companion's report, cut to [`REQUEST_MAX`]: first it loses its translations, then its last
-    /// troubles.
+    /// Shrinks a companion's report to [`REQUEST_MAX`], by dropping its translations and then its
+    /// last problems.
     #[must_use]
     pub fn fitted(mut self) -> ControlRequest {
         let fits = |it: &Self| serde_json::to_vec(it).is_ok_and(|line| line.len() < REQUEST_MAX);
@@ -208,12 +208,11 @@ impl ControlRequest {
     }
 }
 
-/// What needs attention.
 pub(super) fn problems(report: &Report) -> Vec<Message> {
     let syncs = report.syncs.iter().flat_map(|sync| &sync.troubles);
-    let ways = report.uplinks.iter().flat_map(|uplinks| &uplinks.troubles);
+    let uplinks = report.uplinks.iter().flat_map(|uplinks| &uplinks.troubles);
     let watches = report.watches.iter().flat_map(WatchesReport::problems);
-    syncs.chain(ways).map(|text| report.messages.get(text)).chain(watches).collect()
+    syncs.chain(uplinks).map(|text| report.messages.get(text)).chain(watches).collect()
 }
 
 #[cfg(test)]

@@ -3,14 +3,14 @@
 use super::states::StateWord;
 use serde::{Deserialize, Serialize};
 
-/// How a condition is.
+/// The state of a condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Quality {
     /// As it should be.
     Good,
     /// A group that needs it goes to another node, if one is better.
     Bad,
-    /// Nobody has said anything, or whoever did is gone. It moves nothing.
+    /// It was never reported, or its reporter is gone. This does not affect placement.
     Unknown,
 }
 
@@ -22,10 +22,10 @@ pub struct ConditionReport {
     pub name: String,
     /// good, bad or unknown.
     pub state: StateWord<Quality>,
-    /// What was said with it.
+    /// The reason that was reported with the state.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub why: String,
-    /// Seconds since it was told to be so.
+    /// Seconds in this state.
     pub since_s: u64,
     /// Groups that need it.
     pub needed_by: Vec<String>,

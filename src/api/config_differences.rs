@@ -6,21 +6,21 @@ use latido_core::Rule;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
-/// Something that another node's file says otherwise.
+/// A setting that differs in another node's configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DifferenceReport {
-    /// What: `dead (deadtime)`, `resources of group web`.
+    /// The setting, such as `dead (deadtime)` or `resources of group web`.
     pub what: String,
-    /// Its value on the node that reports; none: it does not stand in its file.
+    /// Its value on the reporting node; `None` if it is missing there.
     pub here: Option<String>,
-    /// Its value there.
+    /// Its value on the other node.
     pub there: Option<String>,
-    /// What follows until both agree: nodes, rule, times, references, group or nothing.
+    /// What the difference affects: nodes, rule, times, references, group or nothing.
     pub effect: StateWord<Cost>,
 }
 
-/// What needs attention because the file of `node` says something else.
+/// The problems caused by differences in the configuration of `node`.
 pub fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     if !node.config_differs {
         return Vec::new();
@@ -32,13 +32,13 @@ pub fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {
         true => msg!(differs_fix_restart),
         false => msg!(differs_fix_reload),
     };
-    let (theirs, ours) = (lonely(node, true), lonely(node, false));
-    let is_lonely = |it: &DifferenceReport| {
+    let (theirs, ours) = (unmatched_groups(node, true), unmatched_groups(node, false));
+    let is_unmatched = |it: &DifferenceReport| {
         let group = group_setting(&it.what).map(|(_, group)| group);
         theirs.iter().chain(&ours).any(|one| Some(one.0.as_str()) == group)
     };
     let all = |wanted: &dyn Fn(&DifferenceReport) -> bool| {
-        let these = node.differences.iter().filter(|it| wanted(it) && !is_lonely(it));
+        let these = node.differences.iter().filter(|it| wanted(it) && !is_unmatched(it));
         let these: Vec<Message> = these.map(|it| describe(it, name)).collect();
         (!these.is_empty()).then(|| Message::join(these, "; "))
     };
@@ -49,7 +49,7 @@ pub fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     problems.extend(of(Cost::Nodes).map(|what| msg!(differs_nodes, what, majority, fix)));
     problems.extend(of(Cost::Rule).map(|what| msg!(differs_rule, what, fix)));
     problems.extend(of(Cost::Group).map(|what| msg!(differs_group, what, first, fix)));
-    problems.extend(lonely_problems((&ours, &theirs), (&report.node, name), (pair, &fix)));
+    problems.extend(unmatched_group_problems((&ours, &theirs), (&report.node, name), (pair, &fix)));
     problems.extend(of(Cost::Times).map(|what| msg!(differs_times, what, fix)));
     problems.extend(of(Cost::References).map(|what| msg!(differs_references, what, fix)));
     let failback = all(&|it| matches!(group_setting(&it.what), Some(("failback", _))));
@@ -84,8 +84,8 @@ fn counts_votes(node: &NodeReport, report: &Report) -> bool {
 /// A group that only one of two files has: its name and its resources.
 type UnmatchedGroup = (String, Vec<String>);
 
-/// Those of the file of `node`, or of ours.
-fn lonely(node: &NodeReport, there: bool) -> Vec<UnmatchedGroup> {
+/// The groups that only `node` has (if `there`), or only this node.
+fn unmatched_groups(node: &NodeReport, there: bool) -> Vec<UnmatchedGroup> {
     let one = |it: &&DifferenceReport| it.here.is_none() == there && it.there.is_some() == there;
     let these = node.differences.iter().filter(one);
     let value = |it: &'_ DifferenceReport| if there { it.there.clone() } else { it.here.clone() };
@@ -94,12 +94,12 @@ fn lonely(node: &NodeReport, there: bool) -> Vec<UnmatchedGroup> {
 
 /// Whether the file of `node` has no group of this name, as far as it is known.
 pub(super) fn lacks(node: &NodeReport, group: &str) -> bool {
-    lonely(node, false).iter().any(|one| one.0 == group)
+    unmatched_groups(node, false).iter().any(|one| one.0 == group)
 }
 
-/// Groups that stand in one of the two files only, each with what happens when its node fails. If
-/// the other file has the same resources under another name, they are taken over all the same.
-fn lonely_problems(
+/// The problems for groups that only one configuration has. If the other has the same resources
+/// under a different name, they are still taken over.
+fn unmatched_group_problems(
     (ours, theirs): (&[UnmatchedGroup], &[UnmatchedGroup]),
     (here, there): (&str, &str),
     (pair, fix): (bool, &Message),
@@ -125,7 +125,7 @@ fn lonely_problems(
         let names: Vec<&str> = groups.iter().filter(alone).map(|one| one.0.as_str()).collect();
         if !names.is_empty() {
             let groups = Message::join(names, ", ");
-            // Of several other nodes some may have them.
+            // With more than two nodes, a third may have these groups.
             problems.push(match pair {
                 true => msg!(differs_only_in_one, node, groups, fix),
                 false => msg!(differs_missing_groups, other, groups, node, fix),
@@ -135,7 +135,7 @@ fn lonely_problems(
     problems
 }
 
-/// Why `group` is not started although nobody runs it under its name.
+/// Explains that `group` waits for a node that may run its resources under another name.
 pub(super) fn waits(group: &GroupReport) -> Option<Message> {
     let node = group.waits_for.as_ref()?;
     Some(msg!(differs_group_waits, group = group.name, node))

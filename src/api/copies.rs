@@ -7,26 +7,26 @@ use latido_core::replica::Integrity;
 use latido_messages::{Message, msg};
 use serde::{Deserialize, Serialize};
 
-/// One node's copy of a group's files, as it was heard of last.
+/// The last known state of one node's copy of a group's files.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CopyReport {
-    /// Whose.
+    /// The node that has the copy.
     pub node: String,
     /// complete, altered, damaged, partial, foreign or empty.
     pub state: StateWord<Integrity>,
-    /// equal, older, newer, diverged or unrelated: beside the copy of the node that reports.
+    /// equal, older, newer, diverged or unrelated, compared with the reporting node's copy.
     pub relation: StateWord<Relation>,
-    /// The group does not start on it.
+    /// Whether the group is barred from starting on this copy.
     pub barred: bool,
-    /// Because this node has a better copy.
+    /// The node whose better copy is the reason for `barred`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub better: Option<String>,
     /// It was compared with the other copies since its daemon started.
     pub sure: bool,
     /// Another node has, or has had, a whole copy.
     pub replicated: bool,
-    /// Its node has given the group away without some of its files.
+    /// Its node gave up the group without transferring all its files.
     pub yields: bool,
     /// Its node has conflict copies that nobody has reviewed.
     pub conflicts: bool,
@@ -51,7 +51,8 @@ impl CopyReport {
     }
 }
 
-/// A standby's heartbeats know of damage that it could not tell the owner's companion.
+/// Marks a standby as incomplete if its heartbeats report damage that the owner's companion does
+/// not know of.
 pub fn correct(report: &mut Report) {
     for sync in report.syncs.iter_mut().filter(|sync| sync.role == SyncRole::Sends) {
         let Some(group) = report.groups.iter().find(|group| group.name == sync.group) else {
@@ -86,7 +87,7 @@ pub(super) fn why_not_started(group: &GroupReport, report: &Report) -> Option<Me
     })
 }
 
-/// What else needs somebody.
+/// The problems with the copies of all groups' files.
 pub fn file_problems(report: &Report) -> Vec<Message> {
     report.groups.iter().flat_map(|group| problems(group, report)).collect()
 }

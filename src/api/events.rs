@@ -4,21 +4,21 @@ use crate::history::Record;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
-/// The name of a defect: people cannot be told what happens.
+/// The defect name for notifications that cannot be sent.
 pub const UNTOLD: &str = "notify";
-/// The name of a defect: the page is not where it is to be.
+/// The defect name for a status page that cannot be served.
 pub const UNSERVED: &str = "page";
-/// The name of a defect: the page's certificate expires soon, or has expired.
+/// The defect name for an expiring or expired status page certificate.
 pub const EXPIRING: &str = "page certificate";
 
-/// The name of a defect: names in the Internet lead elsewhere.
+/// The defect name for dynamic DNS records that are out of date.
 pub const UNNAMED: &str = "names";
 
 /// Events of this node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct EventsReport {
-    /// True.
+    /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
     /// Oldest first.
     pub events: Vec<Record>,

@@ -70,7 +70,7 @@ pub(super) fn problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     let silent = matches!(node.state.known(), Some(io::NodeState::Dead | io::NodeState::Unknown));
     let open = rule && silent && fence.proof.is_none() && report.ready;
     let advice = match node.refused.as_ref().map(StateWord::known) {
-        _ if super::own_links::deaf(report) => msg!(fence_advice_deaf, name),
+        _ if super::own_links::all_links_down(report) => msg!(fence_advice_deaf, name),
         None | Some(Some(Mismatch::Nodes)) => {
             msg!(fence_advice_confirm, name)
         }
@@ -143,27 +143,27 @@ mod tests {
 
     #[test]
     fn problems_say_what_does_not_happen_and_what_to_do() {
-        let told = |node: NodeReport| {
+        let problem_text = |node: NodeReport| {
             let report = of(node);
             Message::join(problems(&report.nodes[0], &report), "\n").to_string()
         };
-        assert_eq!(told(node("alive", "passed")), "");
-        let text = told(node("alive", "failed"));
+        assert_eq!(problem_text(node("alive", "passed")), "");
+        let text = problem_text(node("alive", "failed"));
         assert!(text.contains("would be unable to fence laptop: no route"), "{text}");
         assert!(text.contains("no node would take over from it"), "{text}");
         let mut silent = node("dead", "passed");
         let text = "plug: timed out".to_owned();
         silent.fence.last = Some(LastReport { text, ..Default::default() });
-        let text = told(silent.clone());
+        let text = problem_text(silent.clone());
         assert!(text.contains("takeover is blocked: plug: timed out"), "{text}");
         assert!(text.contains("latido confirm-dead laptop"), "{text}");
         silent.fence.proof = Some("word".into());
-        assert_eq!(told(silent), "", "it is proven meanwhile");
+        assert_eq!(problem_text(silent), "", "it is proven meanwhile");
         let mut other = node("alive", "passed");
         other.fence.devices[0].power = Some("off".into());
-        assert!(told(other).contains("controls a different machine"));
+        assert!(problem_text(other).contains("controls a different machine"));
         let mut unseen = node("unknown", "passed");
         unseen.fence.seen = false;
-        assert!(told(unseen).contains("latido fence laptop"));
+        assert!(problem_text(unseen).contains("latido fence laptop"));
     }
 }

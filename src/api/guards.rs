@@ -1,4 +1,4 @@
-//! References, and what the guards of `assume-dead` hold back, for `latido status`.
+//! Reference hosts, and takeovers held back under `assume-dead`, for `latido status`.
 use super::report::{GroupReport, NodeReport, Report};
 use super::states::Mismatch;
 use crate::span_message;
@@ -14,23 +14,23 @@ use std::fmt;
 pub struct ReferenceReport {
     /// Its host, or its hosts: `192.168.0.2 or 192.168.0.3`.
     pub name: String,
-    /// It answers; none: not known yet.
+    /// Whether it answers; `None` if that is not known yet.
     pub reached: Option<bool>,
-    /// For how long it has done so, or not.
+    /// Milliseconds since `reached` last changed.
     pub since_ms: Option<u64>,
     /// Round trip of the last answer, in microseconds.
     pub rtt_us: Option<u64>,
-    /// What stands in the way, if that is known.
+    /// Why it is unreachable, if known.
     pub why: Option<String>,
-    /// It is one of the two nodes: it says nothing when the other one is silent.
+    /// Whether it is one of the two nodes, and so proves nothing when the peer is silent.
     pub node: bool,
 }
 
-/// Why a group is not taken over from a silent node. JSON has the sentence alone.
+/// Why a group is not taken over from a silent node. Only the text is serialized.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub struct HeldBack {
-    /// What was seen; none: the report has no message for it that this release knows.
+    /// The evidence; `None` if this release does not recognize the report's message.
     pub sign: Option<LifeSign>,
     /// The sentence.
     pub text: String,
@@ -43,12 +43,12 @@ pub enum LifeSign {
     Answers,
     /// Its heartbeat wire still beats.
     Beats,
-    /// This node is worse connected than the other one was: its own network is the fault.
+    /// This node reaches fewer references than the peer did, so its own network is at fault.
     OwnNetwork,
 }
 
 impl HeldBack {
-    /// That of a message, whose id is the sign.
+    /// Derives the sign from the message's id.
     pub fn of(why: &Message) -> HeldBack {
         let signs = [
             (ids::held_back_answers, LifeSign::Answers),
@@ -92,7 +92,7 @@ impl fmt::Display for HeldBack {
     }
 }
 
-/// Gives a report that was read from JSON the signs of its messages.
+/// Restores each [`HeldBack::sign`], which JSON omits, from the report's messages.
 pub(super) fn restore_signs(report: &mut Report) {
     for why in report.groups.iter_mut().filter_map(|group| group.held_back.as_mut()) {
         *why = HeldBack::of(&report.messages.get(why));
@@ -100,21 +100,24 @@ pub(super) fn restore_signs(report: &mut Report) {
 }
 
 /// The references that are not one of the nodes: a silent node is reported as a node.
-fn apart(report: &Report) -> impl Iterator<Item = &ReferenceReport> {
+fn external_references(report: &Report) -> impl Iterator<Item = &ReferenceReport> {
     report.references.iter().filter(|one| !one.node)
 }
 
 fn count_reached(report: &Report) -> usize {
-    apart(report).filter(|one| one.reached == Some(true)).count()
+    external_references(report).filter(|one| one.reached == Some(true)).count()
 }
 
 /// How many references this node reaches, if one of them does not answer.
 pub(super) fn reached(report: &Report) -> Option<Message> {
-    let (ours, all) = (count_reached(report), apart(report).count());
-    apart(report).any(|one| one.reached == Some(false)).then(|| msg!(references_reached, ours, all))
+    let (ours, all) = (count_reached(report), external_references(report).count());
+    external_references(report)
+        .any(|one| one.reached == Some(false))
+        .then(|| msg!(references_reached, ours, all))
 }
 
-/// What needs attention. That a node is cut off is reported with its references already.
+/// Held-back takeovers and unreachable references. The latter are skipped for an isolated node,
+/// whose own problem lists them.
 pub(super) fn problems(report: &Report) -> Vec<Message> {
     let held_back = report.groups.iter().filter_map(|group| held_back_problem(group, report));
     held_back.chain(reference_problem(report).filter(|_| !report.cut_off)).collect()
@@ -124,7 +127,7 @@ fn reference_problem(report: &Report) -> Option<Message> {
     let (reached, ours) = (reached(report)?, count_reached(report));
     let others = report.nodes.iter().filter(|node| !node.me && node.is_heard());
     let best = others.max_by_key(|node| node.references);
-    let nodes = report.references.len() - apart(report).count();
+    let nodes = report.references.len() - external_references(report).count();
     let theirs = best.map_or(0, |node| usize::from(node.references).saturating_sub(nodes));
     Some(match best {
         Some(node) if theirs > ours => msg!(references_fewer, reached, node = node.name, theirs),
@@ -134,7 +137,7 @@ fn reference_problem(report: &Report) -> Option<Message> {
                 Some(why) => format!("{} ({why})", one.name),
                 None => one.name.clone(),
             };
-            let silent = apart(report).filter(|one| one.reached == Some(false));
+            let silent = external_references(report).filter(|one| one.reached == Some(false));
             let names = Message::join(silent.map(name), ", ");
             match ours {
                 0 if report.quorum.rule == Rule::AssumeDead => {
@@ -151,12 +154,12 @@ fn held_back_problem(group: &GroupReport, report: &Report) -> Option<Message> {
     // Only a pair is held back: there is one other node.
     let other = report.nodes.iter().find(|node| !node.me);
     let owner = other.map_or("NODE", |node| &node.name);
-    // By another list of nodes it may be another cluster, whose file was copied.
+    // With a different node list, the sender may be another cluster with a copied configuration.
     let runs = |node: &NodeReport| node.refused.as_ref().is_some_and(|it| *it != Mismatch::Nodes);
     if other.is_some_and(runs) {
         return Some(msg!(held_back_rejected, group = group.name, why, owner));
     }
-    let suspect = if super::own_links::deaf(report) || why.is(ids::held_back_references) {
+    let suspect = if super::own_links::all_links_down(report) || why.is(ids::held_back_references) {
         "network"
     } else if report.copied {
         "copy"

@@ -38,13 +38,13 @@ pub struct HealthReport {
     /// Those whose checks from outside pass for the present owner.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub confirmed_by: Vec<String>,
-    /// The nodes of its `prefer`, with what speaks against each: docs/placement.md.
+    /// The nodes in its `prefer`, each with its handicaps: docs/placement.md.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ranking: Vec<crate::placement::NodeRank>,
     /// The node to which an order is moving it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ordered: Option<String>,
-    /// Warnings that are no problems, because the clients may be served all the same.
+    /// Warnings that do not count as problems, because clients may still be served.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

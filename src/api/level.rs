@@ -3,13 +3,13 @@
 /// How much a line matters; the numbers are those of syslog (RFC 3164).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// Somebody has to look.
+    /// Needs an administrator's attention.
     Error = 3,
     /// Not as it should be, but the service goes on.
     Warning = 4,
-    /// A change that one wants to read about afterwards.
+    /// A significant change.
     Notice = 5,
-    /// The usual course of things.
+    /// Routine operation.
     Info = 6,
     /// For the developer.
     Debug = 7,

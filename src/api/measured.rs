@@ -1,20 +1,20 @@
-//! The answer to `advise`: what was measured, and by which times.
+//! The reply to `advise`.
 use crate::link_stats::{CurrentTiming, Measured};
 use serde::{Deserialize, Serialize};
 
-/// Everything that an advice needs.
+/// The measurements and the current timing.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MeasuredReport {
-    /// True; false stands in an [`ControlReply`](super::ControlReply) instead.
+    /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
     /// The version of this format.
     pub schema: u32,
-    /// Who has measured.
+    /// The node that took the measurements.
     pub node: String,
     /// File or directory of the configuration.
     pub source: String,
-    /// It is Heartbeat's.
+    /// Whether the configuration is in Heartbeat's format.
     pub heartbeat: bool,
     /// The times in force.
     pub times: CurrentTiming,

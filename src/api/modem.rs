@@ -6,21 +6,21 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LinesReport {
-    /// Those that were up at some time: they are wired.
+    /// The lines that have been up, and so must be wired.
     pub wired: Vec<String>,
-    /// Of these, those that are up.
+    /// The wired lines that are up now.
     pub up: Vec<String>,
-    /// Of these, those that drop so often that they are not believed.
+    /// The wired lines that are ignored because they flap.
     pub ignored: Vec<String>,
 }
 
 impl LinesReport {
-    /// For people.
+    /// A one-line summary in English.
     pub fn line(&self, link: &str) -> String {
         self.message(link).into()
     }
 
-    /// The same as a message.
+    /// A one-line summary as a translatable message.
     pub fn message(&self, link: &str) -> Message {
         let list = |names: &[String]| (!names.is_empty()).then(|| names.join(", "));
         let Some(wired) = list(&self.wired) else { return msg!(modem_no_lines, link) };

@@ -6,22 +6,22 @@ use latido_messages::{Message, msg};
 /// The names that the core knows only as numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
-    /// Of the cluster.
+    /// The cluster's name.
     pub cluster: String,
-    /// Of the nodes, in the order of `NodeId`.
+    /// Node names, indexed by `NodeId`.
     pub nodes: Vec<String>,
-    /// Of the witnesses; their `NodeId`s go from the last one downwards.
+    /// Witness names. Their `NodeId`s count down from the highest.
     pub witnesses: Vec<String>,
-    /// Of the links, in the order of `LinkId`.
+    /// Link names, indexed by `LinkId`.
     pub links: Vec<String>,
-    /// Of the groups, in the order of `GroupId`.
+    /// Group names, indexed by `GroupId`.
     pub groups: Vec<String>,
-    /// Of the resources of each group.
+    /// The resource names of each group.
     pub resources: Vec<Vec<String>>,
 }
 
 impl Names {
-    /// Those of a configuration.
+    /// Collects the names in a configuration.
     pub fn of(config: &impl ToNodeConfig) -> Names {
         let config = &*config.to_node_config();
         let resources =
@@ -50,7 +50,7 @@ impl Names {
         self.voter_message(node).into()
     }
 
-    /// The same as a part of a message.
+    /// Like [`Self::voter`], as a translatable message.
     pub fn voter_message(&self, node: NodeId) -> Message {
         msg!(voter_name, witness = node.index() >= self.nodes.len(), name = self.node(node))
     }

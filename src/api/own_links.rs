@@ -1,5 +1,4 @@
-//! Problems of this node's own links. While none of them works it hears nobody, and the silence of
-//! another node says nothing of that one.
+//! Problems of this node's own links. While all are down, a peer's silence proves nothing.
 use super::report::{LinkReport, NodeReport, Report};
 use super::states::{Mismatch, StateWord};
 use crate::SilenceCause;
@@ -7,22 +6,22 @@ use latido_core::io::{LinkState, NodeState};
 use latido_messages::{Message, msg};
 
 /// None of this node's links works, and nobody is heard.
-pub(super) fn deaf(report: &Report) -> bool {
+pub(super) fn all_links_down(report: &Report) -> bool {
     let heard = |node: &NodeReport| !node.me && node.is_heard();
     let mut others = report.nodes.iter().chain(&report.witnesses);
     !report.links.is_empty() && report.links.iter().all(|link| !link.up) && !others.any(heard)
 }
 
-/// Completes the reason for a node's silence where nothing was found out: this node's own links do
-/// not work, or the other node runs and its frames are refused.
+/// Explains an undiagnosed silence, if this node's links are all down or it rejects the peer's
+/// frames.
 pub fn explain(report: &mut Report) {
-    let deaf = deaf(report);
+    let all_links_down = all_links_down(report);
     for node in report.nodes.iter_mut().chain(&mut report.witnesses) {
         let Some(why) = node.why.as_mut().filter(|why| why.cause == SilenceCause::Silent) else {
             continue;
         };
         let reason = match node.refused.as_ref().and_then(StateWord::known) {
-            _ if deaf => msg!(silence_no_link),
+            _ if all_links_down => msg!(silence_no_link),
             Some(Mismatch::Name | Mismatch::Nodes) => msg!(silence_rejected),
             _ => continue,
         };
@@ -30,13 +29,13 @@ pub fn explain(report: &mut Report) {
     }
 }
 
-/// That this node is cut off, or that none of its links works. It comes first: until it is fixed,
-/// nothing is known of the other nodes.
+/// The problem of an isolated node, or one without working links. It is listed first, because the
+/// peers' state is unknown until it is fixed.
 pub(super) fn problem(report: &Report) -> Option<Message> {
     let (node, cut_off) = (&report.node, report.cut_off);
     let down = report.links.iter().filter(|link| !link.up);
     let down = down.map(|link| msg!(labelled, label = link.name, text = why(link, report)));
-    if !deaf(report) {
+    if !all_links_down(report) {
         return cut_off.then(|| {
             let signs: Vec<Message> =
                 super::guards::reached(report).into_iter().chain(down).collect();
@@ -59,18 +58,19 @@ pub(super) fn problem(report: &Report) -> Option<Message> {
 
 /// Links that are down here, where others work.
 pub(super) fn problems(report: &Report) -> Vec<Message> {
-    if deaf(report) {
+    if all_links_down(report) {
         return Vec::new();
     }
-    let mut problems = switched(report);
+    let mut problems = not_direct_problems(report);
     let down = report.links.iter().filter(|link| !link.up);
-    let say = |link: &LinkReport| msg!(link_down_here, link = link.name, why = why(link, report));
-    problems.extend(down.map(say));
+    let describe =
+        |link: &LinkReport| msg!(link_down_here, link = link.name, why = why(link, report));
+    problems.extend(down.map(describe));
     problems
 }
 
-/// Links that are said to be a cable from machine to machine, on which two machines are heard.
-fn switched(report: &Report) -> Vec<Message> {
+/// Problems for links that are configured as `direct` but reach more than one machine.
+fn not_direct_problems(report: &Report) -> Vec<Message> {
     let others = || report.nodes.iter().chain(&report.witnesses).filter(|node| !node.me);
     let mut problems = Vec::new();
     for link in report.links.iter().filter(|link| link.direct) {

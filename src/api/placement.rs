@@ -106,7 +106,7 @@ pub fn is_ranked(report: &Report) -> bool {
     report.groups.iter().all(|group| !group.health.ranking.is_empty())
 }
 
-/// For each other node, why the group is not there. What only a command ends comes with it.
+/// Why the group is not on each other node, with the fix if that takes a command.
 pub fn explanations(group: &GroupReport) -> impl Iterator<Item = Message> {
     const LASTING: [&str; 8] = [
         "had-turn",

@@ -30,8 +30,8 @@ pub struct ControlRequest {
     /// For `fence` and `confirm-dead`: about which node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// For these two: carry it out; without it the answer only says what would happen. For
-    /// `reload`: the caller has made sure that the other nodes accept a change of the keys.
+    /// For `fence` and `confirm-dead`: carry it out, instead of describing what would happen. For
+    /// `reload`: the caller has verified that the peers accept a key change.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sure: bool,
     /// For `try-key`: the number of the key.
@@ -194,7 +194,7 @@ pub enum Order {
     AllChecks,
     /// Record the result of a real server's check.
     ServerChecked,
-    /// Record the result of a tracked check: with `for_ms`, a failure that has lasted so long.
+    /// Record the result of a tracked check. `for_ms` marks a failure and gives its duration.
     Tracked,
     /// Show a problem in the status for the next few seconds.
     Warn,
@@ -472,7 +472,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_requests_are_told_what_is_right() {
+    fn invalid_requests_get_a_reason_and_a_fix() {
         for line in [
             "",
             "{}",
@@ -490,7 +490,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_name_the_group_and_the_cure() {
+    fn refusals_name_the_group_and_the_fix() {
         let answer = refusal(Refusal::NobodyToTake(GroupId::default()), &names());
         assert_eq!(answer.why.as_deref(), Some("no other node can take over ftp"));
         let answer = refusal(Refusal::Blocked(GroupId::default()), &names());

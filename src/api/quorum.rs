@@ -3,7 +3,7 @@ use super::states::StateWord;
 use latido_core::Rule;
 use serde::{Deserialize, Serialize};
 
-/// Who may own a group.
+/// The quorum rule and its current safety.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Quorum {
@@ -13,11 +13,11 @@ pub struct Quorum {
     pub safe: bool,
     /// Why, or why not: one sentence.
     pub why: String,
-    /// Everything that stands against it, most important first, each with its cure.
+    /// The risks to safety, most important first, each with its fix.
     pub warnings: Vec<String>,
-    /// Those of them that ask for somebody now and are not among the nodes' and links' problems.
+    /// The warnings that need attention now and are not already node or link problems.
     pub urgent: Vec<String>,
-    /// Every voter was heard showing this list of voters.
+    /// Whether every voter has confirmed this list of voters.
     pub in_force: bool,
 }
 

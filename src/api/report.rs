@@ -23,7 +23,7 @@ pub const SCHEMA: u32 = 1;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Report {
-    /// True; false stands in an [`ControlReply`](super::ControlReply) instead.
+    /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
     /// [`SCHEMA`].
     pub schema: u32,
@@ -37,35 +37,35 @@ pub struct Report {
     pub supervisor: Option<u32>,
     /// There was a supervisor, and it is gone.
     pub supervisor_gone: bool,
-    /// When a frame of another machine in this node's name came last, if within an hour.
+    /// When another machine last sent a frame under this node's name, if within the last hour.
     pub namesake: Option<String>,
     /// Why a log file is not written, if it is not.
     pub log_trouble: Option<String>,
-    /// What needs somebody, most urgent first, each with what to do.
+    /// Problems that need attention, most urgent first, each with its fix.
     pub problems: Vec<String>,
     /// Claims may be made: `initial dead` is over or all nodes were seen.
     pub ready: bool,
     /// This node is cut off: it hears no other node, and the fault is on its own side.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub cut_off: bool,
-    /// This node is handing over and ending.
+    /// Whether this node is releasing its groups and shutting down.
     pub shutting_down: bool,
     /// Seconds since the engine's start.
     pub uptime_s: u64,
     /// Which configuration is in force.
     pub config: ConfigReport,
-    /// Who may own a group.
+    /// The quorum rule and its current safety.
     pub quorum: Quorum,
-    /// False: frames carry no secret, anybody can make them.
+    /// Whether frames are authenticated. If not, anybody can forge them.
     pub authenticated: bool,
-    /// The number of the key that seals our frames.
+    /// The id of the key that encrypts our frames.
     pub key: u8,
-    /// Who has opened frames of the key that was tried last.
+    /// The result of the latest key trial.
     pub trial: Option<TrialReport>,
-    /// Who was heard within the last minutes with our key under another cluster's name, while a
-    /// peer was missing, and what to do.
+    /// A problem text, if a sender recently used our key for another cluster while a peer was
+    /// missing.
     pub stranger: Option<String>,
-    /// That one has our cluster's name, too.
+    /// Whether `stranger` also uses our cluster's name.
     pub copied: bool,
     /// Every node of the cluster.
     pub nodes: Vec<NodeReport>,
@@ -73,28 +73,28 @@ pub struct Report {
     pub witnesses: Vec<NodeReport>,
     /// This node's links.
     pub links: Vec<LinkReport>,
-    /// What tells this node whether it is connected.
+    /// The reference hosts by which this node tests its connectivity.
     pub references: Vec<ReferenceReport>,
     /// Every group.
     pub groups: Vec<GroupReport>,
     /// What was counted since the start.
     pub counters: CounterReport,
-    /// Whether the kernel silences addresses that nobody vouches for.
+    /// The state of the lease gate.
     pub gate: GateReport,
-    /// What resets this machine when the engine no longer vouches for it.
+    /// The state of the watchdog.
     pub watchdog: WatchdogReport,
-    /// Why this machine is not fit to serve, as far as it feels.
+    /// The hardware problems that make this machine unfit to serve.
     pub unfit: Vec<String>,
-    /// What is told of this node from outside, and what groups need of that.
+    /// This node's conditions, and the groups that need them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<ConditionReport>,
-    /// People are at work on this machine: nothing is done about what fails.
+    /// Set in maintenance mode, during which failures are not acted on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub maintenance: Option<MaintenanceReport>,
-    /// Files that are the same on all nodes of a group.
+    /// The file replication status of each group.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub syncs: Vec<SyncReport>,
-    /// The ways out of this node.
+    /// The status of this node's uplinks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uplinks: Option<UplinksReport>,
     /// The services that are watched.
@@ -119,11 +119,11 @@ pub struct Report {
     pub messages: MessageTable,
 }
 
-/// People are at work on this machine.
+/// The state of maintenance mode.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MaintenanceReport {
-    /// Seconds until it ends by itself; none: nobody has said.
+    /// Seconds until it ends automatically; `None` if it has no time limit.
     pub left_s: Option<u64>,
 }
 
@@ -149,7 +149,7 @@ pub struct NodeReport {
     pub state: StateWord<NodeState>,
     /// It is the node that reports.
     pub me: bool,
-    /// It takes nothing.
+    /// Whether it is in standby.
     pub standby: bool,
     /// It is in maintenance.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -168,18 +168,17 @@ pub struct NodeReport {
     pub runs_besides: Vec<String>,
     /// References that it reaches, or reached when it was heard last.
     pub references: u8,
-    /// The number of the key that its last frame was sealed with.
+    /// The id of the key that encrypted its last frame.
     pub key: Option<u8>,
     /// Our links to it.
     pub links: Vec<PeerLinkReport>,
-    /// While it is dead: what was found out about that.
+    /// The diagnosis of its silence, while it is dead.
     pub why: Option<WhyReport>,
-    /// Why it is not heard although frames come that are its own, or most likely are: key, cluster
-    /// (which it calls by another name), nodes (its file calls them otherwise) or name (it runs
-    /// under ours).
+    /// Why frames that probably come from it are rejected: key, cluster, nodes or name. See
+    /// [`Mismatch`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused: Option<StateWord<Mismatch>>,
-    /// How it can be fenced, and was.
+    /// Its fence devices and fencing history.
     pub fence: FenceReport,
     /// The board that it runs on, if it is a witness on one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -201,15 +200,15 @@ impl NodeReport {
     }
 }
 
-/// Who accepts a key.
+/// The result of a key trial.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TrialReport {
-    /// Its number.
+    /// The key's id.
     pub key: u8,
-    /// Nodes and witnesses that have opened a frame sealed with it.
+    /// The nodes and witnesses that decrypted a trial frame.
     pub opened: Vec<String>,
-    /// No more answers are waited for.
+    /// Whether the trial has finished.
     pub over: bool,
 }
 
@@ -221,23 +220,21 @@ pub struct PeerLinkReport {
     pub name: String,
     /// down, one-way or up.
     pub state: StateWord<LinkState>,
-    /// Its state is too young to mean anything: the nodes have just met, or one direction is ahead
-    /// of the other.
+    /// The state has not settled yet: the nodes have just met, or one direction came up first.
     pub fresh: bool,
     /// Round trip in microseconds: the last one.
     pub rtt_us: Option<u64>,
-    /// Smoothed.
+    /// The smoothed round trip, in microseconds.
     pub rtt_mean_us: Option<u64>,
-    /// The longest one of the last half to one minute.
+    /// The longest round trip of the last 30 to 60 seconds, in microseconds.
     pub rtt_max_us: Option<u64>,
-    /// How much the travelling time varies, as RFC 3550 has it, in microseconds.
+    /// The jitter as defined in RFC 3550, in microseconds.
     pub jitter_us: Option<u64>,
-    /// Out of a million frames that the peer has sent in the last half to one minute, so many did
-    /// not come on this link.
+    /// The frame loss of the last 30 to 60 seconds, in parts per million.
     pub loss_ppm: Option<u32>,
     /// Frames that the peer has sent since this engine's start, by its own count.
     pub sent: u64,
-    /// So many of them did not come on this link.
+    /// How many of the `sent` frames were lost on this link.
     pub lost: u64,
     /// Milliseconds since the last frame on it.
     pub last_ms: Option<u64>,
@@ -277,20 +274,20 @@ pub struct GroupReport {
     pub name: String,
     /// Who owns it.
     pub owner: Option<String>,
-    /// stopped, starting, running, stopping, blocked or unknown: what its owner does with it.
+    /// Its phase on the owner: stopped, starting, running, stopping, blocked or unknown.
     pub state: StateWord<Phase>,
     /// Whether its clients are served.
     #[serde(skip_serializing_if = "HealthReport::is_unsaid")]
     pub health: HealthReport,
     /// The present or latest ownership.
     pub term: TermReport,
-    /// What this node does with it.
+    /// Its phase on this node.
     pub local: StateWord<Phase>,
     /// What is left of this node's lease.
     pub lease_left_ms: Option<u64>,
     /// After a power cut of its owner it starts elsewhere within this time.
     pub takeover_ms: Option<u64>,
-    /// For how long this node gives nobody its vote for it, after a start.
+    /// The remaining time after start-up during which this node withholds its vote.
     pub blind_left_ms: Option<u64>,
     /// This node failed to start it.
     pub failed_here: bool,
@@ -322,15 +319,16 @@ pub struct GroupReport {
     /// With `[[sync]]`: each node's copy of its files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub copies: Vec<super::CopyReport>,
-    /// The part of the time in which it is to be served: 0.999.
+    /// The availability target as a fraction, such as 0.999.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub objective: Option<f64>,
-    /// The node that may run a part of it under another name, so that it is not started here.
+    /// The node that may be running some of its resources under another group name, which blocks
+    /// its start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits_for: Option<String>,
 }
 
-/// Names one ownership.
+/// Identifies one period of ownership.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TermReport {
@@ -354,16 +352,16 @@ pub struct ResourceReport {
     /// Why, if it is not as it should be.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
-    /// Seconds since it is so.
+    /// Seconds in this state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_s: Option<u64>,
-    /// Another number after each start here.
+    /// Changes on each start on this node.
     #[serde(skip_serializing_if = "no_run")]
     pub run: u64,
-    /// How often it was started again here lately.
+    /// The number of recent restarts on this node.
     #[serde(skip_serializing_if = "is_zero")]
     pub restarts: u32,
-    /// How its end would be noticed.
+    /// How its failure is detected.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub watched_by: String,
     /// Why it failed last on this node.
@@ -372,20 +370,20 @@ pub struct ResourceReport {
     /// When that was.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_failure_time: Option<String>,
-    /// What its checks have said last.
+    /// The latest results of its checks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub checks: Vec<CheckReport>,
 }
 
-/// What a check has said last.
+/// The latest result of a check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CheckReport {
-    /// What was asked, and the answer.
+    /// The check's description and result.
     pub text: String,
-    /// Whether it was well.
+    /// Whether it passed.
     pub ok: bool,
-    /// What is asked: `smtp 192.168.0.20:25`.
+    /// What is checked, such as `smtp 192.168.0.20:25`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub question: String,
     /// The last response times in microseconds, oldest first; none for a bad answer.
@@ -434,13 +432,13 @@ pub struct Realtime {
     pub warnings: Vec<String>,
 }
 
-/// The lease gate: the kernel silences an address as soon as the engine no longer vouches for it.
+/// The lease gate, which silences an address when the engine stops renewing its deadline.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GateReport {
-    /// It is there.
+    /// Whether it is installed.
     pub active: bool,
-    /// Why it is not, or where it is not; empty: all is well, or no group has an address.
+    /// Why it is missing, entirely or on some interfaces. Empty if it works or is not needed.
     pub why: String,
 }
 
@@ -456,7 +454,7 @@ pub struct EventReport {
     pub level: StateWord<Level>,
     /// What happened.
     pub text: String,
-    /// Of an event that says why a node is silent: the cause, as in [`WhyReport`].
+    /// For an event about a silent node: the cause, as in [`WhyReport`].
     pub cause: Option<StateWord<SilenceCause>>,
 }
 

@@ -6,7 +6,7 @@ use latido_core::time::Duration;
 use latido_messages::{Message, ToArgument, msg};
 use std::time::SystemTime;
 
-/// A certificate is a problem from so many days before it expires.
+/// How many days before its expiry a certificate becomes a problem.
 pub const CERTIFICATE_WARNING_DAYS: i64 = 14;
 
 /// What is wrong with single resources, each with what to do.

@@ -1,7 +1,7 @@
-//! The states in a report. JSON has each as one word, and so have people on the screen.
+//! The states in a report, each written as one word in JSON and on screen.
 //!
-//! Two releases talk to each other here: a word that this one does not know is kept as it came,
-//! and shown; it equals no state that is known.
+//! A report may come from another release. An unknown word is preserved and displayed, and equals
+//! no known state.
 use super::balance::RealServerState;
 use super::companions::{SyncRole, UplinkState};
 use super::conditions::Quality;
@@ -26,10 +26,10 @@ pub trait Worded: Copy + PartialEq + 'static {
     fn word(self) -> &'static str;
 }
 
-/// A state as a report has it.
+/// A state in a report, which this release may not know.
 ///
-/// It reads like the text that it is in JSON (`state == "alive"`), and compares with the state
-/// itself (`state == NodeState::Alive`).
+/// It can be compared with a string (`state == "alive"`) or with the enum
+/// (`state == NodeState::Alive`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StateWord<T> {
     /// This state.
@@ -39,7 +39,7 @@ pub enum StateWord<T> {
 }
 
 impl<T: Worded> StateWord<T> {
-    /// The state; `None`: this release does not know the word, or nothing was said.
+    /// The state; `None` if the word is unknown or missing.
     pub fn known(&self) -> Option<T> {
         match self {
             StateWord::Known(state) => Some(*state),
@@ -47,7 +47,7 @@ impl<T: Worded> StateWord<T> {
         }
     }
 
-    /// Whether nothing was said.
+    /// Whether the report omitted the state.
     pub fn is_unsaid(&self) -> bool {
         self.as_str().is_empty()
     }
@@ -62,7 +62,7 @@ impl<T: Worded> StateWord<T> {
 }
 
 impl<T> Default for StateWord<T> {
-    /// Nothing was said.
+    /// A missing state.
     fn default() -> StateWord<T> {
         StateWord::Other(String::new())
     }
@@ -131,21 +131,20 @@ impl<'de, T: Worded> Deserialize<'de> for StateWord<T> {
     }
 }
 
-/// What is different there, so that a node is not heard although it runs and its frames come, or
-/// frames that are most likely its own.
+/// The configuration mismatch for which a running peer's frames are rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mismatch {
-    /// Its key: ours does not open its frames.
+    /// Our key does not decrypt its frames.
     Key,
-    /// The name that it calls its cluster by.
+    /// It has a different cluster name.
     Cluster,
-    /// The names that its file calls the nodes by.
+    /// It has different node names.
     Nodes,
-    /// Its own name: it runs under ours.
+    /// It uses this node's name.
     Name,
 }
 
-/// What a fence device's latest self-test came to.
+/// The result of a fence device's latest self-test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SelfTest {
     /// It has not ended yet.
@@ -159,13 +158,13 @@ pub enum SelfTest {
 /// Whether a node has power, as its fence device says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PowerState {
-    /// It has.
+    /// Powered on.
     On,
-    /// It has none.
+    /// Powered off.
     Off,
 }
 
-/// What resets this machine when the engine no longer vouches for it.
+/// The mechanism that resets this machine when the engine hangs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WatchdogKind {
     /// Nothing.
@@ -176,7 +175,7 @@ pub enum WatchdogKind {
     Software,
     /// The service manager, by its watchdog for services.
     Manager,
-    /// This machine itself, when a stop hangs.
+    /// A reboot by Latido, if stopping a resource hangs.
     Reboot,
 }
 
@@ -205,18 +204,18 @@ pub enum ResourceKind {
     Ipvs,
 }
 
-/// How a resource is on the node that reports.
+/// The state of a resource on the reporting node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResourceState {
     /// It runs.
     Running,
-    /// It does not run, as it should be.
+    /// It is stopped, as intended.
     Stopped,
     /// It has failed, and is being started again.
     Failed,
     /// It has failed, and nothing is done about it: maintenance.
     LeftAlone,
-    /// It cannot be asked.
+    /// Its state cannot be determined.
     Unknown,
     /// It runs although its group does not.
     Stray,
@@ -224,8 +223,8 @@ pub enum ResourceState {
     Unpromoted,
 }
 
-/// The words of a type, each state once; the compiler asks for those that are missing. Without
-/// words: it has a method that tells them.
+/// Implements [`Worded`] with an exhaustive match. If no words are given, the type's own `word`
+/// method supplies them.
 macro_rules! words {
     ($type:ident { $($state:ident),+ $(,)? }) => {
         impl Worded for $type {

@@ -42,14 +42,14 @@ pub struct WatchdogReport {
 
 impl WatchdogReport {
     /// The current state.
-    pub fn of(board: &WatchdogStatus) -> WatchdogReport {
-        let fact = board.fact();
-        let errno = board.errno();
+    pub fn of(status: &WatchdogStatus) -> WatchdogReport {
+        let fact = status.fact();
+        let errno = status.errno();
         let millis =
             |span: std::time::Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
         let mut report = WatchdogReport {
             bound_ms: fact.bound.map(millis),
-            held_back: board.is_held_back(),
+            held_back: status.is_held_back(),
             error: (errno != 0).then(|| std::io::Error::from_raw_os_error(errno).to_string()),
             remarks: fact.passed_over,
             restarts_after_ms: fact.restarts_after.map(millis),
@@ -156,12 +156,12 @@ mod tests {
     use super::*;
     use latido_platform::watchdog::{ArmedInfo, Fact};
 
-    fn board(applies: Applies, bound: Option<u64>) -> WatchdogStatus {
-        let board = WatchdogStatus::default();
+    fn status(applies: Applies, bound: Option<u64>) -> WatchdogStatus {
+        let status = WatchdogStatus::default();
         let bound = bound.map(std::time::Duration::from_secs);
         let passed_over = vec!["a is held by b: end b".into()];
-        board.choose(Fact { applies, bound, passed_over, ..Fact::default() });
-        board
+        status.choose(Fact { applies, bound, passed_over, ..Fact::default() });
+        status
     }
 
     fn device(stoppable: bool) -> Applies {
@@ -181,7 +181,7 @@ mod tests {
             (Applies::Manager(std::time::Duration::from_secs(5)), Some(20), "manager", "be killed"),
             (Applies::Reboot, None, "reboot", "nothing resets it when Latido itself hangs"),
         ] {
-            let report = WatchdogReport::of(&board(applies, bound));
+            let report = WatchdogReport::of(&status(applies, bound));
             assert_eq!(report.kind, kind);
             assert!(report.line().expect("a line").contains(part), "{report:?}");
         }
@@ -189,16 +189,16 @@ mod tests {
     }
 
     #[test]
-    fn problems_name_the_holder_the_error_and_the_way_out_that_is_not_there() {
-        let told = |board: &WatchdogStatus| {
-            let watchdog = WatchdogReport::of(board);
+    fn problems_name_the_holder_the_error_and_nowayout() {
+        let problem_text = |status: &WatchdogStatus| {
+            let watchdog = WatchdogReport::of(status);
             Message::join(problems(&Report { watchdog, ..Report::default() }), "\n").to_string()
         };
-        assert_eq!(told(&board(device(true), Some(10))), "");
-        assert!(told(&board(device(false), Some(10))).contains("nowayout=0"));
-        assert!(told(&board(Applies::Reboot, None)).contains("a is held by b"));
-        let broken = board(device(true), Some(10));
+        assert_eq!(problem_text(&status(device(true), Some(10))), "");
+        assert!(problem_text(&status(device(false), Some(10))).contains("nowayout=0"));
+        assert!(problem_text(&status(Applies::Reboot, None)).contains("a is held by b"));
+        let broken = status(device(true), Some(10));
         broken.note(5);
-        assert!(told(&broken).contains("cannot feed the watchdog"));
+        assert!(problem_text(&broken).contains("cannot feed the watchdog"));
     }
 }

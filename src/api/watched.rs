@@ -13,11 +13,11 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// Timeout for a reply from the companion.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the companion waits for running alerts before it exits.
 pub const LAST_ALERTS: Duration = Duration::from_secs(20);
 /// Lock file in the runtime directory, held by the running companion.
-const RUNS: &str = "monitor.lock";
+const LOCK_FILE: &str = "monitor.lock";
 /// Maximum reply size, in bytes.
 const ANSWER_MAX: u64 = 16 << 20;
 
@@ -25,7 +25,7 @@ const ANSWER_MAX: u64 = 16 << 20;
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MonitorSettings {
-    /// True.
+    /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
     /// This node.
     pub node: String,
@@ -268,7 +268,7 @@ pub fn place(beside: &Path) -> PathBuf {
 /// file is the running companion.
 pub fn take_turn(runtime: &Path, meanwhile: &dyn Fn()) -> Option<std::fs::File> {
     let mut options = std::fs::File::options();
-    let file = options.append(true).create(true).mode(0o600).open(runtime.join(RUNS)).ok()?;
+    let file = options.append(true).create(true).mode(0o600).open(runtime.join(LOCK_FILE)).ok()?;
     let began = Instant::now();
     while file.try_lock().is_err() && began.elapsed() < LAST_ALERTS + Duration::from_secs(3) {
         meanwhile();
@@ -279,7 +279,7 @@ pub fn take_turn(runtime: &Path, meanwhile: &dyn Fn()) -> Option<std::fs::File> 
 
 /// Waits for the companion at shutdown, because a service manager kills any remaining process.
 pub fn wait_for_last_alerts(runtime: &Path) {
-    if runtime.join(RUNS).exists() {
+    if runtime.join(LOCK_FILE).exists() {
         take_turn(runtime, &|| ());
     }
 }
@@ -301,7 +301,7 @@ pub fn at_socket<T>(place: &Path, work: &dyn Fn(&Path) -> io::Result<T>) -> io::
 pub fn ask_watcher(place: &Path, commands: &[String]) -> Result<String, Message> {
     let lost = |error: io::Error| msg!(watch_no_answer, error);
     let stream = at_socket(place, &|path| UnixStream::connect(path)).map_err(lost)?;
-    stream.set_read_timeout(Some(PATIENCE)).map_err(lost)?;
+    stream.set_read_timeout(Some(TIMEOUT)).map_err(lost)?;
     let mut lines = BufReader::new((&stream).take(ANSWER_MAX)).lines();
     let mut data = String::new();
     for command in commands {

@@ -5,22 +5,23 @@ use latido_messages::{Message, MessageTable};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
-/// Everything that the desk works by. It has secrets in it: it goes over the control socket alone.
+/// The settings of the web companion. They contain secrets, so they are only sent over the control
+/// socket.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DeskReport {
-    /// True.
+    /// Always true. A failure is sent as a [`ControlReply`](crate::ControlReply) instead.
     pub ok: bool,
     /// The cluster's name.
     pub cluster: String,
     /// This node.
     pub node: String,
-    /// All nodes, in the order in which they tell people something.
+    /// All nodes, in their order of precedence for sending notifications.
     pub nodes: Vec<String>,
-    /// What is to be done.
+    /// The configuration of the page, metrics, notifications and dynamic DNS.
     pub desk: WebConfig,
-    /// Keys by which the desks of the cluster know each other, each with its number; the first one
-    /// seals.
+    /// Numbered keys with which the web companions authenticate each other; the first is the active
+    /// key.
     pub keys: Vec<(u8, [u8; 32])>,
     /// Who may log in, each with the hash of the password.
     pub users: Vec<(String, String)>,

@@ -31,7 +31,7 @@ pub type FleetVotes = Vec<(String, HandedVotes)>;
 /// What a witness that has stopped voting leaves to the next holder of its seat.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct HandOver {
-    /// That of its last permit.
+    /// The tenure of its last permit.
     pub tenure: SeatValue,
     /// Its votes.
     pub votes: FleetVotes,
@@ -160,7 +160,7 @@ pub enum SiteState {
     Partitioned,
     /// It sends too many frames.
     Flooding,
-    /// Its key file cannot be used any more; the keys that were loaded earlier are.
+    /// Its key file has become unusable, so the previously loaded keys are in use.
     StaleKeys,
     /// The witness waits for earlier votes to expire.
     Starting,
@@ -198,7 +198,7 @@ pub struct SeatUpdate {
     pub permit: Option<SeatPermit>,
     /// With the first permit after a hand-over: the predecessor's votes.
     pub votes: FleetVotes,
-    /// It has tried to release the seat: whether it has.
+    /// After an attempt to release the seat: whether it succeeded.
     pub released: Option<bool>,
     /// It is about to take the seat from a living holder.
     pub displaces: bool,

@@ -1,4 +1,4 @@
-//! The part of `status` on a witness on a board of its own.
+//! The status of a witness that runs on a microcontroller board.
 use latido_core::witness::health::{Cause, Health};
 use latido_messages::{MessageTable, msg};
 use serde::{Deserialize, Serialize};
@@ -15,7 +15,7 @@ pub struct BoardReport {
     pub starts: u32,
     /// Why it started last.
     pub cause: String,
-    /// Its supply, where it can be measured.
+    /// Its supply voltage, if the board can measure it.
     pub millivolts: Option<u16>,
 }
 

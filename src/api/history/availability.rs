@@ -18,7 +18,7 @@ impl Span {
         (self.to - self.from).max(0.0)
     }
 
-    /// What of it lies within another.
+    /// Its intersection with `other`.
     pub fn within(&self, other: Span) -> Span {
         let from = self.from.max(other.from);
         Span { from, to: self.to.min(other.to).max(from) }
@@ -28,11 +28,11 @@ impl Span {
 /// A time in which a group's clients were not served.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outage {
-    /// From when until when.
+    /// Its start and end.
     pub span: Span,
-    /// It still lasts.
+    /// Whether it is ongoing.
     pub lasts: bool,
-    /// Somebody wanted it so: a switchover, a stop.
+    /// Whether it was intended, as in a switchover or a manual stop.
     pub planned: bool,
     /// Why, in one word.
     pub cause: String,
@@ -43,18 +43,18 @@ pub struct Outage {
 pub struct Day {
     /// The day.
     pub span: Span,
-    /// So many seconds of it are known.
+    /// The seconds of the day that the records cover.
     pub known: f64,
-    /// For so long nobody served the group, and nobody had wanted that.
+    /// Seconds of unplanned outage.
     pub unplanned: f64,
-    /// The same where somebody had.
+    /// Seconds of planned outage.
     pub planned: f64,
 }
 
-/// How much of a time a group was served.
+/// A group's availability over a period.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Availability {
-    /// The time that is known of the one that was asked for.
+    /// The part of the requested period that the records cover.
     pub known: Span,
     /// Every outage that touches it, oldest first.
     pub outages: Vec<Outage>,
@@ -62,15 +62,15 @@ pub struct Availability {
     pub moves: BTreeMap<String, u32>,
 }
 
-/// What a group is to reach, in parts of the time: 0.999.
+/// The availability target as a fraction, such as 0.999.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Objective(pub f64);
 
 impl Availability {
-    /// Seconds in which nobody served it, planned ones or the others.
+    /// The total seconds of planned, or of unplanned, outage.
     pub fn down(&self, planned: bool) -> f64 {
         let counted = self.outages.iter().filter(|outage| outage.planned == planned);
-        // The sum of nothing is -0.
+        // Adding 0.0 turns the -0.0 of an empty sum into 0.0.
         0.0 + counted.map(|outage| outage.span.within(self.known).seconds()).sum::<f64>()
     }
 
@@ -81,13 +81,14 @@ impl Availability {
         (known > 0.0).then(|| (1.0 - down / known).clamp(0.0, 1.0))
     }
 
-    /// The same in nines: 3.0 for 99.9 %. `None`: there was no outage, or nothing is known.
+    /// The availability in nines, such as 3.0 for 99.9 %; `None` without an outage or without data.
     pub fn nines(&self) -> Option<f64> {
         let ratio = self.ratio().filter(|ratio| *ratio < 1.0)?;
         Some(0.0 - (1.0 - ratio).log10())
     }
 
-    /// The same of a group that is no longer configured: its last stop is its end, and no outage.
+    /// Adjusts for a group that was removed from the configuration: its final stop is not an
+    /// outage.
     #[must_use]
     pub fn until_removed(mut self) -> Availability {
         if let Some(last) = self.outages.pop_if(|last| last.lasts) {
@@ -102,7 +103,7 @@ impl Availability {
         self.outages.iter().max_by_key(length)
     }
 
-    /// What of it lies in one day.
+    /// The figures for one day.
     pub fn day(&self, span: Span) -> Day {
         let known = self.known.within(span);
         let down = |planned: bool| {
@@ -112,7 +113,7 @@ impl Availability {
         Day { span, known: known.seconds(), unplanned: down(false), planned: down(true) }
     }
 
-    /// Whether the objective is reached, so far. Planned outages count: clients do not ask why.
+    /// Whether the objective is met so far, counting planned outages too.
     pub fn reaches(&self, objective: Objective) -> Option<bool> {
         self.ratio().map(|ratio| ratio >= objective.0)
     }
@@ -145,7 +146,7 @@ pub fn availability(records: &[Record], group: &str, wanted: Span) -> Availabili
     Availability { known, outages, moves }
 }
 
-/// How the group has come to the node on which it now runs. A claim whose start fails is no move.
+/// The kind of move that this record completes. A claim whose start fails does not count.
 fn completed_move(record: &Record) -> Option<&'static str> {
     match (record.event.as_str(), record.cause.as_deref()?) {
         ("group-running", "owner-dead") => Some("takeover"),
@@ -217,7 +218,7 @@ mod tests {
         ];
         let found = of(&records, 200.0);
         assert!((found.down(true) - 0.6).abs() < 1e-3 && found.down(false) == 0.0, "{found:?}");
-        // Both had lost their network: nobody took it before it was back.
+        // Both nodes lost their network, so the group started only when it returned.
         let mut late = records.clone();
         late[4].time = T + 190.0;
         let found = of(&late, 200.0);
@@ -228,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_serves_counts_until_somebody_does_or_until_now() {
+    fn an_outage_lasts_until_the_next_start_or_until_now() {
         let mut started = at(900.0, "a", "started", "boot");
         (started.group, started.lost_ms) = (None, Some(300_000.0));
         let records = [
@@ -252,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_said_of_a_time_without_records() {
+    fn a_period_without_records_has_no_availability() {
         let found = of(&[at(10.0, "a", "group-running", "free")], 20.0);
         assert_eq!((found.known.seconds(), found.ratio()), (10.0, Some(1.0)));
         assert_eq!(availability(&[], "web", Span { from: T, to: T + 1.0 }).ratio(), None);

@@ -1,4 +1,4 @@
-//! Corrections of records by what their node could not know when it wrote them.
+//! Corrections to records, based on information that became available later.
 use super::{HEALTH_EVENT, Record, Span, availability};
 use crate::health::HealthState;
 use crate::report::{GroupReport, Report};

@@ -13,16 +13,16 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// Most records that are handed out at once.
 pub const BATCH: usize = 100;
-/// Kept in memory for those who follow what happens.
+/// The number of records kept in memory for clients that follow events.
 const RECENT: usize = 64;
-/// More records than these do not wait for the disk.
+/// The capacity of the write queue. Further records are not saved.
 const WAITING_MAX: usize = 256;
-/// More events than these are never lost to a power cut.
+/// The numbers skipped after an unclean exit: more than a power cut can lose.
 const GAP: u64 = 300;
-/// What happens together is written together.
-const GATHER: Duration = Duration::from_millis(200);
-/// What is no news of a group may wait for so long: memory cards wear out by writing.
-const FLUSH: Duration = Duration::from_secs(10);
+/// The write delay for group events, so that a burst is written at once.
+const GROUP_DELAY: Duration = Duration::from_millis(200);
+/// The write delay for other events, to reduce wear on memory cards.
+const OTHER_DELAY: Duration = Duration::from_secs(10);
 /// The time between a failed write and the next attempt.
 const RETRY: Duration = Duration::from_secs(10);
 const STACK: usize = 128 << 10;
@@ -37,53 +37,53 @@ struct JournalShared {
     boot: String,
     table: Mutex<JournalState>,
     written: Condvar,
-    bell: Wake,
+    wake: Wake,
 }
 
 #[derive(Default)]
 struct JournalState {
     /// The number of the last record; 0: there is none.
     last: u64,
-    /// Numbers that the next one leaves out.
+    /// How many numbers the next record skips.
     gap: u64,
     /// All records from this number on are among the `recent` ones.
     oldest: u64,
     /// The last ones, oldest first.
     recent: VecDeque<Record>,
     waiting: Vec<Record>,
-    /// Whom to wake when there is a new one.
+    /// Woken on each new record.
     listeners: Vec<Arc<Wake>>,
-    /// Nothing more comes: what waits is written at once.
+    /// Set at shutdown, to flush the queue immediately.
     ending: bool,
 }
 
 impl Journal {
-    /// Goes on with the history in `place`. `tell` hears why it cannot be written, and `None` when
-    /// it can again.
+    /// Opens the history in the directory `place`. `on_error` is called with the reason when
+    /// writing starts to fail, and with `None` when it recovers.
     ///
     /// # Errors
-    /// No thread or no descriptor is to be had.
+    /// A thread or descriptor cannot be created.
     pub fn start(
         place: &Path,
         node: &str,
-        tell: impl Fn(Option<&str>) + Send + 'static,
+        on_error: impl Fn(Option<&str>) + Send + 'static,
     ) -> io::Result<Journal> {
-        Journal::open(place, node, move |trouble| tell(trouble.map(Message::as_str)))
+        Journal::open(place, node, move |trouble| on_error(trouble.map(Message::as_str)))
     }
 
-    /// The same, with the trouble as a message.
+    /// Like [`Self::start`], with the reason as a translatable message.
     pub fn open(
         place: &Path,
         node: &str,
-        tell: impl Fn(Option<&Message>) + Send + 'static,
+        on_error: impl Fn(Option<&Message>) + Send + 'static,
     ) -> io::Result<Journal> {
-        JournalWriter::new(Journal::load(place, node)?, ClockSteps::watch(), Box::new(tell)).start()
+        JournalWriter::new(Journal::load(place, node)?, ClockSteps::watch(), Box::new(on_error))
+            .start()
     }
 
     fn load(place: &Path, node: &str) -> io::Result<Journal> {
         let last: Vec<(u64, bool)> = rings(place).iter().filter_map(Ring::last).collect();
-        // After a power cut the last ones may be missing here, while others have heard of them:
-        // their numbers are not used again.
+        // A power cut may have lost records that peers have already fetched, so skip their numbers.
         let orderly = last.is_empty() || last.iter().any(|(_, ended)| *ended);
         let gap = if orderly { 0 } else { GAP };
         let last = last.into_iter().map(|(number, _)| number).max().unwrap_or(0);
@@ -99,19 +99,19 @@ impl Journal {
                 ..JournalState::default()
             }),
             written: Condvar::new(),
-            bell: Wake::new()?,
+            wake: Wake::new()?,
         };
         Ok(Journal(Arc::new(shared)))
     }
 
-    /// Notes an event; returns its number. Never waits for the disk.
+    /// Records an event and returns its number, without waiting for the disk.
     pub fn note(&self, mut record: Record) -> u64 {
         if record.up_us == 0 {
             record.up_us = clock::now().micros();
         }
         record.node.clone_from(&self.0.node);
         record.boot.clone_from(&self.0.boot);
-        record.time = wall(record.up_us);
+        record.time = unix_time(record.up_us);
         let mut table = self.0.lock();
         let number = table.last + 1 + std::mem::take(&mut table.gap);
         (record.number, table.last) = (number, number);
@@ -126,11 +126,11 @@ impl Journal {
         }
         table.listeners.iter().for_each(|listener| listener.set());
         drop(table);
-        self.0.bell.set();
+        self.0.wake.set();
         number
     }
 
-    /// Where it is kept.
+    /// The history's directory.
     pub fn place(&self) -> &Path {
         &self.0.place
     }
@@ -149,7 +149,7 @@ impl Journal {
         }
         let recent: Vec<Record> = table.waiting.iter().chain(&table.recent).cloned().collect();
         drop(table);
-        // The first ones after `number`, whichever of the files they stand in.
+        // Collect the first records after `number` from both rings and from memory.
         let mut found: Vec<Record> = Vec::new();
         let mut keep = |record: Record| {
             let at = found.partition_point(|known| known.number < record.number);
@@ -164,21 +164,21 @@ impl Journal {
         found
     }
 
-    /// Something that is set whenever there is a new event.
+    /// Returns a handle that is woken on each new event.
     ///
     /// # Errors
-    /// No descriptor is to be had.
+    /// The eventfd cannot be created.
     pub fn listen(&self) -> io::Result<Arc<Wake>> {
         let listener = Arc::new(Wake::new()?);
         self.0.lock().listeners.push(listener.clone());
         Ok(listener)
     }
 
-    /// Writes what waits; returns when that is done, or after `limit`.
+    /// Flushes the write queue, waiting at most `limit`.
     pub fn finish(&self, limit: Duration) {
         let mut table = self.0.lock();
         table.ending = true;
-        self.0.bell.set();
+        self.0.wake.set();
         let end = Instant::now() + limit;
         while !table.waiting.is_empty() && Instant::now() < end {
             let left = end.saturating_duration_since(Instant::now());
@@ -194,9 +194,9 @@ impl JournalShared {
     }
 }
 
-/// The time on the wall when the machine had been up for so long, in seconds to the millisecond; 0
-/// while nobody has set the clock.
-fn wall(up_us: u64) -> f64 {
+/// Converts an uptime to Unix time in seconds, with millisecond precision; 0 if the clock is not
+/// set.
+fn unix_time(up_us: u64) -> f64 {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let ago = Duration::from_micros(clock::now().micros().saturating_sub(up_us));
     let at = now.saturating_sub(ago);
@@ -204,21 +204,21 @@ fn wall(up_us: u64) -> f64 {
     if is_set { at.as_millis() as f64 / 1e3 } else { 0.0 }
 }
 
-/// Is told what stands in the way of writing, and when nothing does any more.
+/// Called with the reason when writing starts to fail, and with `None` when it recovers.
 type WriteErrorFn = Box<dyn Fn(Option<&Message>) + Send>;
 
 struct JournalWriter {
     rings: [Ring; 2],
     journal: Journal,
     clock: Option<ClockSteps>,
-    tell: WriteErrorFn,
+    on_error: WriteErrorFn,
     /// When to write again, if the last write has failed.
     retry_at: Option<Instant>,
 }
 
 impl JournalWriter {
-    fn new(journal: Journal, clock: Option<ClockSteps>, tell: WriteErrorFn) -> JournalWriter {
-        JournalWriter { rings: rings(journal.place()), journal, clock, tell, retry_at: None }
+    fn new(journal: Journal, clock: Option<ClockSteps>, on_error: WriteErrorFn) -> JournalWriter {
+        JournalWriter { rings: rings(journal.place()), journal, clock, on_error, retry_at: None }
     }
 
     fn start(self) -> io::Result<Journal> {
@@ -230,15 +230,15 @@ impl JournalWriter {
     fn run(mut self) {
         loop {
             let clock = self.clock.as_ref().map(ClockSteps::fd);
-            wait_readable(&[Some(self.journal.0.bell.as_fd()), clock], self.due());
-            self.journal.0.bell.clear();
+            wait_readable(&[Some(self.journal.0.wake.as_fd()), clock], self.due());
+            self.journal.0.wake.clear();
             if self.clock.as_mut().is_some_and(ClockSteps::take) {
-                // `settle_times` corrects the earlier events by this one.
+                // `settle_times` uses this record to correct the times of earlier ones.
                 self.journal.note(Record::saying("clock", "info", &msg!(history_clock_set)));
             }
             match self.due() {
                 Some(Duration::ZERO) => self.write(),
-                Some(left) if left <= GATHER => {
+                Some(left) if left <= GROUP_DELAY => {
                     std::thread::sleep(left);
                     self.write();
                 }
@@ -247,19 +247,19 @@ impl JournalWriter {
         }
     }
 
-    /// How long what waits may still wait; `None`: nothing does.
+    /// The time until the queue must be written; `None` if it is empty.
     fn due(&self) -> Option<Duration> {
         let table = self.journal.0.lock();
         let first = table.waiting.first()?;
         let urgent = table.waiting.iter().find(|record| record.is_of_group());
-        let (since, patience) = match (self.retry_at, urgent) {
+        let (since, delay) = match (self.retry_at, urgent) {
             _ if table.ending => return Some(Duration::ZERO),
             (Some(at), _) => return Some(at.saturating_duration_since(Instant::now())),
-            (None, Some(urgent)) => (urgent, GATHER),
-            (None, None) => (first, FLUSH),
+            (None, Some(urgent)) => (urgent, GROUP_DELAY),
+            (None, None) => (first, OTHER_DELAY),
         };
         let waited = Duration::from_micros(clock::now().micros().saturating_sub(since.up_us));
-        Some(patience.saturating_sub(waited))
+        Some(delay.saturating_sub(waited))
     }
 
     fn write(&mut self) {
@@ -282,12 +282,12 @@ impl JournalWriter {
         if trouble.is_none() || waiting.len() == WAITING_MAX || table.ending {
             table.waiting.drain(..waiting.len());
         }
-        let news = self.retry_at.is_some() != trouble.is_some();
+        let changed = self.retry_at.is_some() != trouble.is_some();
         self.retry_at = trouble.is_some().then(|| Instant::now() + RETRY);
         drop(table);
         self.journal.0.written.notify_all();
-        if news {
-            (self.tell)(trouble.as_ref());
+        if changed {
+            (self.on_error)(trouble.as_ref());
         }
     }
 }
@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_noted_is_there_after_a_restart_and_numbers_go_on() {
+    fn records_and_their_numbering_survive_a_restart() {
         let temp = TempDir::new();
         let dir = temp.path("state");
         let place = super::super::place(&dir, "a/b", "pi");
@@ -336,7 +336,7 @@ mod tests {
         assert_eq!((numbers(151), numbers(152)), (vec![152], vec![]));
         again.finish(Duration::from_secs(20));
 
-        // It did not end in order: what others may have heard of it has other numbers.
+        // After an unclean exit, numbers that peers may have seen are skipped.
         let third = start(&place);
         assert_eq!((third.last(), third.since(152).len()), (152, 0));
         assert_eq!(third.note(Record::new("node-alive", "notice", "text")), 153 + GAP);
@@ -345,12 +345,12 @@ mod tests {
     }
 
     #[test]
-    fn a_place_that_cannot_be_written_is_told_once_and_costs_nothing() {
-        let (sender, told) = std::sync::mpsc::channel();
-        let tell = move |why: Option<&str>| sender.send(why.map(str::to_owned)).expect("heard");
-        let journal = Journal::start(Path::new("/dev/null/x"), "pi", tell).expect("starts");
+    fn a_write_error_is_reported_and_followers_still_get_events() {
+        let (sender, errors) = std::sync::mpsc::channel();
+        let on_error = move |why: Option<&str>| sender.send(why.map(str::to_owned)).expect("heard");
+        let journal = Journal::start(Path::new("/dev/null/x"), "pi", on_error).expect("starts");
         let number = journal.note(Record { group: Some("web".into()), ..Record::default() });
-        let why = told.recv_timeout(Duration::from_secs(20)).expect("told").expect("why");
+        let why = errors.recv_timeout(Duration::from_secs(20)).expect("told").expect("why");
         assert!(why.contains("/dev/null/x") && why.contains("--state-dir"), "{why}");
         let recent = journal.since(number - 1);
         assert_eq!(

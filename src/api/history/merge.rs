@@ -1,13 +1,12 @@
-//! Records of several starts and several nodes, in the order in which things have happened.
+//! Chronological merging of records from several boots and nodes.
 use super::Record;
 use std::collections::BTreeMap;
 
-/// Two records of one group from different nodes that are so close together are ordered by their
-/// terms: clocks are not that exact. In seconds.
+/// The tolerated clock difference in seconds. Closer records of one group are ordered by term.
 const CLOSE: f64 = 3.0;
 
-/// Gives every record the time that the machine's clock has told last for that moment: what was
-/// noted before a time server had answered is as exact as the rest.
+/// Recomputes each record's time from its uptime and the latest clock reading of the same boot.
+/// This corrects records that were written before NTP set the clock.
 pub fn settle_times(records: &mut [Record]) {
     let mut starts: BTreeMap<(String, String), (u64, f64)> = BTreeMap::new();
     for record in records.iter().filter(|record| record.time > 0.0) {
@@ -21,8 +20,8 @@ pub fn settle_times(records: &mut [Record]) {
         let key = (record.node.clone(), record.boot.clone());
         if let Some((_, began)) = starts.get(&key) {
             let time = ((began + record.up_us as f64 / 1e6) * 1e3).round() / 1e3;
-            // A Raspberry Pi boots with the time at which it went off: so it was away for longer
-            // than it thought.
+            // A Raspberry Pi boots with the time of its shutdown, so it underestimated its
+            // downtime.
             if record.cause.as_deref() == Some("boot") && record.time > 0.0 {
                 let longer = (time - record.time) * 1e3;
                 record.lost_ms = record.lost_ms.map(|lost| (lost + longer).max(0.0));
@@ -32,10 +31,10 @@ pub fn settle_times(records: &mut [Record]) {
     }
 }
 
-/// Joins the records of several nodes, oldest first. Their times must be by one clock.
+/// Merges the records of several nodes, oldest first. Their times must refer to the same clock.
 pub fn merge(nodes: impl IntoIterator<Item = Vec<Record>>) -> Vec<Record> {
     let mut all: Vec<Record> = nodes.into_iter().flatten().collect();
-    // Of one node they stay in its own order, whatever its clock has done.
+    // A node's records with equal times are ordered by their numbers.
     all.sort_by(|a, b| {
         match a.node == b.node {
             true => (a.time, a.number).partial_cmp(&(b.time, b.number)),
@@ -53,8 +52,7 @@ pub fn merge(nodes: impl IntoIterator<Item = Vec<Record>>) -> Vec<Record> {
     all
 }
 
-/// Whether `a`, which stands behind `b`, has happened before it: its ownership ended for that of
-/// `b` to begin.
+/// Whether `a` really happened before `b` despite a later timestamp, because its term is older.
 fn is_before(a: &Record, b: &Record) -> bool {
     let (Some(mine), Some(theirs)) = (&a.term, &b.term) else { return false };
     a.group == b.group && a.node != b.node && mine.count < theirs.count && a.time - b.time < CLOSE
@@ -72,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_noted_before_the_clock_was_set_gets_its_time() {
+    fn records_from_before_the_clock_was_set_are_corrected() {
         let at = |boot: &str, up_us, time| Record {
             boot: boot.into(),
             up_us,
@@ -90,7 +88,7 @@ mod tests {
         let times = records.map(|record| record.time);
         assert_eq!(times, [1_793_000_065.0, 1_793_000_069.0, 1_793_000_080.0, 0.0]);
 
-        // It was off for an hour, and thought that it were ten seconds.
+        // It was off for an hour, but recorded ten seconds.
         let cause = Some("boot".to_owned());
         let started =
             Record { cause, lost_ms: Some(10_000.0), ..at("c", 9_000_000, 1_793_000_000.0) };
@@ -101,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn terms_order_what_two_clocks_do_not() {
+    fn terms_order_records_when_clocks_differ() {
         // The clock of b is a second late: it seems to run the group before a has released it.
         let a = vec![of("a", 1, 100.0, 3), of("a", 2, 200.0, 3)];
         let b = vec![of("b", 1, 199.1, 4), of("b", 2, 300.0, 4)];

@@ -1,11 +1,11 @@
 //! The event history, kept on disk: `latido events`, `latido report` and the page read it.
 //!
-//! The daemon notes each event once ([`Journal`]), in two bounded files ([`Ring`]): what concerns
-//! groups, from which their availability is counted, and everything else. So a cable that flaps for
-//! a week cannot drive last month's takeover out. While nothing happens nothing is written.
+//! The [`Journal`] writes each event to one of two bounded [`Ring`]s: one for group events, from
+//! which availability is computed, and one for the rest. So a flapping link cannot push out last
+//! month's takeover. An idle daemon writes nothing.
 //!
-//! Nodes have clocks of their own, and some have none before they reach a time server.
-//! [`merge`] puts the records of several nodes into one order all the same.
+//! The nodes' clocks differ, and some are unset until NTP answers. [`merge`] orders their records
+//! despite that.
 mod availability;
 mod clock_steps;
 mod corrections;
@@ -24,12 +24,12 @@ pub use ring::Ring;
 
 use std::path::{Path, PathBuf};
 
-/// Bytes of each of the two files that hold what concerns groups. A usual record has 300.
+/// The size of each of the two files for group events. A typical record has 300 bytes.
 const GROUPS_BYTES: u64 = 512 << 10;
-/// The same for the rest.
+/// The size of each of the two files for other events.
 const OTHERS_BYTES: u64 = 256 << 10;
 
-/// The file of another node's records in its place.
+/// The name of the file that holds the copy of a peer's records.
 pub const ELSEWHERE: &str = "all";
 
 /// Where a node of a cluster keeps its history.
@@ -37,7 +37,7 @@ pub fn place(state_dir: &Path, cluster: &str, node: &str) -> PathBuf {
     state_dir.join(format!("history-{}-{node}", cluster.replace('/', "_")))
 }
 
-/// All places in a state directory: mostly one.
+/// The history directories in a state directory; usually one.
 pub fn places(state_dir: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(state_dir).into_iter().flatten().flatten();
     let is_ours = |path: &PathBuf| {
@@ -49,12 +49,12 @@ pub fn places(state_dir: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// The two files of a place.
+/// The two rings of a history directory.
 fn rings(place: &Path) -> [Ring; 2] {
     [Ring::new(place.join("groups"), GROUPS_BYTES), Ring::new(place.join("others"), OTHERS_BYTES)]
 }
 
-/// What the desk of this node has heard of the other ones, a list for each.
+/// The records that the web companion has fetched from peers, one list per peer.
 pub fn others(place: &Path) -> Vec<Vec<Record>> {
     let name = place.file_name().unwrap_or_default().to_string_lossy();
     let Some(rest) = name.strip_prefix("history-") else { return Vec::new() };
@@ -66,7 +66,7 @@ pub fn others(place: &Path) -> Vec<Vec<Record>> {
     places(&place.with_file_name(format!("desk-{rest}"))).into_iter().map(read).collect()
 }
 
-/// Everything that is kept in a place, oldest first; nothing if there is no such place.
+/// All records in a history directory, oldest first; empty if it does not exist.
 pub fn read(place: &Path) -> Vec<Record> {
     let mut records: Vec<Record> = rings(place).iter().flat_map(Ring::read).collect();
     records.sort_by_key(|record| record.number);

@@ -1,24 +1,23 @@
 //! The outages of a group, from the records of one or more nodes.
 //!
-//! Every node notes each outage as the event `health`. Earlier releases noted only who started and
-//! stopped the group: their records still count, in stored histories and in a pair that is being
-//! upgraded.
+//! Every node records each outage as a `health` event. Earlier releases recorded only starts and
+//! stops. Those are still evaluated, for stored histories and during upgrades.
 use super::{HEALTH_EVENT, Outage, Record, Span};
 use crate::health::is_planned;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// By so much the clocks of two nodes may differ, in seconds.
-const CLOCKS: f64 = 10.0;
-/// The same for nodes that exchange their records, and correct the times as they do.
-const EXCHANGED: f64 = 1.0;
+/// The tolerated difference between two nodes' clocks, in seconds.
+const CLOCK_SKEW: f64 = 10.0;
+/// The tolerance for nodes that correct the times when they exchange records.
+const CORRECTED_SKEW: f64 = 1.0;
 
 /// Who serves the group at a moment, as far as the records tell.
 #[derive(Clone, Debug, PartialEq)]
 enum ServedBy {
     Unknown,
-    /// This node does, or one whose records are not here.
+    /// The named node or, for `None`, a node whose records are missing.
     By(Option<String>),
-    /// Nobody, since then.
+    /// An outage is in progress.
     Nobody {
         since: f64,
         planned: bool,
@@ -30,19 +29,20 @@ enum ServedBy {
 pub(super) struct OutageTracker<'a> {
     nodes: BTreeSet<&'a str>,
     /// Nodes that have noted the group's health since their last start.
-    note_health: BTreeSet<&'a str>,
+    recording_health: BTreeSet<&'a str>,
     /// When each node first recorded the health of a group.
     first_health: BTreeMap<&'a str, f64>,
-    /// Nodes that have not seen the group served since their start, and when that was.
+    /// The start times of nodes that have not seen the group served since they started.
     started_at: BTreeMap<&'a str, f64>,
     service: ServedBy,
-    /// From when on something is known.
+    /// The start of the period that the records cover.
     known: Option<f64>,
-    /// When the node that has started last went off.
+    /// When the most recently started node had gone down.
     went_off: Option<f64>,
-    /// The owner before a blackout, until it has said when it went off; and which outage that is.
+    /// The owner before a blackout and the outage's index, until that node reports when it went
+    /// down.
     blackout: Option<(String, usize)>,
-    /// Who has noted the end of the last outage.
+    /// The node that recorded the end of the last outage.
     ended_by: &'a str,
     /// How long the last stop took, in seconds.
     stop: f64,
@@ -57,7 +57,7 @@ impl<'a> OutageTracker<'a> {
         }
         OutageTracker {
             nodes: records.iter().map(|record| record.node.as_str()).collect(),
-            note_health: BTreeSet::new(),
+            recording_health: BTreeSet::new(),
             first_health,
             started_at: BTreeMap::new(),
             service: ServedBy::Unknown,
@@ -70,7 +70,7 @@ impl<'a> OutageTracker<'a> {
         }
     }
 
-    /// The time that is known until `to`, and its outages.
+    /// Returns the covered period up to `to`, and its outages.
     pub(super) fn finish(mut self, to: f64) -> (Span, Vec<Outage>) {
         if let ServedBy::Nobody { since, planned, cause } = self.service {
             self.outages.push(Outage {
@@ -89,7 +89,7 @@ impl<'a> OutageTracker<'a> {
         match record.event.as_str() {
             "started" => self.started(record),
             HEALTH_EVENT => {
-                self.note_health.insert(&record.node);
+                self.recording_health.insert(&record.node);
                 match cause {
                     "serving" => self.serving(record),
                     "unknown" => {}
@@ -98,11 +98,11 @@ impl<'a> OutageTracker<'a> {
             }
             // A node that boots without a network records this even if its peer serves.
             "group-nowhere" if self.records_health(record) => {}
-            _ if self.note_health.contains(record.node.as_str()) => {}
-            _ => self.take_earlier(record, cause),
+            _ if self.recording_health.contains(record.node.as_str()) => {}
+            _ => self.take_legacy(record, cause),
         }
         if self.known.is_none() && matches!(self.service, ServedBy::By(_)) {
-            // Whoever was taken over from had served it until then.
+            // If the first record is a takeover, coverage begins with the outage before it.
             let first = self.outages.first().filter(|outage| outage.cause != "boot");
             self.known = Some(first.map_or(record.time, |outage| outage.span.from));
         } else if let ServedBy::Nobody { since, planned: false, .. } = self.service {
@@ -113,13 +113,13 @@ impl<'a> OutageTracker<'a> {
     /// Whether the release that wrote this record also records health.
     fn records_health(&self, record: &Record) -> bool {
         let first = self.first_health.get(record.node.as_str());
-        first.is_some_and(|first| *first < record.time + EXCHANGED)
+        first.is_some_and(|first| *first < record.time + CORRECTED_SKEW)
     }
 
-    /// A node was off, or its daemon was.
+    /// Handles a daemon's start, which implies downtime before it.
     fn started(&mut self, record: &'a Record) {
         self.started_at.insert(&record.node, record.time);
-        self.note_health.remove(record.node.as_str());
+        self.recording_health.remove(record.node.as_str());
         let since = record.time - seconds(record.lost_ms);
         self.went_off = Some(since);
         if self.service == ServedBy::By(Some(record.node.clone())) {
@@ -144,7 +144,7 @@ impl<'a> OutageTracker<'a> {
             self.started_at.get(record.node.as_str()).is_some_and(|at| began >= *at);
         let found_no_owner = cause == "boot" || cause == "nowhere" && is_since_start;
         self.service = match self.service.clone() {
-            // The owner is not back to say when it went off: most likely, together with this node.
+            // The owner has not returned, so assume that it went down together with this node.
             ServedBy::By(Some(owner)) if found_no_owner && owner != record.node => {
                 self.blackout = Some((owner, self.outages.len()));
                 let after = self.outages.last().map_or(f64::MIN, |last| last.span.to);
@@ -153,7 +153,7 @@ impl<'a> OutageTracker<'a> {
             }
             ServedBy::Unknown | ServedBy::By(_) => new,
             ServedBy::Nobody { since, planned: was, cause: before } => {
-                if (before == "by-hand") != (cause == "by-hand") && began > since + EXCHANGED {
+                if (before == "by-hand") != (cause == "by-hand") && began > since + CORRECTED_SKEW {
                     self.end(Span { from: since, to: began }, was, before);
                     new
                 } else if was && !planned {
@@ -184,14 +184,15 @@ impl<'a> OutageTracker<'a> {
                 ServedBy::Unknown | ServedBy::By(_) => return,
             };
         let other = std::mem::replace(&mut self.ended_by, &record.node) != record.node;
-        let is_known = |last: &Outage| other && (to - last.span.to).abs() < EXCHANGED;
+        let is_known = |last: &Outage| other && (to - last.span.to).abs() < CORRECTED_SKEW;
         if !self.outages.last().is_some_and(is_known) {
             self.end(Span { from: since, to }, planned, cause);
         }
     }
 
-    /// A record of a node that notes no health, or has not yet since its start.
-    fn take_earlier(&mut self, record: &Record, cause: &str) {
+    /// Handles a record from a node that has not recorded health since its start, such as an old
+    /// release.
+    fn take_legacy(&mut self, record: &Record, cause: &str) {
         match record.event.as_str() {
             "group-running" => self.runs(record, cause),
             "group-stopping" => {
@@ -230,15 +231,17 @@ impl<'a> OutageTracker<'a> {
         let (node, lost) = (Some(record.node.clone()), seconds(record.lost_ms));
         let until_now = |from: f64| Span { from, to: record.time };
         match self.service.clone() {
-            // Its checks have not spoken yet, and a node that notes health will say what they find.
-            ServedBy::Nobody { .. } if why == "adopted" && !self.note_health.is_empty() => return,
+            // The checks have no result yet. A later `health` record will end the outage.
+            ServedBy::Nobody { .. } if why == "adopted" && !self.recording_health.is_empty() => {
+                return;
+            }
             _ if why == "owner-dead" => {
                 self.end(until_now(record.time - lost), false, "node-dead".to_owned());
             }
             ServedBy::Nobody { since, planned, cause } if why == "handed-over" => {
-                // By two clocks that need not agree: how long each of the two nodes took.
+                // The clocks may differ, so add up the durations that the two nodes measured.
                 let took = lost + self.stop;
-                if record.time - since < took + CLOCKS {
+                if record.time - since < took + CLOCK_SKEW {
                     self.end(until_now(record.time - took), planned, cause);
                 } else {
                     // It was to go to another node, and none could take it.
@@ -256,7 +259,7 @@ impl<'a> OutageTracker<'a> {
         self.service = ServedBy::By(node);
     }
 
-    /// No time counts twice.
+    /// Adds a finished outage, trimmed so that it does not overlap the previous one.
     fn end(&mut self, mut span: Span, planned: bool, cause: String) {
         span.from = self.outages.last().map_or(span.from, |last| last.span.to.max(span.from));
         if span.seconds() > 0.0 {

@@ -37,8 +37,8 @@ pub const EVENTS: [(&str, &str); 30] = [
     ("watch", "an alert for a watched service that triggers a notification"),
 ];
 
-/// One more event, which the released type of [`EVENTS`] has no room for: an outage of a group
-/// begins or ends.
+/// The event for the start or end of an outage. It is separate because the length of [`EVENTS`] is
+/// part of the released API.
 pub const HEALTH_EVENT: &str = "health";
 
 /// An event. Later versions add fields; a reader ignores those that it does not know.
@@ -117,7 +117,7 @@ impl Record {
         Record { event, level, text: text.into(), ..Record::default() }
     }
 
-    /// The same with a message.
+    /// Like [`Self::new`], with a translatable message.
     pub fn saying(event: &str, level: &str, message: &Message) -> Record {
         Record { message: message.source().cloned(), ..Record::new(event, level, message.as_str()) }
     }

@@ -1,8 +1,7 @@
-//! Records in a file that never grows beyond its limit, and stays readable whatever moment the
-//! power is cut in.
+//! A size-limited record file that stays readable after a power cut.
 //!
-//! One line for each record, with a checksum in front. When the file is full it gets the name of
-//! its predecessor, and a new one begins; so between one and two times the limit is kept.
+//! Each record is one line, prefixed with a checksum. A full file is renamed to `NAME.old`, so
+//! between one and two times the limit is kept.
 use super::Record;
 use crc::{CRC_32_ISO_HDLC, Crc};
 use std::fs::{self, File, OpenOptions};
@@ -11,7 +10,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 const CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISO_HDLC);
-/// Longer lines are none of ours, in bytes.
+/// The maximum length of a valid line, in bytes.
 const LINE_MAX: u64 = 16 << 10;
 
 /// A file of records, and its predecessor.
@@ -22,7 +21,7 @@ pub struct Ring {
 }
 
 impl Ring {
-    /// The ring at `path`, whose files have so many bytes at most.
+    /// The ring at `path`, with `limit` bytes per file.
     pub fn new(path: PathBuf, limit: u64) -> Ring {
         Ring { path, limit }
     }
@@ -33,7 +32,7 @@ impl Ring {
         name.into()
     }
 
-    /// Adds records. When it returns, the disk has them.
+    /// Appends records and syncs them to disk.
     ///
     /// # Errors
     /// The file cannot be written. What was kept before is still there.
@@ -53,13 +52,13 @@ impl Ring {
             }
             opened => opened,
         };
-        if len > 0 && !ends_whole(&mut file)? {
-            // A power cut, or a full disk, in the middle of a line: the next one stands by itself.
+        if len > 0 && !ends_with_newline(&mut file)? {
+            // Terminate a line that was torn by a power cut or a full disk.
             text.insert(0, b'\n');
         }
         file.write_all(&text)?;
         file.sync_data()?;
-        // A new file has its name only then.
+        // A new file's directory entry must be synced too.
         if len == 0 { File::open(dir)?.sync_all() } else { Ok(()) }
     }
 
@@ -71,8 +70,8 @@ impl Ring {
         Ok((file, len))
     }
 
-    /// The number of the last record, and whether those before it tell of an orderly end. Reads no
-    /// more than the end of a file: an engine that is started again has no time.
+    /// The number of the last record, and whether the last run ended cleanly. Reads only the file's
+    /// tail, to keep engine restarts fast.
     pub fn last(&self) -> Option<(u64, bool)> {
         let last = |path: &Path| {
             let mut file = File::open(path).ok()?;
@@ -125,7 +124,7 @@ fn decode(line: &[u8]) -> Option<Record> {
     (CRC.checksum(json) == sum).then(|| serde_json::from_slice(json).ok())?
 }
 
-fn ends_whole(file: &mut File) -> io::Result<bool> {
+fn ends_with_newline(file: &mut File) -> io::Result<bool> {
     let mut last = [0];
     file.seek(SeekFrom::End(-1))?;
     file.read_exact(&mut last)?;
@@ -165,8 +164,7 @@ mod tests {
     }
 
     proptest! {
-        /// Wherever the last write was cut off, and whatever stands there instead, everything
-        /// before it is read, and what comes later, too.
+        /// A torn or garbled write affects neither earlier nor later records.
         #[test]
         fn a_power_cut_costs_the_last_record_at_most(
             cut in 1usize..200,

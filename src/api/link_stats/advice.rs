@@ -1,28 +1,27 @@
 //! Advice on `interval`, `warn` and `dead` from measured silences: docs/tuning.md explains each
 //! step.
 //!
-//! The rate of silences of at least `d` is read off the histogram as far as that reaches. Beyond it
-//! the tail is extrapolated as a Pareto tail through its largest values (Hill's estimator), from
-//! several thresholds, of which the worst counts. A lighter tail than that (exponential, bounded)
-//! has fewer false alarms than told.
+//! The rate of silences of at least `d` comes from the histogram. Beyond its range, a Pareto tail
+//! is fitted to the largest values (Hill's estimator) at several thresholds, and the worst fit is
+//! used. A lighter tail (exponential, bounded) gives fewer false alarms than predicted.
 use super::measured::{Measured, PeerStats, SpanHistogram};
 use latido_config::format_duration;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// Accepted false alarms in a year, unless told otherwise.
+/// The default number of acceptable false alarms per year.
 pub const TARGET: f64 = 1.0;
-/// Fewer silences of a peer than this say nothing.
+/// The minimum number of samples per peer for any advice.
 pub const TOO_FEW: u64 = 1_000;
 
 const YEAR: f64 = 365.25 * 86_400.0;
-/// No rate is told that is rarer than once in so many times the measured time.
+/// The limit of extrapolation, as a multiple of the measured time.
 const REACH: f64 = 100.0;
-/// The smallest number of largest silences that a tail is put through.
+/// The minimum number of samples to which a tail is fitted.
 const TAIL_MIN: u64 = 20;
-/// And the largest: one in so many. Further down is no tail, but what is usual.
+/// The tail is limited to the top 1/N of the samples.
 const TAIL_SHARE: u64 = 100;
-/// `dead` bridges so many intervals at least: single losses are no alarm.
+/// The minimum `dead` in intervals, so that a few lost heartbeats raise no alarm.
 const BEATS: u32 = 5;
 
 /// Timing, in microseconds.
@@ -43,7 +42,7 @@ pub struct CurrentTiming {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Advice {
-    /// Which of the cases it is.
+    /// How well the data supports the advice.
     pub verdict: Confidence,
     /// The peer whose silences decide.
     pub peer: String,
@@ -51,25 +50,23 @@ pub struct Advice {
     pub target_per_year: f64,
     /// What is recommended; `None`: there is too little data.
     pub recommended: Option<CurrentTiming>,
-    /// False alarms a year with that, all peers together.
+    /// Expected false alarms per year with the recommended timing, for all peers.
     pub alarms_per_year: f64,
-    /// Late heartbeats a year that are told of as warnings with that.
+    /// Expected late-heartbeat warnings per year with the recommended timing.
     pub warnings_per_year: f64,
     /// False alarms a year with the present `dead`.
     pub alarms_per_year_now: f64,
-    /// What the data alone proves with 95 % certainty, no tail extrapolated: at most so many a
-    /// year.
+    /// The upper bound on false alarms per year at 95 % confidence, without extrapolation.
     pub proven_per_year: f64,
-    /// Seconds over which the least measured peer was heard.
+    /// The shortest observation time of any peer, in seconds.
     pub measured_s: f64,
     /// Seconds that must be measured before the target can be claimed.
     pub needed_s: f64,
-    /// Whether `dead` is what the tail asks for, or a multiple of the interval or of the longest
-    /// silence that is longer.
+    /// The constraint that determined the recommended `dead`.
     pub bound: Bound,
 }
 
-/// How much the data is good for.
+/// How well the data supports a recommendation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Confidence {
@@ -82,7 +79,7 @@ pub enum Confidence {
     Enough,
 }
 
-/// What has decided over `dead`.
+/// The constraint that determined the recommended `dead`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Bound {
@@ -93,14 +90,15 @@ pub enum Bound {
     Longest,
     /// Five intervals.
     Interval,
-    /// The age of the echoes: the way there and back.
+    /// The round-trip time of the echoes.
     Echo,
 }
 
-/// The silences of a peer as a tail of rates.
+/// The tail distribution of a peer's silences.
 struct SilenceTail<'a> {
     gaps: &'a SpanHistogram,
-    /// For several thresholds (µs): how often a second they are exceeded, and the tail's index.
+    /// One fit per threshold: the threshold in µs, how often per second it is exceeded, the tail
+    /// index.
     fits: Vec<(f64, f64, f64)>,
 }
 
@@ -110,7 +108,7 @@ impl SilenceTail<'_> {
         let (mut count, mut logs) = (0_u64, 0.0);
         let most = (gaps.count / TAIL_SHARE).max(TAIL_MIN);
         for (place, (from, _, number)) in gaps.buckets.iter().enumerate().rev() {
-            // Each bucket's share of the logarithms is known once the threshold is.
+            // Hill's estimator: the mean of the logarithms, minus the logarithm of the threshold.
             count += number;
             logs += *number as f64 * middle(gaps, place).ln();
             if count < TAIL_MIN {
@@ -136,7 +134,7 @@ impl SilenceTail<'_> {
         model.fold(self.seen(dead), f64::max)
     }
 
-    /// How often a second it did; a bucket that `dead` lies in counts whole.
+    /// The observed rate per second, counting the whole bucket that contains `dead`.
     fn seen(&self, dead: f64) -> f64 {
         if dead > self.gaps.longest_us as f64 {
             return 0.0;
@@ -145,13 +143,13 @@ impl SilenceTail<'_> {
         reached.map(|(.., count)| *count).sum::<u64>() as f64 / self.gaps.observed_s.max(1e-9)
     }
 
-    /// The rarest rate that may be told.
+    /// The lowest rate that the data can support.
     fn reach(&self) -> f64 {
         1.0 / (REACH * self.gaps.observed_s.max(1e-9))
     }
 }
 
-/// The geometric middle of a bucket; of the last one, with the longest silence as its end.
+/// The geometric mean of a bucket's bounds. The last bucket ends at the longest silence.
 fn middle(gaps: &SpanHistogram, place: usize) -> f64 {
     let (from, to, _) = gaps.buckets[place];
     let last = place + 1 == gaps.buckets.len();
@@ -159,7 +157,7 @@ fn middle(gaps: &SpanHistogram, place: usize) -> f64 {
     ((from.max(1) * end.max(1)) as f64).sqrt()
 }
 
-/// Judges what was measured against the present times. `target`: false alarms in a year.
+/// Recommends a timing. `now` is the current one, `target` the acceptable false alarms per year.
 pub fn advise(measured: &Measured, now: &CurrentTiming, target: f64) -> Advice {
     let target = target.max(1e-6);
     let heard = measured.peers.iter().filter(|peer| peer.gaps.count > 0);
@@ -193,7 +191,7 @@ pub fn advise(measured: &Measured, now: &CurrentTiming, target: f64) -> Advice {
     advice.alarms_per_year = yearly(dead);
     advice.warnings_per_year = yearly(warn);
     advice.alarms_per_year_now = yearly(now.dead_us as f64);
-    // No event in a time: the rule of three.
+    // The statistical rule of three, for a period with no events.
     advice.proven_per_year = heard.iter().map(|peer| 3.0 / peer.gaps.observed_s * YEAR).sum();
     let enough = advice.alarms_per_year <= target * 1.000_001;
     advice.verdict = if enough { Confidence::Enough } else { Confidence::Short };
@@ -206,7 +204,7 @@ pub fn advise(measured: &Measured, now: &CurrentTiming, target: f64) -> Advice {
     advice
 }
 
-/// The shortest `dead` (µs) for a peer, and what has decided.
+/// The shortest safe `dead` for a peer in µs, and the constraint that determined it.
 fn dead_for(
     peer: &PeerStats,
     tail: &SilenceTail<'_>,
@@ -215,7 +213,7 @@ fn dead_for(
 ) -> (f64, Bound) {
     let longest = peer.gaps.longest_us as f64;
     let (mut low, mut high) = (now.interval_us as f64, 3.6e9);
-    // The rate falls as `dead` grows: halving finds the place.
+    // The rate falls as `dead` grows, so bisect.
     for _ in 0..60 {
         let middle = (low * high).sqrt();
         match tail.rate(middle) <= rate {
@@ -223,7 +221,7 @@ fn dead_for(
             false => low = middle,
         }
     }
-    // An echo is up to an interval older than its way; one in a thousand may be late.
+    // An echo's age is the round trip plus up to an interval. Allow one in a thousand to be late.
     let echo = peer.echoes.quantile(0.999).map_or(0, |echo| echo.micros()) as f64;
     let floors = [
         (high, Bound::Tail),

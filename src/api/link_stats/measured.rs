@@ -3,14 +3,14 @@ use latido_core::quality::{BUCKETS, Histogram as Counts};
 use latido_core::time::Duration;
 use serde::{Deserialize, Serialize};
 
-/// Everything that `latido advise` goes by.
+/// The input of `latido advise`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Measured {
-    /// Seconds since the first engine of this boot began to count with this interval, these nodes
-    /// and these links.
+    /// Seconds since measuring began. It restarts on boot, and if the interval, nodes or links
+    /// change.
     pub since_s: f64,
-    /// How many engines have counted.
+    /// The number of engine starts in that time.
     pub starts: u64,
     /// Every other node, and every witness.
     pub peers: Vec<PeerStats>,
@@ -26,7 +26,7 @@ pub struct PeerStats {
     pub gaps: SpanHistogram,
     /// How old the echoes in them were.
     pub echoes: SpanHistogram,
-    /// Silences of 30 s or longer: in no histogram.
+    /// The number of silences of 30 s or longer, which the histograms exclude.
     pub outages: u32,
     /// Each link.
     pub links: Vec<LinkStats>,
@@ -74,7 +74,7 @@ impl SpanHistogram {
         }
     }
 
-    /// The span that this share (0 to 1) of all spans do not exceed, rounded up to its bucket.
+    /// The quantile at `share` (0 to 1), rounded up to the end of its bucket.
     pub fn quantile(&self, share: f64) -> Option<Duration> {
         let wanted = (self.count as f64 * share).ceil().max(1.0) as u64;
         let mut seen = 0;

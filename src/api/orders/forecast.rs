@@ -47,9 +47,10 @@ pub fn refuse_without_servers(
                 .any(|it| it.name == **name && (it.me || it.state == NodeState::Alive))
         };
         let nodes: Vec<_> = destinations(order, group, report).filter(is_alive).collect();
-        let is_dark = !nodes.is_empty() && nodes.iter().all(|it| service.worse_nodes.contains(it));
+        let lacks_servers =
+            !nodes.is_empty() && nodes.iter().all(|it| service.worse_nodes.contains(it));
         let why = msg!(placement_no_server, group = group.name, nodes);
-        is_dark.then(|| ControlReply::refused(why, msg!(placement_no_server_fix)))
+        lacks_servers.then(|| ControlReply::refused(why, msg!(placement_no_server_fix)))
     })
 }
 

@@ -18,7 +18,7 @@ pub(super) enum Destination {
 /// How far a group has come. Each has a text for the administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum GroupOutcome {
-    /// Nothing is happening. The text says why, for the case that this lasts.
+    /// No progress. The text is the reason to show if the order times out.
     Waiting(String),
     /// Its files are being copied, while it still runs.
     Copying(String),
@@ -140,7 +140,8 @@ impl OrderedGroup {
                 let why = last.map(|(name, why)| format!(" ({name}: {why})")).unwrap_or_default();
                 format!("{name} failed to start here{why}. Fix that, see the daemon's log, {fix}")
             }
-            // Without a new claim of this node, the failure is older, and the peer is still to try.
+            // Unless this node claimed the group again, the failure predates the order, and the
+            // peer has yet to try.
             None if group.failed_here
                 && group.owner.is_none()
                 && has_moved
@@ -192,7 +193,7 @@ impl OrderedGroup {
         } else if !health.is_unsaid() && health.state != HealthState::Serving {
             return GroupOutcome::UnderWay(unserved);
         }
-        // Where it answered from outside before the move, it has to do so again.
+        // If outside checks passed before the move, they must pass again.
         let was_confirmed = !self.before.health.confirmed_by.is_empty();
         let has_moved = group.term.count != self.before.term.count;
         if was_confirmed

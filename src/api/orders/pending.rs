@@ -6,7 +6,7 @@ use crate::{ControlRequest, Order};
 use latido_core::io::NodeState;
 use std::time::Duration;
 
-/// The time limit of an order, unless it has one. It starts anew while files are being copied.
+/// The default time limit of an order. It is extended while files are being copied.
 pub const DEFAULT_WAIT: Duration = Duration::from_secs(60);
 /// An order without progress for this long has failed: a node decides within milliseconds.
 const STUCK: Duration = Duration::from_secs(3);
@@ -24,7 +24,7 @@ pub enum OrderState {
     Done(String),
     /// Its time is up, but it is under way and cannot be cancelled. Reported once.
     Overdue(String),
-    /// It has failed. The requests keep it from acting later.
+    /// It has failed. Sending the requests cancels it, so that it cannot take effect later.
     Failed(String, Vec<ControlRequest>),
 }
 
@@ -90,7 +90,7 @@ impl PendingOrder {
             .any(|own| other.groups.iter().any(|it| it.before.name == own.before.name))
     }
 
-    /// Takes a report that was made `elapsed` after the acceptance.
+    /// Updates the order from a report made `elapsed` after its acceptance.
     pub fn look(&mut self, now: &Report, elapsed: Duration) -> OrderState {
         use GroupOutcome::{Copying, Done, Failed, Unconfirmed, UnderWay, Waiting};
         if self.groups.is_empty() {

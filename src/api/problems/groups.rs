@@ -21,7 +21,7 @@ pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Mes
         return Some(left_problem(group, node, report));
     }
     if group.stopped_by_hand {
-        // On purpose: the line of the group says so.
+        // Not a problem, and the group's status line already shows it.
         return None;
     }
     if group.failed_here {
@@ -45,9 +45,9 @@ pub fn group_problem_message(group: &GroupReport, report: &Report) -> Option<Mes
         return unable;
     }
     if group.owner.is_none() && report.ready && !report.shutting_down {
-        return Some(nowhere(group, report));
+        return Some(no_owner_problem(group, report));
     }
-    alone(group, report).or(unable)
+    no_standby_problem(group, report).or(unable)
 }
 
 /// Why a takeover of a group would fail on the node that reports.
@@ -57,14 +57,14 @@ pub fn takeover_obstacles(group: &GroupReport, report: &Report) -> Option<Messag
     matters.then(|| Message::join(all, "; "))
 }
 
-/// The same as a problem. A start that has failed here is reported with its own reason.
+/// [`takeover_obstacles`] as a problem, unless a failed start is already reported.
 pub(super) fn not_ready(group: &GroupReport, report: &Report) -> Option<Message> {
     let why = takeover_obstacles(group, report).filter(|_| !group.failed_here)?;
     Some(msg!(problem_not_ready, node = report.node, group = group.name, why))
 }
 
 /// Why a group has no owner.
-fn nowhere(group: &GroupReport, report: &Report) -> Message {
+fn no_owner_problem(group: &GroupReport, report: &Report) -> Message {
     let name = &group.name;
     let silent = report.nodes.iter().find(|node| {
         let away = matches!(node.state.known(), Some(NodeState::Dead | NodeState::Seen));
@@ -78,7 +78,7 @@ fn nowhere(group: &GroupReport, report: &Report) -> Message {
         silent_owner(group, node, report)
     } else if let Some((votes, voters)) = minority(report) {
         msg!(problem_group_minority, group = name, votes, voters, needed = voters / 2 + 1)
-    } else if let Some(nodes) = without_it(group, report) {
+    } else if let Some(nodes) = nodes_lacking(group, report) {
         msg!(problem_group_not_in_files, group = name, nodes)
     } else if let Some(left) = group.blind_left_ms.map(Duration::from_millis) {
         msg!(problem_group_no_vote_yet, group = name, time = span_message(left))
@@ -89,7 +89,7 @@ fn nowhere(group: &GroupReport, report: &Report) -> Message {
 
 /// The group may run on a node that is not heard.
 fn silent_owner(group: &GroupReport, node: &NodeReport, report: &Report) -> Message {
-    // Then its lease is over.
+    // Under `majority`, show the time until its lease expires.
     let majority = report.quorum.rule == Rule::Majority;
     let times = group.takeover_ms.zip(node.silence_ms).filter(|_| majority);
     let left = times.and_then(|(longest, silent)| longest.checked_sub(silent));
@@ -98,14 +98,14 @@ fn silent_owner(group: &GroupReport, node: &NodeReport, report: &Report) -> Mess
     msg!(problem_group_silent_owner, group = group.name, node = node.name, dead, left)
 }
 
-/// The group runs here, and no other node could take it although one is there for that.
-fn alone(group: &GroupReport, report: &Report) -> Option<Message> {
+/// The problem of a group that runs here and that none of its live standbys could take over.
+fn no_standby_problem(group: &GroupReport, report: &Report) -> Option<Message> {
     let ours = group.owner.as_ref() == Some(&report.node) && group.state == Phase::Running;
     if !ours || !report.ready || report.shutting_down {
         return None;
     }
     let may = |node: &&NodeReport| !node.me && group.prefer.contains(&node.name);
-    // Of what is not alive, on standby or by another file something else is said.
+    // Nodes that are down, in standby or configured differently have their own problems.
     let there = |node: &&NodeReport| {
         node.state == NodeState::Alive
             && !node.standby
@@ -146,8 +146,8 @@ fn minority(report: &Report) -> Option<(usize, usize)> {
     (report.quorum.rule == Rule::Majority && votes <= voters / 2).then_some((votes, voters))
 }
 
-/// Who is there and has no such group in its file, where therefore too few vote for it.
-fn without_it(group: &GroupReport, report: &Report) -> Option<Message> {
+/// The live nodes whose configuration lacks the group, if that leaves it without a majority.
+fn nodes_lacking(group: &GroupReport, report: &Report) -> Option<Message> {
     let (votes, voters) = votes(report);
     let there = |node: &&NodeReport| node.is_heard();
     let without = report.nodes.iter().filter(there);

@@ -29,7 +29,7 @@ pub(super) fn daemon_problems(report: &Report) -> Vec<Message> {
     if report.supervisor_gone {
         problems.push(msg!(problem_supervisor_gone));
     }
-    // Where it is most likely a certain node, that node has the problem.
+    // If a particular peer is suspected, the problem is reported for that peer.
     let known = report.nodes.iter().any(|node| node.refused == Some(Mismatch::Name.into()));
     if let Some(time) = report.namesake.as_ref().filter(|_| !known) {
         problems.push(msg!(problem_namesake, node = report.node, time));

@@ -84,7 +84,7 @@ fn full_sentence(text: Message) -> Message {
     if text.ends_with(['.', '?']) { text } else { msg!(problem_sentence, text) }
 }
 
-/// How many voters are there, and how many there should be.
+/// The number of reachable voters, and of all voters.
 fn votes(report: &Report) -> (usize, usize) {
     let all = || report.nodes.iter().chain(&report.witnesses);
     let votes = |node: &&NodeReport| node.me || node.is_heard();

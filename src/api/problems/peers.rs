@@ -10,21 +10,21 @@ use latido_core::time::Duration;
 use latido_messages::{Message, msg};
 
 pub(super) fn problems(report: &Report) -> Vec<Message> {
-    let deaf = own_links::deaf(report);
+    let all_links_down = own_links::all_links_down(report);
     let mut problems = Vec::new();
     for node in report.nodes.iter().filter(|node| !node.me) {
         problems.extend(fence::problems(node, report));
-        if !deaf {
+        if !all_links_down {
             problems.extend(node_problems(node, report));
         }
     }
-    let witnesses = report.witnesses.iter().filter(|_| !deaf);
+    let witnesses = report.witnesses.iter().filter(|_| !all_links_down);
     problems.extend(witnesses.filter_map(|witness| witness_problem(witness, report)));
     problems
 }
 
 pub(super) fn standby_problems(report: &Report) -> impl Iterator<Item = Message> {
-    // A node that is not fit goes to standby by itself; of a dead one nothing is known.
+    // An unhealthy node enters standby automatically, and a dead node's flag is stale.
     let counts =
         |node: &&NodeReport| if node.me { report.unfit.is_empty() } else { node.is_heard() };
     let nodes = report.nodes.iter().filter(|node| node.standby).filter(counts);
@@ -36,7 +36,7 @@ fn silence(node: &NodeReport) -> Message {
     time.map_or_else(|| msg!(problem_a_while), span_message)
 }
 
-/// A witness that does not vote: what the next failure costs.
+/// The problem for a missing witness, including the effect of one more failure.
 fn witness_problem(witness: &NodeReport, report: &Report) -> Option<Message> {
     let state = match witness.state.known()? {
         NodeState::Dead => "dead",
@@ -66,7 +66,7 @@ fn node_problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     problems
 }
 
-/// Its frames come, so that it has power, and its cables carry them.
+/// The problem for a peer whose frames arrive but are rejected.
 fn refused_problem(peer: &NodeReport, why: Option<Mismatch>, me: &str) -> Message {
     let (node, restarted) = (&peer.name, peer.state == NodeState::Left);
     match why {
@@ -80,8 +80,7 @@ fn refused_problem(peer: &NodeReport, why: Option<Mismatch>, me: &str) -> Messag
 /// What its state says, if that needs attention.
 fn state_problem(peer: &NodeReport, report: &Report) -> Option<Message> {
     let (node, silence) = (&peer.name, silence(peer));
-    // With Heartbeat's files the cluster is called after its nodes, and the keys follow from their
-    // names.
+    // With Heartbeat's files, the cluster's name and keys depend on the node names.
     let (heartbeat, foreign) = (report.config.heartbeat, report.counters.foreign);
     let hint = (report.counters.unsealed == 0).then(|| msg!(problem_node_if_running, heartbeat));
     // A machine that answers has power.
@@ -113,20 +112,20 @@ fn link_problems(node: &NodeReport, report: &Report) -> Vec<Message> {
     let one_way =
         || node.links.iter().filter(|link| link.state == LinkState::OneWay && !link.fresh);
     let mut problems = Vec::new();
-    // It hears us and we hear it, yet on no link both: broken twice, or taken for another.
+    // No single link works both ways: two links are half broken, or they are swapped.
     let crossed =
         one_way().count() > 1 && node.links.iter().all(|link| link.state != LinkState::Up);
     if crossed {
         let names: Vec<&str> = one_way().map(|link| link.name.as_str()).collect();
         problems.push(msg!(problem_links_crossed, links = names, node = name));
     }
-    let told = |link: &PeerLinkReport| {
+    let is_covered = |link: &PeerLinkReport| {
         link.state == LinkState::Up || crossed && link.state == LinkState::OneWay
     };
-    // Of what is down here that is said, whoever is at the other end.
+    // Links that are down locally are reported once, not for each peer.
     let down = |name: &str| report.links.iter().any(|link| link.name == name && !link.up);
     let settled = node.links.iter().filter(|link| !link.fresh && !down(&link.name));
-    for link in settled.filter(|link| !told(link)) {
+    for link in settled.filter(|link| !is_covered(link)) {
         let one_way = link.state == LinkState::OneWay;
         problems.push(msg!(problem_link_broken, link = link.name, node = name, one_way));
     }

@@ -2,8 +2,8 @@
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// A moment as the times of files give it: since 1970. It is only compared with the times of this
-/// node's own files; no copy is ranked by it.
+/// A file timestamp, since 1970. It is only compared with this node's own files, and never used to
+/// rank copies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileTime(pub Duration);
 

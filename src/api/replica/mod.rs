@@ -22,32 +22,32 @@ use slots::SlotFile;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
-/// The id of the epoch that stands for everything that a release without records has written.
+/// The epoch id for files written by a release that kept no records.
 const BEFORE_RECORDS: u32 = 1;
-/// A [`ChangeLog`] names at most so many paths.
+/// The maximum number of paths in a [`ChangeLog`].
 const LOG_MAX: usize = 512;
 /// A record's file name is this and the group's name.
 const RECORD_PREFIX: &str = "generation-";
 
-/// The record.
+/// The state of this node's copy of a group's files.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReplicaRecord {
-    /// Without the damage that `live` knows of: a disk may only be mounted late.
+    /// Excludes `live.damaged`, which is not persisted because a disk may merely be mounted late.
     replica: Replica,
-    /// The `paths` that it stands for.
+    /// The configured `paths` that the record covers.
     pub paths: Vec<PathBuf>,
     /// Those that were single files when they last existed.
     pub single_files: Vec<PathBuf>,
-    /// Some of the files, by which it is noticed when they have gone.
+    /// A sample of the files, for detecting their loss.
     pub sample: Sample,
-    /// Nodes that have not compared since the files here could change unwatched.
+    /// The nodes that have not compared files since these were last unwatched.
     pub unseen_by: Vec<String>,
-    /// What was seen to change here while those may lack it.
+    /// The local changes that the nodes in `unseen_by` may lack.
     pub log: ChangeLog,
     /// This copy had writes that the owner lacks, and is being replaced.
     pub diverged: bool,
-    /// What only holds until the daemon ends.
+    /// State that is discarded when the daemon exits.
     pub live: LiveState,
 }
 
@@ -61,7 +61,7 @@ pub struct LiveState {
     pub watched_until: Option<FileTime>,
     /// A person has confirmed that the owner's files replace these, however many that deletes.
     pub confirmed: bool,
-    /// Why the disk does not have this record.
+    /// Why the record could not be saved.
     pub unsaved: Option<String>,
 }
 
@@ -71,13 +71,13 @@ pub struct LiveState {
 pub struct ChangeLog {
     /// It begins at this generation.
     pub since: Generation,
-    /// Hashes of the paths. That of a directory stands for all below it.
+    /// The hashes of the changed paths. A directory covers everything below it.
     pub paths: Vec<u32>,
-    /// There were more, or may have been.
+    /// Whether the list may be incomplete.
     pub overflowed: bool,
-    /// The owner has seen a directory being replaced, so no deletion waits for a person.
+    /// The owner saw a directory being replaced, so deletions need no confirmation.
     pub replaced_on_purpose: bool,
-    /// Files were changed by hand before: even a path that was written since may hide a loss.
+    /// The log is invalid, because files were changed manually. Even a logged path may hide a loss.
     pub(crate) void: bool,
 }
 
@@ -87,7 +87,7 @@ impl ChangeLog {
         ChangeLog { since, ..ChangeLog::default() }
     }
 
-    /// Something has changed at this path.
+    /// Records a change at `path`.
     pub fn add(&mut self, path: &Path) {
         let hash = hash_of(path);
         if self.void || self.paths.contains(&hash) {
@@ -101,7 +101,7 @@ impl ChangeLog {
 }
 
 impl ReplicaRecord {
-    /// What the core is told.
+    /// The state to report to the core.
     pub fn replica(&self) -> Replica {
         match self.live.damaged && self.replica.integrity.is_whole() {
             true => Replica { integrity: Integrity::Damaged, ..self.replica },
@@ -109,7 +109,7 @@ impl ReplicaRecord {
         }
     }
 
-    /// Changes that. What repairs the damage, or accepts it, begins a new sample.
+    /// Modifies the replica state. Repairing or accepting damage also resets the sample.
     pub fn change(&mut self, change: impl FnOnce(&mut Replica)) {
         let mut replica = self.replica();
         let was_damaged = replica.integrity == Integrity::Damaged;
@@ -123,7 +123,7 @@ impl ReplicaRecord {
         self.replica = replica;
     }
 
-    /// Some files were changed or lost, and not by the group's services.
+    /// Records that files were changed or lost other than through the group's services.
     pub fn altered(&mut self) {
         if self.replica.integrity == Integrity::Complete {
             self.replica.integrity = Integrity::Altered;
@@ -131,7 +131,7 @@ impl ReplicaRecord {
         self.forget_log();
     }
 
-    /// What was seen to change explains no difference any more.
+    /// Invalidates the change log.
     pub fn forget_log(&mut self) {
         self.log = ChangeLog { void: true, ..ChangeLog::since(self.replica.generation) };
     }
@@ -142,13 +142,13 @@ impl ReplicaRecord {
         !self.paths.is_empty() && !roots.iter().all(is_known)
     }
 
-    /// The group starts here.
+    /// Records that the group starts on this node.
     pub fn serve(&mut self, now: FileTime) {
         self.change(|replica| replica.serve(new_epoch()));
         self.live.watched_until.get_or_insert(now);
     }
 
-    /// Without what only holds until the daemon ends.
+    /// The part of the record that is persisted.
     fn durable(&self) -> ReplicaRecord {
         let kept = Replica { follows: false, sure: false, waits: false, ..self.replica };
         ReplicaRecord { replica: kept, live: LiveState::default(), ..self.clone() }
@@ -165,22 +165,23 @@ pub fn before_records() -> Generation {
     Generation::default().with_epoch(BEFORE_RECORDS)
 }
 
-/// Where a record is: in the runtime directory, which the engine and the companion share, and on
-/// the disk.
+/// A record's two files: one in the runtime directory, shared by the engine and the companion, and
+/// one on disk.
 #[derive(Debug)]
 pub struct RecordFile {
     sync: FileSync,
     place: PathBuf,
     live: SlotFile,
     disk: SlotFile,
-    /// The newest that this process knows, with its number.
+    /// The latest version that this process has seen, with its sequence number.
     known: Mutex<(u64, ReplicaRecord)>,
     /// Held during a change, which may wait for the disk.
     changing: Mutex<()>,
 }
 
 impl RecordFile {
-    /// That of a group; `place` is the directory of the companion `sync`. Nothing is read yet.
+    /// Locates a group's record without reading it. `place` is the state directory of the companion
+    /// `sync`.
     pub fn new(sync: &FileSync, place: &Path, runtime: &Path) -> RecordFile {
         let name = format!("{RECORD_PREFIX}{}", stored_name(sync));
         RecordFile {
@@ -193,12 +194,12 @@ impl RecordFile {
         }
     }
 
-    /// Looks at the record as this process knows it. Waits for no disk.
-    pub fn with<T>(&self, look: impl FnOnce(&ReplicaRecord) -> T) -> T {
-        look(&lock(&self.known).1)
+    /// Calls `read` with the cached record, without disk I/O.
+    pub fn with<T>(&self, read: impl FnOnce(&ReplicaRecord) -> T) -> T {
+        read(&lock(&self.known).1)
     }
 
-    /// Takes over what another process has changed. Whether the daemon has a record yet.
+    /// Loads changes made by another process. Returns whether a record has been loaded yet.
     pub fn refresh(&self) -> bool {
         let read = self.live.read::<ReplicaRecord>();
         let mut known = lock(&self.known);
@@ -208,22 +209,20 @@ impl RecordFile {
         known.0 > 0
     }
 
-    /// Begins with what is on the disk, at the daemon's start. `others` have compared nothing
-    /// since.
+    /// Loads the record from disk at start-up, and marks `others` as not yet compared.
     pub fn load(&self, others: &[String]) {
         let read = self.disk.read::<ReplicaRecord>().map(|(_, record)| record);
         let mut record = read.unwrap_or_else(|| self.first());
         record.unseen_by = others.to_vec();
-        // The paths of the last seconds before a power cut have not reached the disk.
+        // Changes from the last seconds before a power cut may be missing from the log.
         record.log.overflowed |= record.replica.last_owner && !record.log.void;
         let number = self.live.read::<ReplicaRecord>().map_or(0, |(number, _)| number) + 1;
-        // Without it each process goes on with what it knows.
+        // If this fails, each process continues with its cached record.
         let _ = self.live.write(number, &record, false);
         *lock(&self.known) = (number, record);
     }
 
-    /// Looks whether the files are those that the record stands for, after a time without a watch.
-    /// It may wait for their disk.
+    /// Checks the files against the record after they were unwatched. May block on their disk.
     pub fn verify(&self) {
         let (sample, replica) = self.with(|record| (record.sample.clone(), record.replica));
         let found = sample.verify(&self.sync.paths, replica.last_owner);
@@ -247,10 +246,10 @@ impl RecordFile {
         });
     }
 
-    /// Changes the record, and returns when the disk has it or has refused. Whether what the core
-    /// is told has changed.
+    /// Modifies the record and waits for the disk write. Returns whether the state for the core has
+    /// changed.
     pub fn update(&self, change: impl FnOnce(&mut ReplicaRecord)) -> bool {
-        let _alone = (lock(&self.changing), self.live.lock());
+        let _locks = (lock(&self.changing), self.live.lock());
         self.refresh();
         let (number, before) = lock(&self.known).clone();
         let mut record = before.clone();
@@ -262,16 +261,16 @@ impl RecordFile {
             let path = self.disk.path().display();
             record.live.unsaved = written.err().map(|error| format!("{path}: {error}"));
         }
-        let is_news = record.replica() != before.replica();
+        let changed = record.replica() != before.replica();
         if record != before {
             let _ = self.live.write(number + 1, &record, false);
             *lock(&self.known) = (number + 1, record);
         }
-        is_news
+        changed
     }
 
-    /// The record of a node that has none. A release without records has left signs of whether it
-    /// sent the files or received them.
+    /// The initial record. After an upgrade from a release without records, its marker files show
+    /// whether this node was the sender.
     fn first(&self) -> ReplicaRecord {
         let group = format!("{}-", stored_name(&self.sync));
         let mut had = std::fs::read_dir(self.place.join("had")).into_iter().flatten().flatten();

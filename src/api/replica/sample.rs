@@ -1,8 +1,8 @@
-//! A few dozen of a copy's files, by which it is noticed in milliseconds that the rest have gone.
+//! A sample of a few dozen files, with which the loss of a copy is detected in milliseconds.
 //!
-//! Some are spread evenly over each directory: those whose paths have the smallest hashes, so that
-//! the choice seldom changes. The others are those written last, which an old backup or a power cut
-//! takes first.
+//! Most are spread over the directories, chosen by the smallest path hashes so that the selection
+//! is stable. The rest are the most recently written files, which are the first to be lost in a
+//! power cut or by restoring an old backup.
 use crc::{CRC_32_ISCSI, Crc};
 use latido_platform::changes::{disks_below, mount_of};
 use serde::{Deserialize, Serialize};
@@ -14,22 +14,22 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 static CRC: Crc<u32> = Crc::<u32>::new(&CRC_32_ISCSI);
-/// So many are spread over all directories, and so many over each at least.
+/// The target number of spread files in total, and the minimum per directory.
 const SPREAD: (usize, usize) = (32, 8);
-/// Never more than so many are spread, however many directories there are.
+/// The hard limit on spread files.
 const SPREAD_MAX: usize = 48;
-/// So many of the latest.
+/// The number of recently written files.
 const LATEST: usize = 8;
-/// Longer paths are passed over, in bytes: the record has a fixed size.
+/// Paths with more bytes are skipped, because the record has a fixed size.
 const PATH_MAX: usize = 250;
-/// Fewer missing files than this are no sign that a directory was emptied.
+/// The minimum number of missing files that suggests an emptied directory.
 const MANY: usize = 4;
-/// So many mount points are remembered.
+/// The maximum number of recorded mount points.
 const DISKS_MAX: usize = 16;
 /// The most entries that are searched for a pack.
 const SEARCHED_MAX: usize = 10_000;
 
-/// The sample.
+/// The sampled files and the disks that hold them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Sample {
@@ -44,7 +44,7 @@ pub struct Sample {
 struct SampledFile {
     path: PathBuf,
     size: u64,
-    /// Seconds since 1970: a copy to another disk may lose the rest.
+    /// Whole seconds since 1970, because copying to another disk may lose the fraction.
     modified: i64,
 }
 
@@ -55,19 +55,19 @@ pub enum SampleResult {
     Intact,
     /// Some are missing, older or cut short.
     Altered,
-    /// There were a few files and now there are none, as in a queue now and then.
+    /// A few files existed and now there are none, which is normal for a queue.
     Emptied,
     /// Most files of the group are missing, or one of its directories or disks.
     Damaged,
 }
 
-/// The same on all machines and in all releases.
+/// A path's hash, stable across machines and releases.
 pub fn hash_of(path: &Path) -> u32 {
-    // A CRC alone keeps names that are alike in runs.
+    // Mix the bits, because a plain CRC clusters similar names.
     CRC.checksum(path.as_os_str().as_bytes()).wrapping_mul(0x9e37_79b1)
 }
 
-/// Whether it is a file, or a directory with more than a new disk has and Latido puts there.
+/// Whether `root` is a file, or a directory with entries besides `lost+found` and `.latido-sync`.
 pub fn has_entries(root: &Path) -> bool {
     let mut entries = fs::read_dir(root).into_iter().flatten().flatten();
     root.is_file()
@@ -91,7 +91,7 @@ impl SampledFile {
 }
 
 impl Sample {
-    /// Considers a file that is there.
+    /// Offers an existing file for inclusion.
     pub fn offer(&mut self, roots: &[PathBuf], path: &Path, meta: &Metadata) {
         let Some(root) = roots.iter().find(|root| path.starts_with(root)) else { return };
         let Some(new) = SampledFile::of(path, meta) else { return };
@@ -145,7 +145,7 @@ impl Sample {
 
     /// The disks of these `paths` that are no longer mounted, and have left an empty directory.
     pub fn lost_disks(&self, roots: &[PathBuf]) -> Vec<&PathBuf> {
-        // Behind a symbolic link, which may lead nowhere by now, lies any disk.
+        // A root behind a symbolic link, which may now dangle, could have been on any disk.
         let is_used = |disk: &&PathBuf| {
             let overlaps = |root: &PathBuf| root.starts_with(disk) || disk.starts_with(root);
             roots.iter().any(|root| overlaps(root) || root.ancestors().any(Path::is_symlink))
@@ -154,8 +154,8 @@ impl Sample {
         empty.filter(is_used).filter(|disk| mount_of(disk).as_ref() != Some(disk)).collect()
     }
 
-    /// Whether its missing files may have been packed into another one, as by `git gc`: that is no
-    /// older than any of them, and has more than half their size.
+    /// Whether the missing files may have been packed, as by `git gc`: some file is at least as new
+    /// as all of them and has more than half their total size.
     pub(super) fn may_be_packed(&self, roots: &[PathBuf]) -> bool {
         if !self.lost_disks(roots).is_empty() || !roots.iter().all(|root| root.exists()) {
             return false;
@@ -187,7 +187,7 @@ impl Sample {
         self.spread.len() < 2 * MANY
     }
 
-    /// Takes its files as they are now: whatever has happened to them was meant.
+    /// Accepts the current state of the sampled files as correct.
     pub fn renew(&mut self, roots: &[PathBuf]) {
         let copied = |known: &&SampledFile| roots.iter().any(|root| known.path.starts_with(root));
         for list in [&mut self.spread, &mut self.latest] {
@@ -199,7 +199,8 @@ impl Sample {
         self.disks = disks.filter(fits).take(DISKS_MAX).collect();
     }
 
-    /// Looks at its files. `written`: services may have changed them since it was taken.
+    /// Compares the sample with the disk. `written` means that services may have changed files
+    /// since.
     pub fn verify(&self, roots: &[PathBuf], written: bool) -> SampleResult {
         let within = |known: &&SampledFile| roots.iter().any(|root| known.path.starts_with(root));
         let spread = || self.spread.iter().filter(within);
@@ -232,7 +233,7 @@ impl Sample {
     }
 }
 
-/// A file on a disk that fails is missing, too; one that this user may not see is not.
+/// I/O errors count as missing; permission errors do not.
 fn is_missing(path: &Path) -> bool {
     fs::symlink_metadata(path).is_err_and(|error| error.kind() != ErrorKind::PermissionDenied)
 }

@@ -17,7 +17,6 @@ const FORMAT: &str = "latido generation 1";
 /// Bytes of each slot.
 const SLOT: usize = 32 << 10;
 
-/// The file.
 #[derive(Debug)]
 pub(super) struct SlotFile(PathBuf);
 
@@ -30,17 +29,17 @@ impl SlotFile {
         &self.0
     }
 
-    /// The newer one of the slots that are whole, and its number.
+    /// The sequence number and contents of the newest intact slot.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Option<(u64, T)> {
         let bytes = fs::read(&self.0).ok()?;
-        let (number, json) = bytes.chunks(SLOT).take(2).filter_map(whole).max()?;
+        let (number, json) = bytes.chunks(SLOT).take(2).filter_map(parse_slot).max()?;
         Some((number, serde_json::from_slice(json).ok()?))
     }
 
-    /// Writes the slot whose turn it is at this number. `durably`: it outlives a power cut.
+    /// Writes slot `number % 2`, and syncs it to disk if `durably` is set.
     ///
     /// # Errors
-    /// The kernel's; the other slot is as it was.
+    /// The data is too large or cannot be written. The other slot is unaffected.
     pub(super) fn write(
         &self,
         number: u64,
@@ -80,7 +79,7 @@ impl SlotFile {
 }
 
 /// The number and the JSON of a slot that is not torn.
-fn whole(slot: &[u8]) -> Option<(u64, &[u8])> {
+fn parse_slot(slot: &[u8]) -> Option<(u64, &[u8])> {
     let mut lines = slot.split(|byte| *byte == b'\n');
     let head = std::str::from_utf8(lines.next()?).ok()?.strip_prefix(FORMAT)?;
     let (number, crc) = head.trim().split_once(' ')?;

@@ -80,7 +80,7 @@ fn a_torn_slot_leaves_the_record_before_it_and_two_leave_none() {
 }
 
 #[test]
-fn a_release_without_records_has_left_whether_it_sent_or_received() {
+fn an_upgrade_from_before_records_prefers_the_sender() {
     let node = Node::new();
     fs::create_dir_all(node.0.path("state/had/web-01020304")).expect("made");
     fs::remove_file(node.0.path("state/generation-web")).expect("removed");
@@ -95,7 +95,7 @@ fn a_release_without_records_has_left_whether_it_sent_or_received() {
 fn after_a_power_cut_the_log_of_an_owner_is_not_taken_for_complete() {
     let node = Node::new();
     assert!(node.boot().with(|record| record.log.overflowed));
-    // But files that were changed by hand are still not explained by their times.
+    // A log that was invalidated by manual changes stays invalid.
     node.boot().update(ReplicaRecord::altered);
     assert!(node.boot().with(|record| record.log.void && !record.log.overflowed));
 }
