@@ -1,4 +1,4 @@
-//! The values that a message is about.
+//! The arguments of a message.
 use super::Message;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Error, MapAccess, SeqAccess, Visitor};
@@ -9,15 +9,15 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum Argument {
-    /// Nothing: it is rendered as no text, and chooses the variant `none`.
+    /// An absent value. It renders as empty text and selects the variant `none`.
     None,
-    /// For choices.
+    /// A boolean, used only to select a variant.
     Flag(bool),
     /// A count.
     Number(i64),
-    /// A name, or outside text: the same in all languages.
+    /// A name or external text, which is not translated.
     Text(String),
-    /// A part that is translated in its turn.
+    /// A nested message, which is translated too.
     Message(Box<Message>),
     /// It is rendered as "a, b and c".
     List(Vec<Argument>),
@@ -81,7 +81,7 @@ impl<T: ToArgument> ToArgument for Vec<T> {
 }
 
 impl Argument {
-    /// Whether it chooses the variant of this key. English and Spanish have the same plural rule.
+    /// Whether this value selects the variant `key`. English and Spanish have the same plural rule.
     pub(super) fn chooses(&self, key: &str) -> bool {
         let counts = |count: i64| key.parse() == Ok(count) || key == "one" && count == 1;
         match self {
@@ -94,7 +94,7 @@ impl Argument {
         }
     }
 
-    /// Whether it is this name, or has it among its own arguments.
+    /// Whether it equals `name` or contains it at any depth.
     pub(super) fn mentions(&self, name: &str) -> bool {
         match self {
             Argument::Text(text) => text == name,

@@ -1,7 +1,7 @@
 //! The compiler of the catalogues. It parses the Fluent files, and compares the languages.
 //!
-//! Fluent's own run time would parse them in each daemon, and keep the syntax tree in locked
-//! memory. Compiled, a message is a string constant that only its users link.
+//! Fluent's runtime would parse them in each daemon and keep the syntax tree in locked memory. A
+//! compiled message is a string constant that is linked only where it is used.
 mod syntax;
 
 use fluent_syntax::ast::{
@@ -34,7 +34,7 @@ fn build() -> Result<(), String> {
     let (mut ids, mut catalogue) = (String::new(), String::new());
     for (id, Compiled { pattern, arguments }) in &english {
         let other = spanish.get(id).ok_or(format!("`{id}` is missing in es/: translate it"))?;
-        // A language may need fewer choices than English, and no other values.
+        // A translation may omit selectors, but must use every value and add none.
         if let Some(name) = other.arguments.difference(arguments).next() {
             return Err(format!("`{id}` has ${name} in es/ and not in en/"));
         }

@@ -49,8 +49,8 @@ impl Language {
         set("LANGUAGE").unwrap_or(locale).split(':').find_map(Language::of).unwrap_or_default()
     }
 
-    /// The pattern of a message. `None`: it is another release's, or English, which each message
-    /// carries itself.
+    /// The translated pattern. `None` for an unknown id, and for English, which each message
+    /// carries.
     pub(super) fn pattern(self, id: &str) -> Option<&'static str> {
         let catalogue = match self {
             Language::English => return None,

@@ -11,9 +11,9 @@
 //! msg!(node_dead, node = name, silence)
 //! ```
 //!
-//! Of Fluent's syntax there are text, `{ $argument }`, `{ "literal" }` and choices. A variant's key
-//! is the argument's text or number, `true` or `false`, `none` for `None`, or `one` for the number
-//! 1 and for a list of one. A line break in a file is a blank.
+//! The supported Fluent syntax is text, `{ $argument }`, `{ "literal" }` and selectors. A variant's
+//! key is the argument's text or number, `true` or `false`, `none` for `None`, or `one` for the
+//! number 1 and for a list of one. Line breaks become spaces.
 mod argument;
 mod language;
 mod message;

@@ -12,10 +12,10 @@ pub(super) const JOINED: &str = "joined";
 
 type Name = Cow<'static, str>;
 
-/// Something to say to people. It reads like its English text, and can be rendered in any language.
+/// A user-facing message. It dereferences to its English text, and can be rendered in any language.
 ///
-/// One that is made from a string is outside text, such as a script's output or the kernel's error:
-/// it stays as it is. So does a message of another release whose id is unknown here.
+/// A message made from a string is external text, such as a script's output or a kernel error, and
+/// is not translated. Neither is another release's message with an unknown id.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Message {
@@ -51,7 +51,7 @@ impl Message {
         Message { text, source: Some(Box::new(source)) }
     }
 
-    /// One after the other, with punctuation between them: `"; "`.
+    /// Joins `parts` with a separator such as `"; "`.
     pub fn join<T: ToArgument>(parts: impl IntoIterator<Item = T>, separator: &str) -> Message {
         let parts: Vec<Argument> = parts.into_iter().map(|part| part.to_argument()).collect();
         match &parts[..] {
@@ -61,7 +61,7 @@ impl Message {
         }
     }
 
-    /// The message of a text and its source, which were stored apart.
+    /// Reassembles a message whose text and source were stored separately.
     pub fn from_parts(text: &str, source: Option<&MessageSource>) -> Message {
         Message { text: text.to_owned(), source: source.cloned().map(Box::new) }
     }
@@ -71,12 +71,12 @@ impl Message {
         &self.text
     }
 
-    /// `None`: it is outside text.
+    /// Its id and arguments; `None` for external text.
     pub fn source(&self) -> Option<&MessageSource> {
         self.source.as_deref()
     }
 
-    /// Its id; empty for outside text.
+    /// Its id; empty for external text.
     pub fn id(&self) -> &str {
         self.source().map_or("", |source| &source.id)
     }
@@ -112,13 +112,13 @@ impl Message {
         text
     }
 
-    /// The same piece by piece.
+    /// Like [`Self::render`], but passes each piece to `out`.
     pub fn render_pieces(&self, language: Language, out: &mut dyn FnMut(TextPiece<'_>)) {
         Renderer::of(language, out).message(self);
     }
 
-    /// The same without control characters, and with at most so many characters in each argument.
-    /// If that leaves much more in all, it is cut, and stays English.
+    /// Replaces control characters, and truncates the text and each argument to `longest`
+    /// characters. If the total is still eight times that, only the English text is kept.
     #[must_use]
     pub fn one_line(mut self, longest: usize) -> Message {
         let mut left = 8 * longest;

@@ -3,21 +3,21 @@ use super::message::JOINED;
 use super::syntax::{CLOSE, END, SELECT, VALUE, VARIANT};
 use super::{Argument, Language, Message, MessageSource, ids};
 
-/// So many messages in one are translated. Messages come from other processes, too, and a pattern
-/// that uses an argument twice would double the work at each level.
+/// The maximum number of nested messages to translate. Messages can come from other processes, and
+/// a pattern that uses an argument twice doubles the work at each level.
 const NESTED_MAX: usize = 200;
 
 /// A piece of a rendered message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TextPiece<'a> {
-    /// Our own words.
+    /// Text from the catalogue.
     Words(&'a str),
-    /// A name, a number or outside text.
+    /// A name, a number or external text.
     Value(&'a str),
 }
 
 impl<'a> TextPiece<'a> {
-    /// Whichever it is.
+    /// The piece's text.
     pub fn text(self) -> &'a str {
         let (TextPiece::Words(text) | TextPiece::Value(text)) = self;
         text
@@ -65,7 +65,7 @@ impl<'a> Renderer<'a> {
         self.pattern(source, &mut pattern, true);
     }
 
-    /// Reads up to the end of a variant, or of everything; renders it if it is `chosen`.
+    /// Consumes `rest` up to the end of the current variant, and renders it if `chosen`.
     fn pattern(&mut self, source: &MessageSource, rest: &mut &str, chosen: bool) {
         loop {
             let words;
@@ -119,7 +119,7 @@ impl<'a> Renderer<'a> {
     }
 }
 
-/// The name or key behind this mark, if the pattern goes on with it.
+/// If `rest` starts with `mark`, consumes and returns the name or key that follows.
 fn take<'a>(rest: &mut &'a str, mark: char) -> Option<&'a str> {
     let name;
     (name, *rest) = rest.strip_prefix(mark)?.split_once(CLOSE)?;

@@ -4,7 +4,7 @@
 //! pattern = (text | VALUE name CLOSE | SELECT name CLOSE (VARIANT key CLOSE pattern)+ END)*
 //! ```
 
-/// The value of an argument follows by its name.
+/// Inserts the value of the named argument.
 pub(crate) const VALUE: char = '\u{1}';
 /// Ends a name or a key.
 pub(crate) const CLOSE: char = '\u{2}';

@@ -16,22 +16,22 @@ impl MessageTable {
         message.as_str().to_owned()
     }
 
-    /// The same for a list.
+    /// Like [`Self::add`], for several messages.
     pub fn add_all<'a>(&mut self, messages: impl IntoIterator<Item = &'a Message>) -> Vec<String> {
         messages.into_iter().map(|message| self.add(message)).collect()
     }
 
-    /// Keeps the messages of another table, whose report becomes a part of this one's.
+    /// Moves another table's messages into this one, when their reports are combined.
     pub fn absorb(&mut self, other: &mut MessageTable) {
         self.add_all(&std::mem::take(&mut other.0));
     }
 
-    /// The message of a field. What an earlier release has sent is outside text.
+    /// The message for a field's text. Text that is not in the table stays untranslated.
     pub fn get(&self, field: &str) -> Message {
         self.0.iter().find(|message| **message == field).cloned().unwrap_or_else(|| field.into())
     }
 
-    /// Whether there is none.
+    /// Whether the table is empty.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -4,7 +4,7 @@ use rustix::thread::{CapabilitySet, UnshareFlags, capabilities, unshare_unsafe};
 use std::io;
 use std::path::Path;
 
-/// Does something in a thread with mounts of its own.
+/// Runs `test` on a thread with a private mount namespace.
 pub fn with_own_mounts(test: impl FnOnce() + Send) {
     let enter = || {
         enter_own_mounts().expect("this test mounts file systems: run it as root");
@@ -17,8 +17,8 @@ pub fn with_own_mounts(test: impl FnOnce() + Send) {
 
 /// Runs a test that watches temporary files, so that other tests' files do not disturb it.
 ///
-/// With `CAP_SYS_ADMIN` files are watched by fanotify, which hears a whole file system: the test
-/// gets one of its own, or fails. Without it they are watched by inotify, which needs none.
+/// With `CAP_SYS_ADMIN`, the watcher uses fanotify, which sees a whole file system, so the test
+/// gets a private tmpfs. Otherwise it uses inotify, which needs no isolation.
 pub fn on_own_disk(test: impl FnOnce() + Send) {
     let held = capabilities(None).expect("this thread's capabilities").effective;
     if !held.contains(CapabilitySet::SYS_ADMIN) {

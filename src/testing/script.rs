@@ -6,8 +6,9 @@ use std::path::Path;
 
 /// Writes a file that every user may run, and returns when it can be run.
 ///
-/// A child that another thread forks meanwhile keeps the file open for writing until its `exec`,
-/// and until then running the file fails with `ETXTBSY`. Such a child also keeps the lock.
+/// If another thread forks meanwhile, its child holds the file open for writing until `exec`, and
+/// running the file fails with `ETXTBSY`. That child also holds the lock, so this waits for the
+/// lock.
 #[track_caller]
 pub fn write_script(path: &Path, text: &str) {
     let write = || -> io::Result<()> {

@@ -4,8 +4,8 @@ use std::process::Command;
 /// Central European Time. In 2026 the 29th of March has 23 hours and the 25th of October 25.
 const ZONE: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
 
-/// Whether this process has Central European Time. If not, it runs the test whose name contains
-/// `test` in a process that has, because a process reads its zone only once.
+/// Whether this process uses Central European Time. If not, reruns the test whose name contains
+/// `test` in a child that does, because a process reads its zone only once.
 ///
 /// # Panics
 /// That test fails, or the name does not select exactly one.

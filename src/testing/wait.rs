@@ -1,16 +1,16 @@
 //! Polling for a condition, with a time limit.
 use std::time::{Duration, Instant};
 
-/// Calls `look` until it returns something. Panics with `what` when `patience` is over.
+/// Calls `check` until it returns something. Panics with `what` when `timeout` is over.
 #[track_caller]
-pub fn wait_for<T>(patience: Duration, what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+pub fn wait_for<T>(timeout: Duration, what: &str, mut check: impl FnMut() -> Option<T>) -> T {
     let start = Instant::now();
     loop {
-        if let Some(found) = look() {
+        if let Some(found) = check() {
             return found;
         }
         let waited = start.elapsed();
-        assert!(waited < patience, "timed out after {patience:?}: {what}");
+        assert!(waited < timeout, "timed out after {timeout:?}: {what}");
         std::thread::sleep(
             (waited / 100).clamp(Duration::from_millis(1), Duration::from_millis(5)),
         );
@@ -29,13 +29,13 @@ mod tests {
 
     #[test]
     fn the_first_value_is_returned() {
-        let mut looks = [None, None, Some(1), Some(2)].into_iter();
-        assert_eq!(wait_for(Duration::from_secs(60), "a value", || looks.next()?), 1);
+        let mut results = [None, None, Some(1), Some(2)].into_iter();
+        assert_eq!(wait_for(Duration::from_secs(60), "a value", || results.next()?), 1);
     }
 
     #[test]
     #[should_panic(expected = "timed out after 10ms: a value")]
-    fn a_wait_in_vain_fails() {
+    fn a_timeout_panics() {
         wait_for(Duration::from_millis(10), "a value", || None::<()>);
     }
 }
