@@ -1,6 +1,6 @@
 //! The options of `latido adopt`.
 use super::command::{CommandError, conclude_as};
-use latido_deploy::Destination;
+use latido_deploy::SshTarget;
 use latido_deploy::adopt::{self, AdoptOptions};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -24,9 +24,9 @@ Exit codes: 0 done, 1 refused, reverted or unfinished (the message says which), 
 #[command(after_help = AFTER)]
 pub(super) struct AdoptArgs {
     /// The other node, as for ssh
-    #[arg(value_name = "[USER@]PEER", value_parser = Destination::parse)]
+    #[arg(value_name = "[USER@]PEER", value_parser = SshTarget::parse)]
     #[arg(required_unless_present = "undo")]
-    peer: Option<Destination>,
+    peer: Option<SshTarget>,
     /// Return to the old daemon; clients wait while it starts
     #[arg(long)]
     undo: bool,

@@ -1,7 +1,7 @@
 //! The options of `latido apply`.
 use super::command::{CommandError, conclude_as};
 use super::{DaemonArgs, durations};
-use latido_deploy::Destination;
+use latido_deploy::SshTarget;
 use latido_deploy::apply::{self, ApplyOptions};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -25,8 +25,8 @@ Exit codes: 0 all nodes have the file, 1 refused or rolled back, 2 usage error";
 #[command(after_help = AFTER)]
 pub(super) struct ApplyArgs {
     /// The ssh destinations of the other nodes
-    #[arg(value_name = "[USER@]HOST", value_parser = Destination::parse)]
-    hosts: Vec<Destination>,
+    #[arg(value_name = "[USER@]HOST", value_parser = SshTarget::parse)]
+    hosts: Vec<SshTarget>,
     /// Apply this file instead of this node's configuration file
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,

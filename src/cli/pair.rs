@@ -1,6 +1,6 @@
 //! The options of `latido pair`.
 use super::command::{CommandError, conclude_as};
-use latido_deploy::Destination;
+use latido_deploy::SshTarget;
 use latido_deploy::pair::{self, PairOptions};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -27,15 +27,15 @@ Exit codes: 0 the pair is running, 1 refused or rolled back, 2 usage error";
 #[command(after_help = AFTER)]
 pub(super) struct PairArgs {
     /// The other machine, as for ssh; with --witness, a running pair knows it
-    #[arg(value_name = "[USER@]HOST", value_parser = Destination::parse)]
+    #[arg(value_name = "[USER@]HOST", value_parser = SshTarget::parse)]
     #[arg(required_unless_present = "witness")]
-    host: Option<Destination>,
+    host: Option<SshTarget>,
     /// The floating address, an unused one in the LAN; required for a new pair
     #[arg(long, value_name = "ADDRESS/PREFIX", value_parser = address)]
     address: Option<String>,
     /// Set up this third machine as a witness, which prevents split brain
-    #[arg(long, value_name = "[USER@]HOST", value_parser = Destination::parse)]
-    witness: Option<Destination>,
+    #[arg(long, value_name = "[USER@]HOST", value_parser = SshTarget::parse)]
+    witness: Option<SshTarget>,
     /// The name of a new cluster [default: both host names]
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,

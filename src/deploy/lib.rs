@@ -12,5 +12,5 @@ pub mod pair;
 pub mod port_test;
 mod remote;
 
-pub use remote::Destination;
+pub use remote::SshTarget;
 pub use remote::agent::run as run_agent;

@@ -8,12 +8,13 @@ use std::path::PathBuf;
 /// are times of the day, and in the tests' own laboratory, nowhere else.
 #[test]
 fn nothing_that_decides_reads_the_wall_clock() {
-    const STAMPS: [&str; 18] = [
+    const STAMPS: [&str; 19] = [
         "src/released/",
         "src/platform/calendar.rs",
         "src/platform/changes/unwatched.rs",
         "src/api/replica/file_time.rs",
         "src/engine/file_sync.rs",
+        "src/node/hooks/mod.rs",
         "src/node/logging/",
         "src/api/history/",
         "src/api/resources.rs",

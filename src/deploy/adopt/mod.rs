@@ -12,9 +12,7 @@ mod undo;
 
 pub(super) use inspection::AdoptRequest;
 
-use crate::remote::{
-    AgentSession, Destination, KnownHosts, finish, lock_all, progress, wait_until,
-};
+use crate::remote::{AgentSession, KnownHosts, SshTarget, finish, lock_all, progress, wait_until};
 use inspection::NodeReadiness;
 use latido_api::health::HealthState;
 use latido_api::health::health_line;
@@ -32,7 +30,7 @@ const RECONNECT_SECONDS: u32 = 60;
 /// The options of [`run`].
 pub struct AdoptOptions {
     /// The other node, as for ssh.
-    pub peer: Option<Destination>,
+    pub peer: Option<SshTarget>,
     /// Return to the old daemon; clients wait while it starts.
     pub undo: bool,
     /// Install this latido.toml, such as the edited output of `latido migrate`.

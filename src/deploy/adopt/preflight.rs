@@ -2,7 +2,7 @@
 use super::inspection::NodeReadiness;
 use super::plan::{AdoptPlan, AdoptedNode};
 use super::{AdoptRequest, BothNodes};
-use crate::remote::{AgentSession, ProbePlan, Scrutiny, progress};
+use crate::remote::{AgentSession, BeaconPlan, Scrutiny, progress};
 use latido_config::{Failback, link_table};
 use latido_core::id::GroupId;
 use latido_inspect::old_daemons::OldProgram;
@@ -87,7 +87,7 @@ fn probe_links(nodes: &BothNodes, plan: &AdoptPlan) -> Result<usize, String> {
     let tag = !plan.nodes[0].config.cluster_tag();
     let part = |(machine, node): (u8, &AdoptedNode)| {
         let links = node.config.links.iter().map(link_table).collect();
-        ProbePlan { tag, machine, links, seconds: PROBE_SECONDS }
+        BeaconPlan { tag, machine, links, seconds: PROBE_SECONDS }
     };
     let outcomes = AgentSession::probe(nodes, (0..).zip(&plan.nodes).map(part).collect())?;
     for (index, link) in (0..).zip(links) {

@@ -2,7 +2,7 @@
 use super::inspection::OldNode;
 use super::replacement::{RECORD, awaiting_peer};
 use super::{AdoptOptions, AdoptRequest, BothNodes};
-use crate::remote::{AgentSession, Destination, FileContents, KnownHosts, progress, wait_until};
+use crate::remote::{AgentSession, FileContents, KnownHosts, SshTarget, progress, wait_until};
 use latido_api::report::Report;
 use latido_core::io::Phase;
 use latido_inspect::old_daemons::OldProgram;
@@ -40,17 +40,17 @@ pub(super) fn write_record(
     )
 }
 
-pub(super) fn known_peer(local: &AgentSession) -> Result<Destination, String> {
+pub(super) fn known_peer(local: &AgentSession) -> Result<SshTarget, String> {
     let (_, peer) = record(local)?.ok_or(
         "`latido adopt` has replaced nothing on this node: name the other one, as in \
          `latido adopt --undo USER@PEER`",
     )?;
-    KnownHosts::read(local)?.get(&peer).map_or_else(|| Destination::parse(&peer), Ok)
+    KnownHosts::read(local)?.get(&peer).map_or_else(|| SshTarget::parse(&peer), Ok)
 }
 
 /// The error for a change that could neither be finished nor reverted.
 pub(super) fn unfinished(nodes: &BothNodes, why: &str) -> String {
-    let peer = nodes[1].destination.as_ref().map(Destination::to_string).unwrap_or_default();
+    let peer = nodes[1].destination.as_ref().map(SshTarget::to_string).unwrap_or_default();
     format!(
         "{why}\n  unfinished: there may be no standby, and no service if the owner is down. Unless \
          `latido status` shows a working pair, fix the cause and run `latido adopt --undo {peer}`. \

@@ -3,7 +3,7 @@ mod preflight;
 mod rollout;
 
 use crate::remote::{
-    AgentSession, ConfigDraft, ConfigSummary, Destination, FileContents, KnownHosts, lock_all,
+    AgentSession, ConfigDraft, ConfigSummary, FileContents, KnownHosts, SshTarget, lock_all,
     progress, test_ports,
 };
 use latido_api::report::Report;
@@ -18,7 +18,7 @@ const SKIPPED: &str = "/var/lib/latido/skipped-nodes";
 /// The options of [`run`].
 pub struct ApplyOptions {
     /// The ssh destinations of the other nodes.
-    pub hosts: Vec<Destination>,
+    pub hosts: Vec<SshTarget>,
     /// Apply this file instead of this node's configuration file.
     pub file: Option<PathBuf>,
     /// Skip this node because it is down; repeat the command when it is back.
@@ -161,7 +161,7 @@ fn up_to_date(targets: &[ApplyTarget<'_>], args: &ApplyOptions) -> Result<String
     Ok("nothing to do: the nodes already have this file".to_owned())
 }
 
-fn open(destination: Option<&Destination>, args: &ApplyOptions) -> Result<AgentSession, String> {
+fn open(destination: Option<&SshTarget>, args: &ApplyOptions) -> Result<AgentSession, String> {
     let mut machine = AgentSession::open(destination, &[])?;
     machine.runtime_dir = args.runtime_dir.display().to_string();
     // A daemon may have been started with --node.

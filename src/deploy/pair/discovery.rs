@@ -1,6 +1,6 @@
 //! The discovery of the links between the machines.
 use crate::remote::{
-    AgentSession, LinkEnd, NetworkPort, ProbeOutcome, ProbePlan, Survey, opening_command, progress,
+    AgentSession, BeaconPlan, LinkEnd, NetworkPort, ProbeOutcome, Survey, opening_command, progress,
 };
 use latido_config::{ServicePort, Transport, per_node_value, toml_string};
 use latido_core::limits::LINKS_MAX;
@@ -37,7 +37,7 @@ impl Wiring {
         let (tag, mut plans) = (u32::from_le_bytes([a, b, c, d]), Vec::new());
         for (machine, ports) in (0..).zip(candidates) {
             let links = ports.iter().map(|port| port.table.clone()).collect();
-            plans.push(ProbePlan { tag, machine, links, seconds });
+            plans.push(BeaconPlan { tag, machine, links, seconds });
         }
         AgentSession::probe(&machines[..candidates.len()], plans).map(Wiring)
     }

@@ -7,7 +7,7 @@ mod plan;
 mod second_card;
 mod verification;
 
-use crate::remote::{AgentSession, Destination, KnownHosts, finish, lock_all, progress};
+use crate::remote::{AgentSession, KnownHosts, SshTarget, finish, lock_all, progress};
 use latido_platform::terminal;
 use plan::PairPlan;
 use std::path::PathBuf;
@@ -15,11 +15,11 @@ use std::path::PathBuf;
 /// The options of [`run`].
 pub struct PairOptions {
     /// The other machine, as for ssh; with `witness`, a running pair knows it.
-    pub host: Option<Destination>,
+    pub host: Option<SshTarget>,
     /// The floating address, an unused one in the LAN; required for a new pair.
     pub address: Option<String>,
     /// Set up this third machine as a witness, which prevents split brain.
-    pub witness: Option<Destination>,
+    pub witness: Option<SshTarget>,
     /// The name of a new cluster; by default both host names.
     pub cluster: Option<String>,
     /// Latido for another processor, or the directory of a release or build.
@@ -42,7 +42,7 @@ impl PairOptions {
 }
 
 /// The other node of the pair that is running on this machine.
-fn present_peer(local: &AgentSession) -> Result<Destination, String> {
+fn present_peer(local: &AgentSession) -> Result<SshTarget, String> {
     let status = local.status()?.unwrap_or_default();
     let peer = status.nodes.iter().find(|node| !node.me);
     let peer =

@@ -1,5 +1,5 @@
 //! `latido agent`: carries out the requests of `pair`, `adopt` and `apply` on one machine.
-use super::protocol::{self, AgentRequest, CommandOutput, FILE_MAX, TimedReader, encode};
+use super::protocol::{self, AgentRequest, FILE_MAX, RemoteOutput, TimedReader, encode};
 use super::transaction::Transaction;
 use super::{FileContents, PROGRAM, THIS_PROGRAM, inspection, link_probe, survey};
 use latido_api::{Client, ClientError};
@@ -128,7 +128,7 @@ fn read(path: &str, size_max: u64) -> Result<Option<FileContents>, String> {
 
 /// The output of a program. An exit code other than 0 is an error.
 pub(crate) fn output_of(words: &[&str]) -> Result<String, String> {
-    let CommandOutput { success, text } =
+    let RemoteOutput { success, text } =
         execute(&super::session::owned(words), &[], super::transaction::UNDO_SECONDS)?;
     if success { Ok(text) } else { Err(text) }
 }
@@ -138,7 +138,7 @@ pub(super) fn execute(
     words: &[String],
     input: &[u8],
     seconds: u32,
-) -> Result<CommandOutput, String> {
+) -> Result<RemoteOutput, String> {
     let (program, arguments) = words.split_first().ok_or("empty command")?;
     let mut command = Command::new(if program == "latido" { THIS_PROGRAM } else { program });
     command.args(arguments).env("LC_ALL", "C.UTF-8");
@@ -155,5 +155,5 @@ pub(super) fn execute(
     let exit = child.run_until(deadline, Duration::from_secs(1), &mut output);
     let exit = exit.ok_or_else(|| format!("`{}` timed out after {seconds} s", words.join(" ")))?;
     let text = output.text().trim_end().to_owned();
-    Ok(CommandOutput { success: exit == ChildExit::Exited(0), text })
+    Ok(RemoteOutput { success: exit == ChildExit::Exited(0), text })
 }

@@ -59,7 +59,7 @@ fn test_ring(ends: &[LanEnd<'_>], ports: &[ServicePort]) -> Result<(), String> {
     }
     let mut outputs = Vec::new();
     for end in ends {
-        outputs.push(end.machine.reply::<super::protocol::CommandOutput>()?);
+        outputs.push(end.machine.reply::<super::protocol::RemoteOutput>()?);
     }
     for (at, end) in ends.iter().enumerate() {
         let (own, sender) = (&outputs[at], &outputs[previous(at)]);

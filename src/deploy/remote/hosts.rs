@@ -5,22 +5,22 @@ use std::fmt;
 
 /// `[USER@]HOST` or `ssh://[USER@]HOST:PORT`, as ssh accepts it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Destination(String);
+pub struct SshTarget(String);
 
-impl Destination {
+impl SshTarget {
     /// Shell characters are refused, because ssh may paste the name into a `ProxyCommand`.
-    pub fn parse(text: &str) -> Result<Destination, String> {
+    pub fn parse(text: &str) -> Result<SshTarget, String> {
         let plain = |c: char| c.is_ascii_alphanumeric() || "-_.:/%[]".contains(c);
         let valid =
             |part: &str| !part.is_empty() && !part.starts_with('-') && part.chars().all(plain);
         match text.split('@').all(valid) {
-            true => Ok(Destination(text.to_owned())),
+            true => Ok(SshTarget(text.to_owned())),
             false => Err("expected HOST, USER@HOST or ssh://USER@HOST:PORT".to_owned()),
         }
     }
 }
 
-impl fmt::Display for Destination {
+impl fmt::Display for SshTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -36,9 +36,9 @@ impl KnownHosts {
         Ok(KnownHosts(local.read(Self::PATH)?.unwrap_or_default().text()))
     }
 
-    pub(crate) fn get(&self, node: &str) -> Option<Destination> {
+    pub(crate) fn get(&self, node: &str) -> Option<SshTarget> {
         let mut lines = self.0.lines().filter_map(|line| line.split_once(' '));
-        Destination::parse(lines.rfind(|(name, _)| *name == node)?.1).ok()
+        SshTarget::parse(lines.rfind(|(name, _)| *name == node)?.1).ok()
     }
 
     /// Without one that has worked: the node's name if it resolves, or else the address that its
@@ -47,14 +47,14 @@ impl KnownHosts {
         &self,
         node: &str,
         status: Option<&Report>,
-    ) -> Result<Destination, String> {
+    ) -> Result<SshTarget, String> {
         if let Some(known) = self.get(node) {
             return Ok(known);
         }
         let peer = status.and_then(|status| status.nodes.iter().find(|peer| peer.name == node));
         let address = peer.and_then(|peer| peer.address.as_deref());
         let address = address.filter(|_| latido_platform::host_names::resolve(node, 22).is_err());
-        Destination::parse(address.unwrap_or(node))
+        SshTarget::parse(address.unwrap_or(node))
     }
 
     /// Stores how this machine has reached `node`. That is only a convenience, so it may fail.
@@ -76,10 +76,10 @@ mod tests {
     #[test]
     fn a_destination_is_neither_an_option_nor_shell_code() {
         for good in ["pi", "ana@pi.local", "ana@fe80::1%eth0", "ssh://ana@[::1]:2222"] {
-            assert!(Destination::parse(good).is_ok(), "{good}");
+            assert!(SshTarget::parse(good).is_ok(), "{good}");
         }
         for bad in ["", "ana@", "-oProxyCommand=x", "ana@-x", "pi;id", "$(id)", "a b", "a\nb"] {
-            assert!(Destination::parse(bad).is_err(), "{bad}");
+            assert!(SshTarget::parse(bad).is_err(), "{bad}");
         }
     }
 }

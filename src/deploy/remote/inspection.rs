@@ -1,7 +1,7 @@
 //! The agent's checks of a configuration that is not installed yet.
 use super::FileContents;
 use latido_config::{ConfigSource, Diagnostic, Medium, NodeConfig, ResourceSpec};
-use latido_inspect::check::{AddressProbe, machine_advice, machine_findings};
+use latido_inspect::check::{DuplicateSearch, machine_advice, machine_findings};
 use latido_inspect::doctor::{self, FindingLevel};
 use serde::{Deserialize, Serialize};
 use std::os::fd::AsRawFd;
@@ -180,7 +180,7 @@ pub(super) fn examine(draft: &ConfigDraft, how: Scrutiny) -> Result<Vec<Concern>
         add(found.message, found.cure, found.stops_group);
     }
     let probe =
-        if how.adopting { AddressProbe::Adopting } else { AddressProbe::Except(&how.owned) };
+        if how.adopting { DuplicateSearch::Adopting } else { DuplicateSearch::Except(&how.owned) };
     for found in machine_findings(&config, node, probe).0 {
         add(found.message, found.cure, true);
     }

@@ -16,7 +16,7 @@ const BURST_MAX: usize = 256;
 
 /// One machine's part in a search.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct ProbePlan {
+pub(crate) struct BeaconPlan {
     /// The same on all machines.
     pub(crate) tag: u32,
     pub(crate) machine: u8,
@@ -27,7 +27,7 @@ pub(crate) struct ProbePlan {
 
 /// A frame that has arrived.
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Reception {
+pub(crate) struct HeardBeacon {
     /// An index into this machine's links.
     pub(crate) link: u8,
     /// The sender and its link. `None`: a running daemon, on a serial line.
@@ -37,12 +37,12 @@ pub(crate) struct Reception {
 /// The result of a search on one machine.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct ProbeOutcome {
-    pub(crate) received: Vec<Reception>,
+    pub(crate) received: Vec<HeardBeacon>,
     /// One error for each port that could not be opened.
     pub(crate) errors: Vec<String>,
 }
 
-pub(super) fn probe(plan: &ProbePlan) -> ProbeOutcome {
+pub(super) fn probe(plan: &BeaconPlan) -> ProbeOutcome {
     let filter = HeaderFilter::new(VERSION, &[plan.tag]);
     let open = |table| Port::open(&link_of(table)?, &filter).map_err(|error| error.to_string());
     let (mut ports, mut errors) = (Vec::new(), Vec::new());
@@ -62,7 +62,7 @@ pub(super) fn probe(plan: &ProbePlan) -> ProbeOutcome {
     ProbeOutcome { received, errors }
 }
 
-fn exchange(plan: &ProbePlan, link: u8, port: &mut Port, received: &mut Vec<Reception>) {
+fn exchange(plan: &BeaconPlan, link: u8, port: &mut Port, received: &mut Vec<HeardBeacon>) {
     let [a, b, c, d] = plan.tag.to_le_bytes();
     let mut beacon = [0; FRAME_MIN];
     beacon[..8].copy_from_slice(&[VERSION, 0, a, b, c, d, plan.machine, link]);
@@ -75,7 +75,7 @@ fn exchange(plan: &ProbePlan, link: u8, port: &mut Port, received: &mut Vec<Rece
             Some([machine, link, ..]) => Some((*machine, *link)),
             _ => None,
         };
-        let reception = Reception { link, from };
+        let reception = HeardBeacon { link, from };
         if !received.contains(&reception) {
             received.push(reception);
         }

@@ -17,11 +17,11 @@ mod survey;
 mod transaction;
 
 pub(super) use firewalls::{opening_command, test_ports};
-pub use hosts::Destination;
 pub(super) use hosts::KnownHosts;
+pub use hosts::SshTarget;
 pub(super) use inspection::{ConfigDraft, ConfigSummary, LinkEnd, Scrutiny};
 pub(super) use latido_inspect::PROGRAM;
-pub(super) use link_probe::{ProbeOutcome, ProbePlan};
+pub(super) use link_probe::{BeaconPlan, ProbeOutcome};
 pub(super) use protocol::{FileContents, encode};
 pub(super) use session::{AgentSession, finish, lock_all, wait_until};
 pub(super) use survey::{NetworkPort, Survey};

@@ -1,6 +1,6 @@
 //! The requests to `latido agent`. Each message is its length (32 bits, little endian) and postcard
 //! data. An empty message is a keepalive.
-use super::{ConfigDraft, ProbePlan, Scrutiny};
+use super::{BeaconPlan, ConfigDraft, Scrutiny};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read};
 use std::time::Duration;
@@ -29,12 +29,12 @@ pub(super) enum AgentRequest {
     /// `Survey`, for this floating address.
     Survey(String),
     /// `ProbeOutcome`
-    Probe(ProbePlan),
+    Probe(BeaconPlan),
     /// `ConfigSummary`
     Summarise(ConfigDraft),
     /// `Vec<Concern>`
     Examine(ConfigDraft, Scrutiny),
-    /// `CommandOutput` of a command with this input and this timeout in seconds. The program
+    /// `RemoteOutput` of a command with this input and this timeout in seconds. The program
     /// `latido` is the agent's own.
     Run(Vec<String>, Vec<u8>, u32),
     Write(String, FileContents),
@@ -65,7 +65,7 @@ impl FileContents {
 
 /// The result of a command.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct CommandOutput {
+pub(crate) struct RemoteOutput {
     pub(crate) success: bool,
     /// Standard output and standard error.
     pub(crate) text: String,

@@ -1,10 +1,10 @@
 //! The command's connection to the agent on one machine.
 use super::inspection::Concern;
-use super::protocol::{self, AgentRequest, CommandOutput, TimedReader};
+use super::protocol::{self, AgentRequest, RemoteOutput, TimedReader};
 use super::shell::RemoteShell;
 use super::transaction::UNDO_SECONDS;
 use super::{
-    ConfigDraft, ConfigSummary, Destination, FileContents, ProbeOutcome, ProbePlan, Scrutiny,
+    BeaconPlan, ConfigDraft, ConfigSummary, FileContents, ProbeOutcome, Scrutiny, SshTarget,
     Survey, progress,
 };
 use crate::adopt::AdoptRequest;
@@ -29,7 +29,7 @@ pub(crate) struct AgentSession {
     /// The host name, in lower case.
     pub(crate) name: String,
     /// `None`: this machine.
-    pub(crate) destination: Option<Destination>,
+    pub(crate) destination: Option<SshTarget>,
     /// Whether the program was installed before.
     pub(crate) installed: bool,
     pub(crate) runtime_dir: String,
@@ -43,7 +43,7 @@ pub(crate) struct AgentSession {
 
 impl AgentSession {
     pub(crate) fn open(
-        destination: Option<&Destination>,
+        destination: Option<&SshTarget>,
         programs: &[PathBuf],
     ) -> Result<AgentSession, String> {
         let (shell, installed) = RemoteShell::start_agent(destination, programs)?;
@@ -57,7 +57,7 @@ impl AgentSession {
         thread::start("keepalive", 64 << 10, keepalive)
             .map_err(|error| format!("cannot start a thread: {error}"))?;
         let mut session = AgentSession {
-            name: destination.map_or("this machine".to_owned(), Destination::to_string),
+            name: destination.map_or("this machine".to_owned(), SshTarget::to_string),
             destination: destination.cloned(),
             installed,
             runtime_dir: latido_node::run_dir::DEFAULT_DIR.to_owned(),
@@ -179,7 +179,7 @@ impl AgentSession {
 
     /// The output of the command that was started. An exit code other than 0 is an error.
     pub(crate) fn wait(&self) -> Result<String, String> {
-        let CommandOutput { success, text } = self.reply()?;
+        let RemoteOutput { success, text } = self.reply()?;
         if success { Ok(text) } else { Err(self.error(&text)) }
     }
 
@@ -189,17 +189,13 @@ impl AgentSession {
     }
 
     /// Runs a command that may fail.
-    pub(crate) fn test(&self, command: &[&str]) -> Result<CommandOutput, String> {
+    pub(crate) fn test(&self, command: &[&str]) -> Result<RemoteOutput, String> {
         self.start(command, COMMAND_SECONDS)?;
         self.reply()
     }
 
     /// The same with this standard input.
-    pub(super) fn test_with(
-        &self,
-        command: &[&str],
-        input: &[u8],
-    ) -> Result<CommandOutput, String> {
+    pub(super) fn test_with(&self, command: &[&str], input: &[u8]) -> Result<RemoteOutput, String> {
         self.call(&AgentRequest::Run(owned(command), input.to_vec(), COMMAND_SECONDS))
     }
 
@@ -218,7 +214,7 @@ impl AgentSession {
             "-",
         ]);
         let request = AgentRequest::Run(command, new.bytes.clone(), COMMAND_SECONDS);
-        Ok(self.call::<CommandOutput>(&request)?.text)
+        Ok(self.call::<RemoteOutput>(&request)?.text)
     }
 
     pub(crate) fn survey(&self, address: &str) -> Result<Survey, String> {
@@ -228,7 +224,7 @@ impl AgentSession {
     /// Probes links on all machines at the same time, and returns what each one has received.
     pub(crate) fn probe(
         machines: &[AgentSession],
-        plans: Vec<ProbePlan>,
+        plans: Vec<BeaconPlan>,
     ) -> Result<Vec<ProbeOutcome>, String> {
         for (machine, plan) in machines.iter().zip(plans) {
             machine.send(&AgentRequest::Probe(plan))?;

@@ -3,7 +3,7 @@
 //! All of it uses one ssh connection, so ssh asks for a password once. Every line that the shell
 //! evaluates is a constant of this file, apart from the program's size.
 use super::program_search::{BuildTarget, belongs_to, programs_in, targets_for};
-use super::{Destination, PROGRAM, THIS_PROGRAM, progress, protocol};
+use super::{PROGRAM, SshTarget, THIS_PROGRAM, progress, protocol};
 use latido_platform::terminal::complain;
 use latido_platform::user::User;
 use latido_platform::{permissions, terminal};
@@ -39,7 +39,7 @@ impl RemoteShell {
     /// Starts the agent at `destination`, or on this machine. Also returns whether the program is
     /// installed there. If not, it uploads one, preferably of `programs`.
     pub(super) fn start_agent(
-        destination: Option<&Destination>,
+        destination: Option<&SshTarget>,
         programs: &[PathBuf],
     ) -> Result<(RemoteShell, bool), String> {
         let mut shell = RemoteShell::open(destination)?;
@@ -63,8 +63,8 @@ impl RemoteShell {
         Ok((shell, installed))
     }
 
-    fn open(destination: Option<&Destination>) -> Result<RemoteShell, String> {
-        let label = destination.map_or("this machine".to_owned(), Destination::to_string);
+    fn open(destination: Option<&SshTarget>) -> Result<RemoteShell, String> {
+        let label = destination.map_or("this machine".to_owned(), SshTarget::to_string);
         // Without a terminal, a local sudo cannot swallow the answers to our questions.
         let program = if destination.is_some() { "ssh" } else { "setsid" };
         let mut command = Command::new(program);

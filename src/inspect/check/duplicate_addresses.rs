@@ -1,6 +1,6 @@
 //! Duplicate address detection on the LAN for the configured addresses (RFC 5227).
 use super::interfaces::LocalNetwork;
-use super::local_machine::{AddressProbe, HostFinding};
+use super::local_machine::{DuplicateSearch, HostFinding};
 use latido_config::{AddressConfig, Medium, NodeConfig, ResourceSpec};
 use latido_platform::neighbour::{self, ARP_SENDER_AT, ETHERTYPE_ARP};
 use latido_platform::{packet, process};
@@ -20,14 +20,14 @@ pub(super) fn taken(
     config: &NodeConfig,
     node: usize,
     here: &LocalNetwork,
-    probe: AddressProbe<'_>,
+    probe: DuplicateSearch<'_>,
 ) -> Vec<HostFinding> {
     let groups = config.groups.iter().filter(|group| group.prefer.contains(&node));
     let wanted = groups.flat_map(|group| &group.resources).filter_map(|resource| {
         let ResourceSpec::Address(address) = &resource.kind else { return None };
         match probe {
-            AddressProbe::Except(owned) if owned.contains(&address.address.to_string()) => None,
-            AddressProbe::Adopting => None,
+            DuplicateSearch::Except(owned) if owned.contains(&address.address.to_string()) => None,
+            DuplicateSearch::Adopting => None,
             _ => place(address, here),
         }
     });
@@ -38,7 +38,7 @@ pub(super) fn taken(
             None => places.push((index, mac, vec![address])),
         }
     }
-    if places.is_empty() || matches!(probe, AddressProbe::UnlessRunning) && cluster_runs() {
+    if places.is_empty() || matches!(probe, DuplicateSearch::UnlessRunning) && cluster_runs() {
         return Vec::new();
     }
     let others = other_nodes(config);

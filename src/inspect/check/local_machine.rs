@@ -21,7 +21,7 @@ pub(super) struct HostFinding {
 
 /// The floating addresses for which to search the LAN. One that a node owns is not a conflict.
 #[derive(Clone, Copy)]
-pub enum AddressProbe<'a> {
+pub enum DuplicateSearch<'a> {
     /// All, unless a cluster is running here.
     UnlessRunning,
     /// All but these.
@@ -120,7 +120,7 @@ fn leases(config: &NodeConfig, here: &interfaces::LocalNetwork) -> Vec<HostFindi
 pub fn look(
     config: &NodeConfig,
     node: usize,
-    probe: AddressProbe<'_>,
+    probe: DuplicateSearch<'_>,
 ) -> (Vec<Diagnostic>, Vec<String>) {
     let mut found = Vec::new();
     let mut notes = Vec::new();
@@ -134,11 +134,11 @@ pub fn look(
     let old = old_daemons::conflict(&OldDaemon::all(), config)
         .map(|(what, fix)| HostFinding::warning("", what, fix));
     let own = own.map(|finding| HostFinding { severity: Severity::Error, ..finding });
-    found.extend(old.or(own).filter(|_| !matches!(probe, AddressProbe::Adopting)));
+    found.extend(old.or(own).filter(|_| !matches!(probe, DuplicateSearch::Adopting)));
     if let Some(here) = interfaces::LocalNetwork::look(config) {
         // Addresses that are in service work, however unusual they look.
         let is_proven = |it: &HostFinding| {
-            matches!(probe, AddressProbe::Adopting)
+            matches!(probe, DuplicateSearch::Adopting)
                 && config.addresses().any(|one| one.address.to_string() == it.word)
         };
         found.extend(interfaces::look(config, &here).into_iter().filter(|it| !is_proven(it)));

@@ -23,7 +23,7 @@ mod uplink;
 mod watchdog;
 
 pub use interfaces::LocalNetwork;
-pub use local_machine::{AddressProbe, advice as machine_advice, look as machine_findings};
+pub use local_machine::{DuplicateSearch, advice as machine_advice, look as machine_findings};
 pub use page::page_obstacles;
 pub use serial::ports as serial_ports;
 
@@ -106,7 +106,8 @@ impl CheckedConfigs {
             let slow = takeover::slow(config).into_iter().map(|one| one.say(config));
             loaded.diagnostics.extend(slow);
             if let Ok(node) = config.find_node(name) {
-                let (found, notes) = local_machine::look(config, node, AddressProbe::UnlessRunning);
+                let (found, notes) =
+                    local_machine::look(config, node, DuplicateSearch::UnlessRunning);
                 loaded.diagnostics.extend(found);
                 loaded.diagnostics.extend(machine_advice(config));
                 loaded.diagnostics.extend(mon::look_here(config));
