@@ -3,9 +3,9 @@
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! A process of its own, because it waits for strangers. The engine starts it ([`run`]) as a user
-//! who may do nothing but open raw sockets and change routes. What it has set outlives it: the next
-//! one goes on from there, and the engine removes it at an orderly end.
+//! It is a separate process because it waits for untrusted hosts. The engine starts it ([`run`])
+//! with only the capabilities to open raw sockets and change routes. Its routes and rules survive a
+//! restart of the companion; the engine removes them on a clean shutdown.
 mod choice;
 mod local_route;
 mod probe;
@@ -18,7 +18,7 @@ use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::{Client, UplinkSettings};
 use latido_platform::role::CompanionRole;
 
-/// The process itself. Returns the exit code.
+/// Runs the companion. Returns the exit code.
 pub fn run() -> u8 {
     let role = |_: &_| Privileges::Role(CompanionRole::Uplink, None);
     companion::main(c"latido-uplink", AfterEngine::Killed, Client::uplink_settings, role, work)
@@ -26,7 +26,7 @@ pub fn run() -> u8 {
 
 fn work(client: Client, settings: UplinkSettings) -> CompanionExit {
     match scheduler::UplinkLoop::new(client, settings) {
-        Ok(mut round) => companion::repeat(|| round.turn()),
+        Ok(mut uplink_loop) => companion::repeat(|| uplink_loop.run_once()),
         Err(error) => CompanionExit::Failed(format!("the uplinks cannot be monitored: {error}")),
     }
 }

@@ -41,14 +41,14 @@ pub(super) struct NetSnapshot {
 }
 
 impl NetSnapshot {
-    pub(super) fn look(socket: &mut NetlinkSocket) -> NetlinkResult<NetSnapshot> {
+    pub(super) fn read(socket: &mut NetlinkSocket) -> NetlinkResult<NetSnapshot> {
         let mut routes = socket.routes(true)?;
         routes.extend(socket.routes(false)?);
         Ok(NetSnapshot { routes, addresses: socket.addresses()? })
     }
 
     /// The IPv4 next hop of an uplink, or a message that explains what is missing.
-    pub(super) fn place(
+    pub(super) fn next_hop(
         &self,
         socket: &mut NetlinkSocket,
         uplink: &Uplink,
@@ -84,14 +84,14 @@ impl NetSnapshot {
 
     /// The IPv6 next hop of an uplink, if any. `shared` means that another uplink uses the same
     /// interface, so only `gateway6` distinguishes their routers.
-    pub(super) fn place6(
+    pub(super) fn next_hop6(
         &self,
         link: &Interface,
         uplink: &Uplink,
         shared: bool,
     ) -> Option<NextHop6> {
-        let written = uplink.gateway6.map(IpAddr::V6);
-        if !link.carrier || shared && written.is_none() {
+        let configured = uplink.gateway6.map(IpAddr::V6);
+        if !link.carrier || shared && configured.is_none() {
             return None;
         }
         let network = |address: IpAddr, bits: u8| TableRoute::new(address, bits).to();
@@ -100,14 +100,18 @@ impl NetSnapshot {
             it.index == link.index && it.scope == Scope::Global && it.address.is_ipv6()
         });
         let is_near = |own: &&IfAddress| {
-            written.is_some_and(|it| network(it, own.prefix) == network(own.address, own.prefix))
+            configured.is_some_and(|it| network(it, own.prefix) == network(own.address, own.prefix))
         };
         let is_reached =
             uplink.gateway6.is_some_and(|it| it.is_unicast_link_local()) || own.iter().any(is_near);
-        let made = (!own.is_empty() && (is_reached || link.no_arp)).then(|| {
-            default_route(Ipv6Addr::UNSPECIFIED.into(), link.index, written.filter(|_| is_reached))
+        let fallback = (!own.is_empty() && (is_reached || link.no_arp)).then(|| {
+            default_route(
+                Ipv6Addr::UNSPECIFIED.into(),
+                link.index,
+                configured.filter(|_| is_reached),
+            )
         });
-        let mut route = self.own_default(link.index, false, written).or(made)?;
+        let mut route = self.own_default(link.index, false, configured).or(fallback)?;
         if shared {
             // The kernel would choose among the addresses of both providers.
             own.retain(is_near);
@@ -139,13 +143,13 @@ impl NetSnapshot {
     }
 
     /// Our route in one of the uplinks' tables.
-    pub(super) fn ours(&self, table: u32, ipv4: bool) -> Option<&TableRoute> {
+    pub(super) fn our_route(&self, table: u32, ipv4: bool) -> Option<&TableRoute> {
         let mut all = self.routes.iter();
         all.find(|it| it.is_ours() && it.table() == table && it.to().0.is_ipv4() == ipv4)
     }
 
     /// The networks that the main table routes through an interface, excluding default routes.
-    pub(super) fn near(&self, index: u32) -> Vec<(IpAddr, u8)> {
+    pub(super) fn routed_networks(&self, index: u32) -> Vec<(IpAddr, u8)> {
         let main = self.routes.iter().filter(|route| route.table() == TableRoute::MAIN);
         let by_it = main.filter(|route| route.index() == Some(index) && route.to().1 > 0);
         by_it.map(TableRoute::to).collect()
@@ -153,10 +157,10 @@ impl NetSnapshot {
 
     /// Whether a host has an on-link route on an interface. Hosting providers use these for routers
     /// outside a server's subnet.
-    fn is_at(&self, link: &Interface, machine: Ipv4Addr) -> bool {
+    fn is_on_link(&self, link: &Interface, host: Ipv4Addr) -> bool {
         self.routes.iter().any(|route| {
             let direct = route.index() == Some(link.index) && route.gateway().is_none();
-            direct && matches!(route.to(), (IpAddr::V4(to), bits) if contains((to, bits), machine))
+            direct && matches!(route.to(), (IpAddr::V4(to), bits) if contains((to, bits), host))
         })
     }
 
@@ -194,14 +198,14 @@ impl NetSnapshot {
         link: &Interface,
         networks: &[(Ipv4Addr, u8)],
     ) -> std::result::Result<TableRoute, Message> {
-        let written = uplink.gateway.map(IpAddr::V4);
+        let configured = uplink.gateway.map(IpAddr::V4);
         let direct = || default_route(Ipv4Addr::UNSPECIFIED.into(), link.index, None);
-        match (self.own_default(link.index, true, written), written) {
+        match (self.own_default(link.index, true, configured), configured) {
             (Some(route), _) => Ok(route),
             (None, None) if link.no_arp => Ok(direct()),
             (None, Some(IpAddr::V4(gateway)))
                 if !networks.iter().any(|network| contains(*network, gateway))
-                    && !self.is_at(link, gateway) =>
+                    && !self.is_on_link(link, gateway) =>
             {
                 match link.no_arp && link.mac.is_none() {
                     // The remote address of a point-to-point link may change on every reconnect.
@@ -209,7 +213,9 @@ impl NetSnapshot {
                     false => Err(msg!(uplink_gateway_elsewhere, name = link.name, gateway)),
                 }
             }
-            (None, Some(_)) => Ok(default_route(Ipv4Addr::UNSPECIFIED.into(), link.index, written)),
+            (None, Some(_)) => {
+                Ok(default_route(Ipv4Addr::UNSPECIFIED.into(), link.index, configured))
+            }
             (None, None) => Err(msg!(uplink_no_gateway, name = link.name)),
         }
     }
@@ -225,13 +231,13 @@ fn default_route(any: IpAddr, index: u32, router: Option<IpAddr>) -> TableRoute 
 impl NextHop {
     /// Whether the kernel drops replies from `to` on this uplink. A strict rp_filter does so if the
     /// route to that host uses another interface, such as a VPN's.
-    pub(super) fn is_deaf(
+    pub(super) fn drops_replies(
         &self,
         socket: &mut NetlinkSocket,
         interface: &str,
         to: Ipv4Addr,
     ) -> bool {
-        if !is_strict(interface) {
+        if !has_strict_rp_filter(interface) {
             return false;
         }
         let back = socket.route_from(self.own.into(), to.into());
@@ -241,7 +247,7 @@ impl NextHop {
 
 /// Whether rp_filter is strict: incoming packets are dropped if the return route uses another
 /// interface.
-pub(super) fn is_strict(interface: &str) -> bool {
+pub(super) fn has_strict_rp_filter(interface: &str) -> bool {
     let setting = |name: &str| {
         let text = std::fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}/rp_filter"));
         text.ok().and_then(|text| text.trim().parse::<u8>().ok()).unwrap_or(0)

@@ -11,74 +11,76 @@ use std::os::fd::AsFd;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-/// Bytes of the stack of a thread that asks one machine.
-const STACK: usize = 128 << 10;
-/// A router answers ARP within this time, or not at all.
-const ROUTER: Duration = Duration::from_millis(500);
+/// Stack size of a thread that probes one host, in bytes.
+const STACK_BYTES: usize = 128 << 10;
+/// How long to wait for the router's ARP or echo reply.
+const ROUTER_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// One round of questions.
+/// One round of probes through an uplink.
 pub(super) struct UplinkCheck {
     pub(super) uplink: Uplink,
-    pub(super) place: NextHop,
-    /// The mark of its packets.
+    pub(super) next_hop: NextHop,
+    /// The firewall mark of the probe packets.
     pub(super) mark: u32,
-    /// Who has answered last: it is asked first, and the others only if it is silent. So a line
-    /// that is paid by the byte carries one question and one answer.
-    pub(super) liked: Option<Ipv4Addr>,
-    /// Targets have answered by this way: it lets echo requests through.
+    /// The host that replied last. The others are probed only if it is silent, which minimises
+    /// traffic on metered connections.
+    pub(super) last_responder: Option<Ipv4Addr>,
+    /// A target has replied before, so this uplink does not block ICMP echo.
     pub(super) echoes: bool,
 }
 
-/// What came of it.
+/// The result of an [`UplinkCheck`].
 #[derive(Debug)]
 pub(super) enum UplinkResult {
-    /// The Internet answers.
-    Well {
-        /// This machine first.
-        who: Option<Ipv4Addr>,
-        /// A target has answered.
+    /// The Internet is reachable.
+    Good {
+        /// The host that replied first.
+        responder: Option<Ipv4Addr>,
+        /// A target replied to an echo request.
         echoes: bool,
     },
-    /// It does not, for this reason.
+    /// The Internet is unreachable.
     Bad(Message),
-    /// It could not be asked from here.
+    /// A local problem prevented the probe.
     NotAsked(Message),
 }
 
 impl UplinkCheck {
     pub(super) fn ask(&self) -> UplinkResult {
-        let way = Egress { index: self.place.index, mark: self.mark, names: None };
+        let egress = Egress { index: self.next_hop.index, mark: self.mark, names: None };
         let Uplink { targets, dns, dns_name, http, timeout, .. } = &self.uplink;
         let name = dns_name.clone();
-        let named = (!dns.is_empty()).then(|| {
+        let dns_result = (!dns.is_empty()).then(|| {
             let ask = move |server, limit| latido_checks::ask_names(server, &name, limit);
-            first(&self.sorted(dns), *timeout, way, ask)
+            first_reply(&self.sorted(dns), *timeout, egress, ask)
         });
-        // A name server beyond the router shows a line that lets no echo request through. But some
-        // routers answer in the place of every name server, so targets count where they can.
-        let beyond = matches!(&named, Some(Ok(server)) if !self.is_near(*server));
-        // What stands on this side of the router says nothing of the line.
+        // A reply from a remote name server is enough on an uplink that blocks ICMP. But some
+        // routers intercept all DNS, so the targets decide if they have ever replied.
+        let remote_dns_replied = matches!(&dns_result, Some(Ok(server)) if !self.is_local(*server));
+        // Local hosts prove nothing about the uplink.
         let mut others = self.sorted(targets);
-        others.retain(|target| !self.is_near(*target));
-        let reached = match targets.is_empty() || beyond && others.is_empty() {
+        others.retain(|target| !self.is_local(*target));
+        let reached = match targets.is_empty() || remote_dns_replied && others.is_empty() {
             true => None,
             false if others.is_empty() => {
                 let why = msg!(uplink_targets_near);
                 return UplinkResult::NotAsked(why);
             }
-            false => Some(first(&others, *timeout, way, latido_checks::ask_echo)),
+            false => Some(first_reply(&others, *timeout, egress, latido_checks::ask_echo)),
         };
-        let names = match (&named, &reached) {
-            (_, Some(Err(CheckError::Bad(_)))) if beyond && self.echoes => {
+        let names = match (&dns_result, &reached) {
+            (_, Some(Err(CheckError::Bad(_)))) if remote_dns_replied && self.echoes => {
                 let why = msg!(uplink_targets_silent);
                 return UplinkResult::Bad(why);
             }
-            (Some(Ok(server)), _) if beyond => Some(*server),
+            (Some(Ok(server)), _) if remote_dns_replied => Some(*server),
             (_, Some(Err(CheckError::NotAsked(why))))
             | (Some(Err(CheckError::NotAsked(why))), _) => {
                 return UplinkResult::NotAsked(why.clone());
             }
-            (None | Some(Err(_)), None) | (_, Some(Err(_))) => return self.silent(way),
+            (None | Some(Err(_)), None) | (_, Some(Err(_))) => {
+                return self.diagnose_silence(egress);
+            }
             (Some(Err(CheckError::Bad(why))), Some(Ok(_))) => {
                 return UplinkResult::Bad(msg!(uplink_no_name_server, why));
             }
@@ -86,7 +88,7 @@ impl UplinkCheck {
             (None, Some(Ok(_))) => None,
         };
         if let Some(page) = http {
-            let limit = CheckLimit::within(*timeout).by(Egress { names, ..way });
+            let limit = CheckLimit::within(*timeout).by(Egress { names, ..egress });
             match latido_checks::ask_page(page, self.uplink.http_contains.as_deref(), limit) {
                 Ok(_) => {}
                 Err(CheckError::Bad(why)) => {
@@ -98,29 +100,30 @@ impl UplinkCheck {
             }
         }
         let target = reached.and_then(Result::ok);
-        UplinkResult::Well { who: names.or(target), echoes: target.is_some() }
+        UplinkResult::Good { responder: names.or(target), echoes: target.is_some() }
     }
 
-    /// Whoever has answered last comes first.
-    fn sorted(&self, machines: &[Ipv4Addr]) -> Vec<Ipv4Addr> {
-        let mut sorted = machines.to_vec();
-        sorted.sort_by_key(|machine| Some(*machine) != self.liked);
+    /// Moves the last responder to the front.
+    fn sorted(&self, hosts: &[Ipv4Addr]) -> Vec<Ipv4Addr> {
+        let mut sorted = hosts.to_vec();
+        sorted.sort_by_key(|host| Some(*host) != self.last_responder);
         sorted
     }
 
-    /// It stands on this side of the router, or is the router.
-    fn is_near(&self, machine: Ipv4Addr) -> bool {
-        self.place.gateway == Some(machine) || contains(self.place.network, machine)
+    /// Whether the host is the router or in the local subnet.
+    fn is_local(&self, host: Ipv4Addr) -> bool {
+        self.next_hop.gateway == Some(host) || contains(self.next_hop.network, host)
     }
 
-    /// Nothing beyond answers: is it the router, or the line?
-    fn silent(&self, way: Egress) -> UplinkResult {
-        let Some(router) = self.place.gateway else {
+    /// Finds out whether the router or the line is at fault when no remote host replies.
+    fn diagnose_silence(&self, egress: Egress) -> UplinkResult {
+        let Some(router) = self.next_hop.gateway else {
             return UplinkResult::Bad(msg!(uplink_silent));
         };
-        let answers = match self.place.mac {
-            Some(mac) => is_there(self.place.index, (mac, self.place.own), router),
-            None => latido_checks::ask_echo(router, CheckLimit::within(ROUTER).by(way)).is_ok(),
+        let answers = match self.next_hop.mac {
+            Some(mac) => answers_arp(self.next_hop.index, (mac, self.next_hop.own), router),
+            None => latido_checks::ask_echo(router, CheckLimit::within(ROUTER_TIMEOUT).by(egress))
+                .is_ok(),
         };
         UplinkResult::Bad(match answers {
             true => msg!(uplink_line_dead),
@@ -129,39 +132,39 @@ impl UplinkCheck {
     }
 }
 
-/// The first machine that answers well. Each next one is asked as soon as those before it have
-/// taken their part of the time.
-fn first(
-    machines: &[Ipv4Addr],
+/// The first host whose probe succeeds. The probes start at even intervals within `timeout`, or
+/// earlier if all previous ones have failed.
+fn first_reply(
+    hosts: &[Ipv4Addr],
     timeout: Duration,
-    way: Egress,
+    egress: Egress,
     ask: impl Fn(Ipv4Addr, CheckLimit) -> CheckResult + Clone + Send + 'static,
 ) -> Result<Ipv4Addr, CheckError> {
-    let limit = CheckLimit::within(timeout).by(way);
-    let (begun, part) = (Instant::now(), timeout / (machines.len() as u32 + 1));
+    let limit = CheckLimit::within(timeout).by(egress);
+    let (started, stagger) = (Instant::now(), timeout / (hosts.len() as u32 + 1));
     let (sender, answers) = channel();
     let mut last = CheckError::NotAsked(msg!(uplink_no_target));
-    let mut under_way = 0;
-    for number in 0..=machines.len() {
-        if let Some(machine) = machines.get(number).copied() {
+    let mut in_flight = 0;
+    for number in 0..=hosts.len() {
+        if let Some(host) = hosts.get(number).copied() {
             let (sender, ask) = (sender.clone(), ask.clone());
-            let question = move || _ = sender.send((machine, ask(machine, limit)));
-            match thread::start("way", STACK, question) {
-                Ok(_) => under_way += 1,
+            let probe = move || _ = sender.send((host, ask(host, limit)));
+            match thread::start("way", STACK_BYTES, probe) {
+                Ok(_) => in_flight += 1,
                 Err(error) => last = CheckError::NotAsked(msg!(uplink_no_thread, error)),
             }
         }
-        // After the last one, for as long as there is time; each thread ends by itself.
-        let until = match number == machines.len() {
-            true => begun + timeout + part,
-            false => begun + part * (number as u32 + 1),
+        // After the last probe, wait for the remaining time. The threads exit at their timeout.
+        let until = match number == hosts.len() {
+            true => started + timeout + stagger,
+            false => started + stagger * (number as u32 + 1),
         };
-        while under_way > 0 {
+        while in_flight > 0 {
             match answers.recv_timeout(until.saturating_duration_since(Instant::now())) {
-                Ok((machine, Ok(_))) => return Ok(machine),
+                Ok((host, Ok(_))) => return Ok(host),
                 Ok((_, Err(why))) => {
-                    under_way -= 1;
-                    // That one could not be asked says nothing if another one is silent.
+                    in_flight -= 1;
+                    // A failed probe takes precedence over one that could not be sent.
                     if !matches!((&last, &why), (CheckError::Bad(_), CheckError::NotAsked(_))) {
                         last = why;
                     }
@@ -173,9 +176,9 @@ fn first(
     Err(last)
 }
 
-/// Whether a machine on the same network has an address: ARP, which each must answer.
-fn is_there(index: u32, (mac, own): ([u8; 6], Ipv4Addr), address: Ipv4Addr) -> bool {
-    let end = Instant::now() + ROUTER;
+/// Whether a host in the local subnet replies to ARP, which unlike ICMP it cannot block.
+fn answers_arp(index: u32, (mac, own): ([u8; 6], Ipv4Addr), address: Ipv4Addr) -> bool {
+    let end = Instant::now() + ROUTER_TIMEOUT;
     let Ok(socket) = PacketSocket::receiver(index, neighbour::ETHERTYPE_ARP) else { return false };
     if socket.send(index, &neighbour::arp_request(mac, own, address)).is_err() {
         return false;

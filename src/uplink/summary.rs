@@ -1,4 +1,4 @@
-//! The uplink summary for people: which uplink is used, since when, and why not the best one.
+//! The uplink report: which uplink is used, since when, and why it is not the best one.
 use super::scheduler::{UplinkLoop, UplinkSlot};
 use latido_api::{UplinkReport, UplinkState, UplinksReport};
 use latido_config::format_duration;
@@ -8,38 +8,36 @@ use std::time::{Duration, Instant};
 
 impl UplinkSlot {
     pub(super) fn state_word(&self) -> &'static str {
-        match self.standing.state {
+        match self.health.state {
             UplinkState::Up => "up",
             UplinkState::Down => "down",
             UplinkState::Unknown => "not known yet",
         }
     }
 
-    /// Its name, and what speaks against it.
-    fn against(&self) -> Message {
+    fn labelled_reason(&self) -> Message {
         msg!(labelled, label = self.uplink.name, text = self.why)
     }
 }
 
 impl UplinkLoop {
-    /// Whether no way leads out.
-    pub(super) fn is_lost(&self) -> bool {
-        self.lines.iter().all(|line| line.standing.state == UplinkState::Down)
+    pub(super) fn are_all_down(&self) -> bool {
+        self.slots.iter().all(|slot| slot.health.state == UplinkState::Down)
     }
 
-    /// All that speaks against all of them.
-    pub(super) fn lost(&self) -> Message {
-        Message::join(self.lines.iter().map(UplinkSlot::against), "; ")
+    /// Why each uplink is down.
+    pub(super) fn failure_reasons(&self) -> Message {
+        Message::join(self.slots.iter().map(UplinkSlot::labelled_reason), "; ")
     }
 
-    /// What a change comes to, for the history; `None`: it is none. `before`: the way that was
-    /// used; `lost`: there was none that works.
-    pub(super) fn story(&self, before: Option<usize>, lost: bool) -> Option<Message> {
-        if self.none {
-            return (!lost).then(|| msg!(uplink_none, why = self.lost()));
+    /// The event text for a selection, or `None` if nothing changed. `before` is the previous
+    /// uplink, and `lost` is whether all were down.
+    pub(super) fn change_message(&self, before: Option<usize>, lost: bool) -> Option<Message> {
+        if self.all_down {
+            return (!lost).then(|| msg!(uplink_none, why = self.failure_reasons()));
         }
         let used = self.used?;
-        let name = &self.lines[used].uplink.name;
+        let name = &self.slots[used].uplink.name;
         if before == Some(used) {
             return lost.then(|| msg!(uplink_restored, name));
         }
@@ -48,50 +46,52 @@ impl UplinkLoop {
             return Some(msg!(uplink_selected, name));
         }
         if best == used {
-            // The first choice after the start is no change.
+            // Selecting the best uplink at start-up is not an event.
             return before.map(|_| msg!(uplink_back, name));
         }
-        Some(msg!(uplink_switched, name, why = self.lines[best].against()))
+        Some(msg!(uplink_switched, name, why = self.slots[best].labelled_reason()))
     }
 
-    /// How everything is.
     pub(super) fn report(&self, messages: &mut MessageTable) -> UplinksReport {
-        let way = |(number, line): (usize, &UplinkSlot)| UplinkReport {
-            name: line.uplink.name.clone(),
-            interface: line.uplink.interface.clone(),
-            gateway: line.place.as_ref().and_then(|place| Some(place.gateway?.to_string())),
-            state: line.standing.state.into(),
-            used: self.used == Some(number) && !self.none,
-            why: messages.add(&line.why),
-            since_s: line.standing.since.elapsed().as_secs(),
+        let uplink = |(number, slot): (usize, &UplinkSlot)| UplinkReport {
+            name: slot.uplink.name.clone(),
+            interface: slot.uplink.interface.clone(),
+            gateway: slot
+                .next_hop
+                .as_ref()
+                .and_then(|next_hop| Some(next_hop.gateway?.to_string())),
+            state: slot.health.state.into(),
+            used: self.used == Some(number) && !self.all_down,
+            why: messages.add(&slot.why),
+            since_s: slot.health.since.elapsed().as_secs(),
         };
         UplinksReport {
-            ways: self.lines.iter().enumerate().map(way).collect(),
+            ways: self.slots.iter().enumerate().map(uplink).collect(),
             by_hand: self.by_hand.is_some(),
-            wanted: self.by_hand.map(|way| self.lines[way].uplink.name.clone()),
+            wanted: self.by_hand.map(|uplink| self.slots[uplink].uplink.name.clone()),
             used_s: self.used_since.elapsed().as_secs(),
             not_best: self.not_best().map(|why| messages.add(&why)),
-            none: self.none.then(|| messages.add(&self.lost())),
+            none: self.all_down.then(|| messages.add(&self.failure_reasons())),
             name_server: self.name_server(),
             troubles: messages.add_all(&self.troubles()),
             notes: messages.add_all(&self.router.notes),
         }
     }
 
-    /// Whom this machine can ask for names while one of its ways is down.
+    /// A name server that is known to be reachable, if any uplink is down.
     fn name_server(&self) -> Option<Ipv4Addr> {
-        let used = &self.lines[self.used?];
-        let any_down = self.lines.iter().any(|line| line.standing.state == UplinkState::Down);
-        used.liked.filter(|who| any_down && used.uplink.dns.contains(who))
+        let used = &self.slots[self.used?];
+        let any_down = self.slots.iter().any(|slot| slot.health.state == UplinkState::Down);
+        used.last_responder.filter(|responder| any_down && used.uplink.dns.contains(responder))
     }
 
-    /// Why the best way is not used, and when it will be.
+    /// Why the best uplink is not used, and when it will be.
     fn not_best(&self) -> Option<Message> {
         let best = self.order().first().copied().filter(|best| Some(*best) != self.used)?;
-        let line = &self.lines[best];
-        let name = &line.uplink.name;
-        let Some(left) = line.standing.returns_in(Instant::now()) else {
-            return Some(line.against());
+        let slot = &self.slots[best];
+        let name = &slot.uplink.name;
+        let Some(left) = slot.health.remaining_hold(Instant::now()) else {
+            return Some(slot.labelled_reason());
         };
         let whole = Duration::from_secs(left.as_secs() + 1);
         Some(msg!(uplink_recovering, name, time = format_duration(whole)))
