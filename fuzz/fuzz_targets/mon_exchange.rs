@@ -1,2 +1,2 @@
 #![no_main]
-libfuzzer_sys::fuzz_target!(|data: &[u8]| latido_mon::fuzz::letter(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| latido_mon::fuzz::peer_update(data));

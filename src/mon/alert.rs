@@ -16,15 +16,15 @@ pub(super) enum AlertKind {
     Test,
 }
 
-/// How mon calls an occasion in each place.
+/// mon's names for a kind of alert.
 pub(super) struct AlertKindNames {
-    /// The keyword of the alerts that are meant.
+    /// The configuration keyword.
     pub(super) keyword: &'static str,
     /// In the history.
     pub(super) history: &'static str,
     /// In `MON_ALERTTYPE`.
     pub(super) variable: &'static str,
-    /// Among an alert's arguments.
+    /// The option passed to the alert program.
     pub(super) option: Option<&'static str>,
 }
 
@@ -43,7 +43,6 @@ impl AlertKind {
         AlertKindNames { keyword, history, variable, option }
     }
 
-    /// Whether something has failed.
     pub(super) fn is_failure(self) -> bool {
         matches!(self, AlertKind::Failure | AlertKind::Trap | AlertKind::TrapTimeout)
     }
@@ -56,47 +55,55 @@ pub(super) struct Alert {
     pub(super) occasion: AlertKind,
     pub(super) watch: String,
     pub(super) service: String,
-    /// When it was decided, in seconds since 1970.
+    /// When the alert was raised, in Unix seconds.
     pub(super) time: u64,
-    /// The program with its arguments, as the configuration has it.
+    /// The configured program and arguments.
     pub(super) line: String,
-    /// What the monitor has said; in the history only its first line.
+    /// The monitor's output. The history keeps only the first line.
     pub(super) output: String,
-    /// The messages in that.
+    /// The translatable lines of `output`.
     #[serde(skip_serializing_if = "OutputMessages::is_empty")]
     pub(super) messages: OutputMessages,
     /// The hosts of the watch that are not disabled.
     pub(super) hosts: Vec<String>,
-    /// `MON_…`, each with its value.
+    /// The `MON_…` environment variables.
     pub(super) variables: Vec<(String, String)>,
-    /// The node that has to send it; `None`: it was sent.
-    pub(super) owed_by: Option<String>,
+    /// The node that must send the alert, or `None` once it is sent.
+    #[serde(rename = "owed_by")]
+    pub(super) pending_on: Option<String>,
 }
 
-/// The first line of what a monitor has said.
+/// The first line of a monitor's output.
 pub(super) fn summary(output: &str) -> &str {
     let first = output.lines().next().filter(|line| !line.trim().is_empty());
     first.unwrap_or("(NO SUMMARY)")
 }
 
-/// What follows it.
+/// A monitor's output after the first line.
 pub(super) fn detail(output: &str) -> &str {
     output.split_once('\n').map_or("", |(_, rest)| rest)
 }
 
 impl Alert {
-    /// About how much memory it takes.
+    /// Approximate memory use.
     pub(super) fn bytes(&self) -> usize {
         let variables = self.variables.iter().map(|(_, value)| value);
         let texts = variables.chain(&self.hosts).chain([&self.output]);
         texts.map(|text| 64 + text.len()).sum::<usize>() + self.messages.bytes()
     }
 
-    /// What the history keeps of it.
+    /// Marks the alert as sent, and drops what the history does not need.
     pub(super) fn sent(self) -> Alert {
         let summary = self.messages.line(summary(&self.output));
         let (output, messages) = (summary.to_string(), OutputMessages::of([summary]));
-        Alert { output, messages, hosts: Vec::new(), variables: Vec::new(), owed_by: None, ..self }
+        Alert {
+            output,
+            messages,
+            hosts: Vec::new(),
+            variables: Vec::new(),
+            pending_on: None,
+            ..self
+        }
     }
 
     /// Its line in mon's history.

@@ -1,41 +1,41 @@
 //! The downtime of each service, for `latido report`.
-use super::ledger::{FORGOTTEN, Ledger, LedgerItem};
+use super::ledger::{Ledger, LedgerItem, PRUNED_UNTIL};
 use latido_api::history::{Availability, Outage, Span};
 use std::path::Path;
 
 /// The cause of each of these outages.
 const CAUSE: &str = "watched";
 
-/// Each service that the companion with this directory has watched in this time, as
-/// `WATCH/SERVICE`. The time ends no later than now: an outage that is not over lasts until then.
-pub fn downtimes(place: &Path, wanted: Span) -> Vec<(String, Availability)> {
-    count(&Ledger::read("", place), wanted)
+/// The availability of each watched service, named `WATCH/SERVICE`, from the ledger in `directory`.
+/// An ongoing outage counts until the end of `wanted`, which must not be in the future.
+pub fn downtimes(directory: &Path, wanted: Span) -> Vec<(String, Availability)> {
+    count(&Ledger::read("", directory), wanted)
 }
 
 pub(super) fn count(ledger: &Ledger, wanted: Span) -> Vec<(String, Availability)> {
-    let forgotten = ledger.switch(FORGOTTEN).map_or(0, |switch| switch.time);
+    let pruned_until = ledger.flag(PRUNED_UNTIL).map_or(0, |flag| flag.time);
     let mut all = Vec::new();
     for (name, item) in ledger.all("course") {
-        let LedgerItem::Course(course) = item else { continue };
-        let to = if course.until == 0 { wanted.to } else { course.until as f64 };
-        let known = Span { from: forgotten.max(course.since) as f64, to }.within(wanted);
-        if course.since == 0 || known.seconds() == 0.0 {
+        let LedgerItem::Record(record) = item else { continue };
+        let to = if record.until == 0 { wanted.to } else { record.until as f64 };
+        let known = Span { from: pruned_until.max(record.since) as f64, to }.within(wanted);
+        if record.since == 0 || known.seconds() == 0.0 {
             continue;
         }
         let ours =
             ledger.outages().filter(|it| name.split_once(' ') == Some((&it.watch, &it.service)));
         let over = ours.map(|outage| (outage.from, Some(outage.to as f64)));
-        let open = (course.first_failure != 0).then_some((course.first_failure, None));
+        let open = (record.first_failure != 0).then_some((record.first_failure, None));
         let (mut outages, mut counted) = (Vec::new(), known.from);
         for (from, to) in over.chain(open) {
-            // Two nodes that did not hear each other may both have noted the same time.
+            // During a partition, two nodes may have recorded overlapping outages.
             let from = counted.max(from as f64);
             let span = Span { from, to: to.unwrap_or(known.to).min(known.to) };
             if span.to >= span.from {
                 counted = span.to;
                 outages.push(Outage {
                     span,
-                    lasts: to.is_none() && course.until == 0,
+                    lasts: to.is_none() && record.until == 0,
                     planned: false,
                     cause: CAUSE.into(),
                 });

@@ -1,7 +1,7 @@
-//! Text as mon's protocols have it: what is not printable is a backslash and two digits.
+//! Escaping in mon's protocols: an unprintable byte is a backslash and two hex digits.
 pub(super) use latido_api::watched::escape;
 
-/// The text again, also if the word stands in quotes.
+/// Reverses [`escape`], and removes surrounding quotes.
 pub(super) fn unescape(word: &str) -> String {
     let bare = |quote: char| word.strip_prefix(quote)?.strip_suffix(quote);
     let mut rest = bare('\'').or(bare('"')).unwrap_or(word).as_bytes();
@@ -26,7 +26,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn any_text_is_one_word_and_comes_back(text in proptest::prelude::any::<String>()) {
+        fn escaping_yields_one_word_and_round_trips(text in proptest::prelude::any::<String>()) {
             let word = escape(&text);
             assert!(word.bytes().all(|byte| byte.is_ascii_graphic()));
             assert_eq!(unescape(&format!("'{word}'")), text);

@@ -1,5 +1,5 @@
-//! Fuzz targets for what reaches the watcher from the network. Each panics if a promise is broken.
-//! They are not part of the program.
+//! Fuzz targets for the watcher's network input. Each panics if an invariant is violated. They are
+//! not part of the program.
 use super::clients::commands::{MonSession, reply_text, split};
 use super::scheduler::Scheduler;
 use super::trap::{Trap, TrapFilter};
@@ -24,35 +24,35 @@ fn run(site: &mut SimSite) {
     (0..3).for_each(|_| site.second(&|_, _, _, _| (1, "220 h\n520 down".to_owned())));
 }
 
-fn board(site: &mut SimSite) -> &mut Scheduler {
-    site.boards[0].as_mut().expect("it is on")
+fn scheduler(site: &mut SimSite) -> &mut Scheduler {
+    site.schedulers[0].as_mut().expect("it is on")
 }
 
-/// What a client reads ends with its only status line.
+/// Runs a command, and asserts that the reply has exactly one status line, at its end.
 fn ask(site: &mut SimSite, session: &mut MonSession, line: &str) {
     let ((command, rest), now) = (split(line.trim()), site.now);
-    let reply = session.on_board(board(site), (command, rest), &now);
+    let reply = session.run_on_scheduler(scheduler(site), (command, rest), &now);
     let text = reply_text((command, rest), reply, "node0");
     let is_end = |line: &&str| line.starts_with("220 ") || line.starts_with("520 ");
     assert_eq!(text.lines().filter(is_end).count(), 1, "{text:?}");
     assert!(text.lines().next_back().is_some_and(|last| is_end(&last)), "{text:?}");
 }
 
-/// Lets time pass, and shows all of the state.
-fn look(site: &mut SimSite) {
+/// Advances the time, and renders every view of the state.
+fn render_all(site: &mut SimSite) {
     run(site);
     let mut session = MonSession::from(None);
     for list in ["opstatus", "failures", "disabled", "alerthist", "failurehist", "dtlog"] {
         ask(site, &mut session, &format!("list {list}"));
     }
     let now = site.now;
-    board(site).overview(&now);
+    scheduler(site).overview(&now);
 }
 
 /// A datagram at the trap port.
 ///
 /// # Panics
-/// If it is admitted without a password that it needs, or changes on its way to another node.
+/// If it is accepted without a required password, or changes when encoded and parsed again.
 pub fn trap(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
     let rules = [["192.0.2.1", "*", "*"], ["192.0.2.2", "cron", "x"]];
@@ -65,13 +65,13 @@ pub fn trap(data: &[u8]) {
     let Ok(trap) = filter.admit(&text, IpAddr::from(OPEN_TO), &site.now) else { return };
     assert_eq!(Trap::read(&trap.datagram(0, None)).as_ref(), Ok(&trap));
     site.trap(0, &trap);
-    look(&mut site);
+    render_all(&mut site);
 }
 
-/// The lines of a client of mon that `auth.cf` allows everything.
+/// Commands from a mon client with full access.
 ///
 /// # Panics
-/// If data could be taken for the end of an answer.
+/// If a data line looks like a status line.
 pub fn commands(data: &[u8]) {
     let mut site = site();
     let mut session = MonSession::from(Some(IpAddr::from(OPEN_TO)));
@@ -79,16 +79,16 @@ pub fn commands(data: &[u8]) {
         ask(&mut site, &mut session, line);
         site.second(&|_, _, _, _| (1, line.to_owned()));
     }
-    look(&mut site);
+    render_all(&mut site);
 }
 
-/// A message of another node's watcher, after its seal was opened.
+/// A decrypted message from another node's watcher.
 ///
 /// # Panics
-/// If what it has stored ends the watcher later.
-pub fn letter(data: &[u8]) {
+/// If the merged state later crashes the watcher.
+pub fn peer_update(data: &[u8]) {
     let mut site = site();
     let now = site.now;
-    super::peers::take(board(&mut site), "node1", data, &now);
-    look(&mut site);
+    super::peers::apply_update(scheduler(&mut site), "node1", data, &now);
+    render_all(&mut site);
 }

@@ -1,9 +1,9 @@
-//! The state that no node may lose: the state of each service, what people have switched off or
-//! acknowledged, which alerts are pending, and the history.
+//! The replicated state: service records, disabled and acknowledged items, pending alerts, and the
+//! history.
 //!
-//! Every node has all of it, as entries under keys. Each change gets a stamp that is higher than
-//! every stamp that its node has seen, and of two entries the one with the higher stamp counts: so
-//! the nodes come to the same ledger in whatever order they hear of changes.
+//! Every node has a full copy of this last-writer-wins map. Each change gets a stamp higher than
+//! any that its node has seen, and the higher stamp wins. So the nodes converge regardless of the
+//! order in which they receive changes.
 use super::alert::Alert;
 use super::now::MonTime;
 use super::service_state::ServiceRecord;
@@ -11,27 +11,26 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// So many alerts that were sent are kept, and so many outages.
+/// Limits of the history: sent alerts, and outages.
 const ALERTS_KEPT: usize = 2000;
 const OUTAGES_KEPT: usize = 5000;
 /// Seconds for which alerts are kept.
 const KEPT_FOR: u64 = 92 * 86_400;
-/// So many bytes of alerts may wait to be sent: of one service, and of all.
-const SERVICE_DEBT_MAX: usize = 256 << 10;
-const DEBT_MAX: usize = 8 << 20;
-/// After so many changes it is looked what can be forgotten.
-const TIDY_AFTER: u64 = 500;
-/// The switch whose time says from when on all outages are known.
-pub(super) const FORGOTTEN: &str = "forgotten";
+/// Limits for pending alerts: per service, and in total.
+const SERVICE_PENDING_BYTES_MAX: usize = 256 << 10;
+const PENDING_BYTES_MAX: usize = 8 << 20;
+/// Number of changes between two prunings of the history.
+const PRUNE_AFTER: u64 = 500;
+/// Key of the flag whose time is the end of the newest pruned outage.
+pub(super) const PRUNED_UNTIL: &str = "forgotten";
 
-/// One entry.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct LedgerEntry {
     stamp: u64,
     /// The node that wrote it.
     by: String,
     item: LedgerItem,
-    /// Which change of this node's ledger it was.
+    /// The local value of [`Ledger::changes`] when it was inserted.
     #[serde(skip)]
     number: u64,
 }
@@ -39,31 +38,34 @@ pub(super) struct LedgerEntry {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum LedgerItem {
     /// Under `course WATCH SERVICE`.
-    Course(Box<ServiceRecord>),
+    #[serde(rename = "Course")]
+    Record(Box<ServiceRecord>),
     /// Under `watch WATCH`, `service WATCH SERVICE`, `host HOST`, `ack WATCH SERVICE`, `stopped`.
-    Switch(AdminFlag),
+    #[serde(rename = "Switch")]
+    Flag(AdminFlag),
     /// Under `seen WATCH SERVICE NODE`: the exit code and the output of one node's monitor.
     Seen(i32, String),
-    /// Under `alert` and its first stamp.
+    /// Under `alert STAMP NODE`.
     Alert(Box<Alert>),
-    /// Under `outage` and its stamp.
+    /// Under `outage STAMP NODE`.
     Outage(WatchDowntime),
 }
 
-/// Somebody has disabled something, or has acknowledged it.
+/// An administrator's `disable` or `ack`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct AdminFlag {
     pub(super) on: bool,
-    /// When, in seconds since 1970.
+    /// When it was set, in Unix seconds.
     pub(super) time: u64,
-    /// Who, and why.
+    /// The user and the reason.
     pub(super) text: String,
-    /// Of an acknowledgement: [`Course::trouble`].
-    pub(super) trouble: u64,
+    /// For an acknowledgement, the [`ServiceRecord::failure_id`] that it applies to.
+    #[serde(rename = "trouble")]
+    pub(super) failure_id: u64,
 }
 
-/// A time in which a service failed.
+/// A finished outage of a service.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct WatchDowntime {
@@ -71,7 +73,7 @@ pub(super) struct WatchDowntime {
     pub(super) service: String,
     pub(super) from: u64,
     pub(super) to: u64,
-    /// Seconds between two questions: so exact are both times.
+    /// The check interval in seconds, which is the precision of `from` and `to`.
     pub(super) interval: u64,
     pub(super) summary: String,
 }
@@ -80,24 +82,24 @@ pub(super) struct WatchDowntime {
 pub(super) struct Ledger {
     node: String,
     entries: BTreeMap<String, LedgerEntry>,
-    /// Their keys by the numbers of their changes.
+    /// The keys of `entries` by change number.
     order: BTreeMap<u64, String>,
     /// The keys of the alerts that are not sent yet.
-    owed: BTreeSet<String>,
-    /// About how many bytes these have, for each service that has some.
-    debts: BTreeMap<String, usize>,
+    pending: BTreeSet<String>,
+    /// Approximate size of the pending alerts, by service.
+    pending_bytes: BTreeMap<String, usize>,
     /// The highest stamp.
     clock: u64,
     /// Counts the changes.
     pub(super) changes: u64,
-    /// Counts those that matter.
+    /// Counts the changes that must be saved.
     pub(super) events: u64,
-    /// When it was tidied last, by that count.
-    tidied: u64,
-    /// It differs from what is on the disk in a way that matters.
+    /// The value of `changes` at the last pruning.
+    pruned_at: u64,
+    /// A change must be written to disk.
     pub(super) unsaved: bool,
-    /// A switch has changed since somebody has looked.
-    pub(super) switched: bool,
+    /// An [`AdminFlag`] has changed since the scheduler's last tick.
+    pub(super) flags_changed: bool,
 }
 
 impl Ledger {
@@ -106,22 +108,22 @@ impl Ledger {
     }
 
     /// Its file in the companion's directory.
-    pub(super) fn file(place: &Path) -> PathBuf {
-        place.join("ledger")
+    pub(super) fn file(directory: &Path) -> PathBuf {
+        directory.join("ledger")
     }
 
-    /// What was kept there. Each entry has a line: what cannot be read is all that is lost.
-    pub(super) fn read(node: &str, place: &Path) -> Ledger {
+    /// Loads the saved ledger. Each entry is one line, and damaged lines are skipped.
+    pub(super) fn read(node: &str, directory: &Path) -> Ledger {
         let mut ledger = Ledger::new(node);
-        let text = std::fs::read(Ledger::file(place)).unwrap_or_default();
+        let text = std::fs::read(Ledger::file(directory)).unwrap_or_default();
         text.split(|byte| *byte == b'\n').for_each(|line| ledger.merge(line));
         ledger.unsaved = false;
         ledger
     }
 
-    /// The lines of the entries that have changed after this change, oldest first, until they have
-    /// more than `most` bytes; and the number of the last change that is among them. `known_to`:
-    /// without what this node has written.
+    /// Serialises the entries changed after change number `after`, oldest first, until they exceed
+    /// `most` bytes. Skips those written by the node `known_to`. Also returns the number of the
+    /// last change covered.
     pub(super) fn lines(&self, after: u64, known_to: Option<&str>, most: usize) -> (Vec<u8>, u64) {
         let fresh = self.order.range(after + 1..);
         let fresh = fresh.filter_map(|(_, key)| self.entries.get_key_value(key));
@@ -136,7 +138,7 @@ impl Ledger {
         (lines, self.changes)
     }
 
-    /// Takes one of these lines, if it is newer than what is known.
+    /// Inserts a serialised entry, if it is newer than the local one.
     pub(super) fn merge(&mut self, line: &[u8]) {
         let Ok((key, entry)) = serde_json::from_slice::<(String, LedgerEntry)>(line) else {
             return;
@@ -152,7 +154,7 @@ impl Ledger {
         self.insert(key, LedgerEntry { stamp, by: self.node.clone(), item, number: 0 });
     }
 
-    /// Adds an entry of the history. Keys are in the order of time, and no other node has the same.
+    /// Adds a history entry, under a key that sorts by time and is unique in the cluster.
     pub(super) fn add(&mut self, item: LedgerItem, now: &MonTime) {
         let kind = if matches!(item, LedgerItem::Alert(_)) { "alert" } else { "outage" };
         self.put(format!("{kind} {:020} {}", self.next_stamp(now), self.node), item, now);
@@ -167,21 +169,21 @@ impl Ledger {
         self.changes += 1;
         entry.number = self.changes;
         let matters = match (&entry.item, self.get(&key)) {
-            (LedgerItem::Course(course), Some(LedgerItem::Course(before))) => {
-                course.matters_after(before)
+            (LedgerItem::Record(record), Some(LedgerItem::Record(before))) => {
+                record.needs_saving(before)
             }
             (item, _) => !matches!(item, LedgerItem::Seen(..)),
         };
         (self.unsaved, self.events) = (self.unsaved || matters, self.events + u64::from(matters));
-        self.switched |= matches!(entry.item, LedgerItem::Switch(_));
-        if let Some((service, bytes)) = self.get(&key).and_then(debt) {
-            let left = self.debts.remove(&service).unwrap_or(0).saturating_sub(bytes);
-            self.debts.extend((left > 0).then_some((service, left)));
-            self.owed.remove(&key);
+        self.flags_changed |= matches!(entry.item, LedgerItem::Flag(_));
+        if let Some((service, bytes)) = self.get(&key).and_then(pending_size) {
+            let left = self.pending_bytes.remove(&service).unwrap_or(0).saturating_sub(bytes);
+            self.pending_bytes.extend((left > 0).then_some((service, left)));
+            self.pending.remove(&key);
         }
-        if let Some((service, bytes)) = debt(&entry.item) {
-            *self.debts.entry(service).or_default() += bytes;
-            self.owed.insert(key.clone());
+        if let Some((service, bytes)) = pending_size(&entry.item) {
+            *self.pending_bytes.entry(service).or_default() += bytes;
+            self.pending.insert(key.clone());
         }
         self.order.insert(entry.number, key.clone());
         if let Some(before) = self.entries.insert(key, entry) {
@@ -193,18 +195,18 @@ impl Ledger {
         self.entries.get(key).map(|entry| &entry.item)
     }
 
-    /// `name`: `WATCH SERVICE`.
-    pub(super) fn course(&self, name: &str) -> Option<&ServiceRecord> {
-        let LedgerItem::Course(course) = self.get(&["course ", name].concat())? else {
+    /// The record of the service named `WATCH SERVICE`.
+    pub(super) fn record(&self, name: &str) -> Option<&ServiceRecord> {
+        let LedgerItem::Record(record) = self.get(&["course ", name].concat())? else {
             return None;
         };
-        Some(course)
+        Some(record)
     }
 
-    /// A switch, if it is on.
-    pub(super) fn switch(&self, key: &str) -> Option<&AdminFlag> {
-        let LedgerItem::Switch(switch) = self.get(key)? else { return None };
-        Some(switch).filter(|switch| switch.on)
+    /// The flag under `key`, if it is on.
+    pub(super) fn flag(&self, key: &str) -> Option<&AdminFlag> {
+        let LedgerItem::Flag(flag) = self.get(key)? else { return None };
+        Some(flag).filter(|flag| flag.on)
     }
 
     /// The entries whose keys begin with this word, each with the rest of its key.
@@ -231,56 +233,57 @@ impl Ledger {
     }
 
     /// The alerts that are not sent yet, oldest first, each with its key.
-    pub(super) fn owed(&self) -> impl Iterator<Item = (&String, &Alert)> {
-        self.owed.iter().filter_map(|key| match self.get(key)? {
+    pub(super) fn pending(&self) -> impl Iterator<Item = (&String, &Alert)> {
+        self.pending.iter().filter_map(|key| match self.get(key)? {
             LedgerItem::Alert(alert) => Some((key, &**alert)),
             _ => None,
         })
     }
 
-    /// Whether one more alert of this service may wait. One that floods leaves room for the others.
+    /// Whether another alert can be queued. The limit per service keeps one from starving the rest.
     pub(super) fn has_room_for(&self, service: &str) -> bool {
-        self.debts.get(service).is_none_or(|bytes| *bytes < SERVICE_DEBT_MAX)
-            && self.debts.values().sum::<usize>() < DEBT_MAX
+        self.pending_bytes.get(service).is_none_or(|bytes| *bytes < SERVICE_PENDING_BYTES_MAX)
+            && self.pending_bytes.values().sum::<usize>() < PENDING_BYTES_MAX
     }
 
-    /// Forgets the oldest history, now and then. Each node does that for itself.
-    pub(super) fn tidy(&mut self, now: &MonTime) {
-        if self.changes - self.tidied < TIDY_AFTER {
+    /// Periodically drops the oldest history. Deletions are not replicated.
+    pub(super) fn prune(&mut self, now: &MonTime) {
+        if self.changes - self.pruned_at < PRUNE_AFTER {
             return;
         }
-        self.tidied = self.changes;
-        let mut alerts = (self.all("alert").count() - self.owed.len()).saturating_sub(ALERTS_KEPT);
+        self.pruned_at = self.changes;
+        let mut alerts =
+            (self.all("alert").count() - self.pending.len()).saturating_sub(ALERTS_KEPT);
         let mut outages = self.all("outage").count().saturating_sub(OUTAGES_KEPT);
         let excess = |count: &mut usize| count.checked_sub(1).map(|less| *count = less).is_some();
-        let mut forgotten = None;
+        let mut pruned_until = None;
         self.entries.retain(|_, entry| {
             let is_old = now.since(entry.stamp / 1000) > KEPT_FOR;
             match &entry.item {
                 LedgerItem::Alert(alert) => {
-                    alert.owed_by.is_some() || !(excess(&mut alerts) || is_old)
+                    alert.pending_on.is_some() || !(excess(&mut alerts) || is_old)
                 }
                 LedgerItem::Outage(outage) if excess(&mut outages) => {
-                    forgotten = forgotten.max(Some(outage.to));
+                    pruned_until = pruned_until.max(Some(outage.to));
                     false
                 }
                 LedgerItem::Seen(..) => !is_old,
-                LedgerItem::Outage(_) | LedgerItem::Switch(_) | LedgerItem::Course(_) => true,
+                LedgerItem::Outage(_) | LedgerItem::Flag(_) | LedgerItem::Record(_) => true,
             }
         });
         self.order.retain(|_, key| self.entries.contains_key(key));
-        let known = self.switch(FORGOTTEN).map_or(0, |switch| switch.time);
-        if let Some(time) = forgotten.filter(|time| *time > known) {
-            let switch = AdminFlag { on: true, time, ..AdminFlag::default() };
-            self.put(FORGOTTEN.to_owned(), LedgerItem::Switch(switch), now);
+        let known = self.flag(PRUNED_UNTIL).map_or(0, |flag| flag.time);
+        if let Some(time) = pruned_until.filter(|time| *time > known) {
+            let flag = AdminFlag { on: true, time, ..AdminFlag::default() };
+            self.put(PRUNED_UNTIL.to_owned(), LedgerItem::Flag(flag), now);
         }
     }
 }
 
-/// Of an alert that is owed: its `WATCH SERVICE`, and about how many bytes it has.
-fn debt(item: &LedgerItem) -> Option<(String, usize)> {
+/// The `WATCH SERVICE` and approximate size of a pending alert; `None` for other items.
+fn pending_size(item: &LedgerItem) -> Option<(String, usize)> {
     let LedgerItem::Alert(alert) = item else { return None };
-    alert.owed_by.as_ref().map(|_| (format!("{} {}", alert.watch, alert.service), alert.bytes()))
+    alert.pending_on.as_ref().map(|_| (format!("{} {}", alert.watch, alert.service), alert.bytes()))
 }
 
 impl WatchDowntime {

@@ -1,22 +1,21 @@
-//! The companion `monitor`: watches any host's services and sends one alert for each failure, as
-//! mon would if it knew of the other nodes.
+//! The companion `monitor`: a cluster-aware mon, which watches any host's services and sends one
+//! alert for each failure.
 //!
 //! Internal to `latido`, with no stable interface: depend on `latido` instead.
 //!
-//! It is two processes, because monitors and alerts run as users of their own, and what faces the
-//! network must not be able to become them:
+//! It is two processes, because monitors and alerts run as other users, and the process that faces
+//! the network must not be able to change its user:
 //!
 //! ```text
-//!  engine ──starts──► keeper (root): reads mon.cf, runs the programs that it names, and no others
-//!     ▲                  │ starts, and does jobs for
-//!     └──── status ──► watcher (no rights): when what is asked, who is alerted; built-in monitors
+//!  engine ──starts──► executor (root): reads mon.cf, runs only the programs named there
+//!     ▲                  │ starts, and runs jobs for
+//!     └──── status ──► watcher (unprivileged): schedules checks and alerts; built-in monitors
 //!                        ├── traps, mon's clients, `latido monitor`, the page
 //!                        └── the other nodes' watchers
 //! ```
 //!
-//! The board decides, without a clock and without input or output. What it must not forget stands
-//! in the ledger, which every node has: so a node that takes a watch over goes on in the middle
-//! of an outage.
+//! The watcher's scheduler makes the decisions, without a clock or I/O. Its persistent state is the
+//! ledger, which is replicated so that any node can take over a watch during an outage.
 mod alert;
 mod clients;
 mod downtime;

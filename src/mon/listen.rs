@@ -1,4 +1,4 @@
-//! Listening ports, each served by threads of a bounded number.
+//! Listening sockets, each served by a bounded number of threads.
 use super::watcher::{Watcher, spawn};
 use latido_messages::Message;
 use latido_messages::msg;
@@ -8,51 +8,55 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Connections that are served at once at one port.
-const GUESTS_MAX: usize = 32;
-/// So many of them may come from one address: it cannot keep all others out.
-const EACH_MAX: usize = 8;
-/// Between two tries to listen: an address may come later, and mon may still run.
-const AGAIN: Duration = Duration::from_secs(2);
+/// Maximum number of concurrent connections per socket.
+const CONNECTIONS_MAX: usize = 32;
+/// The limit per client address, so that one client cannot lock out the others.
+const PER_ADDRESS_MAX: usize = 8;
+/// Delay between attempts to bind. The address may appear later, or mon may still be running.
+const RETRY_DELAY: Duration = Duration::from_secs(2);
 
-/// Tries until it works, and says meanwhile that it does not.
-pub(super) fn insist<T>(watcher: &Watcher, place: &Message, bind: &dyn Fn() -> io::Result<T>) -> T {
-    let mut patience = 2_u32;
+/// Retries until `bind` succeeds, and reports a problem meanwhile.
+pub(super) fn bind_with_retry<T>(
+    watcher: &Watcher,
+    address: &Message,
+    bind: &dyn Fn() -> io::Result<T>,
+) -> T {
+    let mut quiet_retries = 2_u32;
     loop {
         match bind() {
             Ok(socket) => {
-                watcher.with(|board, _| board.mended(place));
+                watcher.with(|scheduler, _| scheduler.clear_problem(address));
                 return socket;
             }
-            // The watcher before this one may still be ending.
-            Err(_) if patience > 0 => patience -= 1,
+            // The previous watcher may still be exiting.
+            Err(_) if quiet_retries > 0 => quiet_retries -= 1,
             Err(error) => {
-                let text = msg!(watch_cannot_listen, place, error);
-                watcher.with(|board, now| board.complain(place, text, 60, now));
+                let text = msg!(watch_cannot_listen, place = address, error);
+                watcher.with(|scheduler, now| scheduler.report_problem(address, text, 60, now));
             }
         }
-        std::thread::sleep(if patience > 0 { AGAIN / 10 } else { AGAIN });
+        std::thread::sleep(if quiet_retries > 0 { RETRY_DELAY / 10 } else { RETRY_DELAY });
     }
 }
 
-/// Serves each connection on a thread of its own. Whoever comes when all are taken is sent away.
+/// Serves each connection on its own thread. Connections over the limit are closed.
 pub(super) fn serve<S: Send + 'static>(
     watcher: &Arc<Watcher>,
     accept: &dyn Fn() -> io::Result<(S, Option<IpAddr>)>,
     work: fn(&Watcher, S),
 ) {
-    let guests = ConnLimiter::new(GUESTS_MAX, EACH_MAX);
+    let limiter = ConnLimiter::new(CONNECTIONS_MAX, PER_ADDRESS_MAX);
     loop {
         let Ok((connection, from)) = accept() else {
-            // Out of descriptors, most likely: that passes.
-            std::thread::sleep(AGAIN / 10);
+            // Probably a temporary lack of file descriptors.
+            std::thread::sleep(RETRY_DELAY / 10);
             continue;
         };
-        if let Some(seat) = guests.admit(from, None) {
+        if let Some(permit) = limiter.admit(from, None) {
             let watcher = watcher.clone();
             spawn("guest", move || {
                 work(&watcher, connection);
-                drop(seat);
+                drop(permit);
             });
         }
     }

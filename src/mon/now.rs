@@ -1,4 +1,4 @@
-//! The present moment, for what has no clock of its own.
+//! The current time, as passed to the scheduler.
 use latido_config::monitor::{Moment, is_in_period};
 use latido_platform::calendar::local_time;
 use latido_platform::clock;
@@ -7,11 +7,11 @@ use std::time::SystemTime;
 /// A moment, in whole seconds.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct MonTime {
-    /// Since 1970: for what other nodes and people read.
+    /// Unix time, for values that are shared with other nodes or displayed.
     pub(super) wall: u64,
-    /// Since this machine's start: for what is due, whoever sets the clock meanwhile.
-    pub(super) steady: u64,
-    /// `None`: nobody has set the clock.
+    /// Monotonic time since boot, for timers.
+    pub(super) monotonic: u64,
+    /// `None` if the clock has not been set.
     local: Option<Moment>,
 }
 
@@ -21,16 +21,16 @@ impl MonTime {
         MonTime::at(wall.as_secs(), clock::now().micros() / 1_000_000)
     }
 
-    pub(super) fn at(wall: u64, steady: u64) -> MonTime {
-        MonTime { wall, steady, local: local(wall) }
+    pub(super) fn at(wall: u64, monotonic: u64) -> MonTime {
+        MonTime { wall, monotonic, local: local(wall) }
     }
 
-    /// Whether it lies in a period; `None`: that is not known without the time of the day.
+    /// Whether this time is in a period, or `None` if the clock has not been set.
     pub(super) fn is_in(&self, period: &str) -> Option<bool> {
         self.local.map(|local| is_in_period(period, &local))
     }
 
-    /// Seconds since a time on the wall. Another node's clock may be ahead of this one.
+    /// Seconds since a Unix time. Saturates at 0, because another node's clock may be ahead.
     pub(super) fn since(&self, wall: u64) -> u64 {
         self.wall.saturating_sub(wall)
     }
@@ -50,7 +50,7 @@ fn local(wall: u64) -> Option<Moment> {
 }
 
 /// A time as Perl's `localtime` writes it: `Sat Dec 26 06:07:50 2026`.
-pub(super) fn in_words(wall: u64) -> String {
+pub(super) fn format_ctime(wall: u64) -> String {
     let Some(Moment { year, month, day, weekday, hour, minute, second, .. }) = local(wall) else {
         return "an unknown time".to_owned();
     };

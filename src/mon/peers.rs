@@ -1,8 +1,8 @@
 //! Replication of every ledger change between the watchers of a cluster.
 //!
-//! Each one connects to every other one and sends it letters: as soon as there is news, and else
-//! each second. A letter is sealed by a key that follows from the cluster's, for one connection and
-//! one place in it: none can be read, changed or sent again. It is answered by one byte.
+//! Each watcher connects to every other one, and sends an update on each change and at least once a
+//! second. Updates are encrypted with a key derived from the cluster's, and bound to their
+//! connection and sequence number to prevent replay. Each is acknowledged with one byte.
 use super::listen;
 use super::now::MonTime;
 use super::scheduler::{Scheduler, ServiceAction};
@@ -18,31 +18,32 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// For a connection, and for each answer.
-const PATIENCE: Duration = Duration::from_secs(3);
-/// Between two letters without news, and between two tries to connect.
-const BEAT: Duration = Duration::from_secs(1);
-/// What changes within so long goes into one letter.
-const GATHER: Duration = Duration::from_millis(10);
-/// Bytes of the ledger in one letter.
-const BATCH: usize = 256 << 10;
-/// Longest letter, in bytes.
-const LETTER_MAX: usize = 16 << 20;
+/// Timeout for connecting, reading and writing.
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// Interval between updates when nothing changes.
+const KEEP_ALIVE: Duration = Duration::from_secs(1);
+/// Changes within this time are sent in one update.
+const BATCH_DELAY: Duration = Duration::from_millis(10);
+/// Target size of the ledger entries in one update.
+const BATCH_BYTES: usize = 256 << 10;
+/// Maximum size of an update, in bytes.
+const UPDATE_MAX: usize = 16 << 20;
 
-/// The first line of a letter. Lines of the ledger follow.
+/// The first line of an update. Ledger entries follow.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct MessageHeader {
-    /// With this letter the receiver knows all that the sender does.
+    /// This update brings the receiver fully up to date.
     whole: bool,
-    /// The sender's services, and those about which it decides, if that has changed.
+    /// The sender's services, and those that it decides for. Only sent after a change.
     claims: Option<(Vec<String>, Vec<String>)>,
-    deeds: Vec<ServiceAction>,
+    #[serde(rename = "deeds")]
+    actions: Vec<ServiceAction>,
 }
 
-/// What the letters of one connection are sealed for.
+/// The associated data that binds an update to its connection and sequence number.
 struct SealContext {
-    /// The receiver has made it up.
+    /// Random bytes chosen by the receiver.
     challenge: [u8; 16],
     count: u64,
 }
@@ -54,10 +55,12 @@ impl SealContext {
     }
 }
 
-/// Hears the other watchers until the end.
-pub(super) fn hear(watcher: &Arc<Watcher>) {
-    let listener =
-        listen::insist(watcher, &msg!(watch_port, protocol = "TCP", port = WATCH_PORT), &|| {
+/// Receives updates from the other watchers until shutdown.
+pub(super) fn receive_updates(watcher: &Arc<Watcher>) {
+    let listener = listen::bind_with_retry(
+        watcher,
+        &msg!(watch_port, protocol = "TCP", port = WATCH_PORT),
+        &|| {
             let both = || {
                 let socket =
                     socket2::Socket::new(socket2::Domain::IPV6, socket2::Type::STREAM, None)?;
@@ -66,19 +69,20 @@ pub(super) fn hear(watcher: &Arc<Watcher>) {
                 socket.listen(64).map(|()| TcpListener::from(socket))
             };
             both().or_else(|_: io::Error| TcpListener::bind((Ipv4Addr::UNSPECIFIED, WATCH_PORT)))
-        });
+        },
+    );
     let accept = || listener.accept().map(|(stream, from)| (stream, Some(from.ip())));
-    listen::serve(watcher, &accept, |watcher, stream| _ = read_letters(watcher, stream));
+    listen::serve(watcher, &accept, |watcher, stream| _ = read_updates(watcher, stream));
 }
 
-fn read_letters(watcher: &Watcher, mut stream: TcpStream) -> Option<()> {
+fn read_updates(watcher: &Watcher, mut stream: TcpStream) -> Option<()> {
     prepare(&stream).ok()?;
-    let mut purpose = SealContext { challenge: random(), count: 0 };
-    stream.write_all(&purpose.challenge).ok()?;
-    // In one piece: a stranger who says it byte by byte keeps no thread.
+    let mut context = SealContext { challenge: random(), count: 0 };
+    stream.write_all(&context.challenge).ok()?;
+    // Read only once, so that a slow unauthenticated client cannot hold the thread.
     let mut greeting = [0; 1024];
     let length = uninterrupted(|| stream.read(&mut greeting)).ok()?;
-    let names = open(&watcher.keys(), &purpose.next(), &greeting[..length])?;
+    let names = open(&watcher.keys(), &context.next(), &greeting[..length])?;
     let (sender, receiver) = std::str::from_utf8(&names).ok()?.split_once(' ')?;
     (receiver == watcher.node && sender != receiver).then_some(())?;
     loop {
@@ -86,110 +90,112 @@ fn read_letters(watcher: &Watcher, mut stream: TcpStream) -> Option<()> {
         let mut length = [0; 4];
         stream.read_exact(&mut length).ok()?;
         let length = usize::try_from(u32::from_be_bytes(length)).ok()?;
-        let mut sealed = vec![0; Some(length).filter(|length| *length <= LETTER_MAX)?];
+        let mut sealed = vec![0; Some(length).filter(|length| *length <= UPDATE_MAX)?];
         stream.read_exact(&mut sealed).ok()?;
-        let letter = open(&watcher.keys(), &purpose.next(), &sealed)?;
-        watcher.with(|board, now| take(board, sender, &letter, now))?;
+        let update = open(&watcher.keys(), &context.next(), &sealed)?;
+        watcher.with(|scheduler, now| apply_update(scheduler, sender, &update, now))?;
     }
 }
 
-/// Notes what a letter says; `None`: it is none.
-pub(super) fn take(
-    board: &mut Scheduler,
+/// Applies a decrypted update. Returns `None` if it is malformed or the sender is unknown.
+pub(super) fn apply_update(
+    scheduler: &mut Scheduler,
     sender: &str,
-    letter: &[u8],
+    update: &[u8],
     now: &MonTime,
 ) -> Option<()> {
-    let mut lines = letter.split(|byte| *byte == b'\n');
-    let MessageHeader { whole, claims, deeds } = serde_json::from_slice(lines.next()?).ok()?;
-    let node = board.cluster.node(sender)?;
-    let news = claims.is_some() || (whole && !node.is_heard(now.steady));
-    node.heard = if whole { Some(now.steady) } else { node.heard.and(Some(now.steady)) };
-    if let Some((has, decides)) = claims {
-        (node.has, node.decides) = (has.into_iter().collect(), decides.into_iter().collect());
+    let mut lines = update.split(|byte| *byte == b'\n');
+    let MessageHeader { whole, claims, actions } = serde_json::from_slice(lines.next()?).ok()?;
+    let node = scheduler.cluster.node(sender)?;
+    let changed = claims.is_some() || (whole && !node.is_heard(now.monotonic));
+    node.heard = if whole { Some(now.monotonic) } else { node.heard.and(Some(now.monotonic)) };
+    if let Some((services, decides)) = claims {
+        (node.services, node.decides) =
+            (services.into_iter().collect(), decides.into_iter().collect());
     }
-    lines.for_each(|line| board.ledger.merge(line));
-    if news {
-        board.place(now);
+    lines.for_each(|line| scheduler.ledger.merge(line));
+    if changed {
+        scheduler.assign_services(now);
     }
-    board.urgent |= news || board.ledger.switched;
-    deeds.into_iter().for_each(|deed| board.order(deed, now));
+    scheduler.urgent |= changed || scheduler.ledger.flags_changed;
+    actions.into_iter().for_each(|action| scheduler.submit(action, now));
     Some(())
 }
 
-/// What one other watcher has been told over one connection.
+/// What has been sent to a peer on the current connection.
 #[derive(Debug, Default)]
 pub(super) struct SentToPeer {
-    /// Up to this change of the ledger.
+    /// The number of the last ledger change sent.
     changes: u64,
-    /// This count of the claims; 0: it has not been told everything yet.
+    /// The last [`Scheduler::claims`] sent, or 0 during the initial transfer.
     claims: u64,
 }
 
 impl SentToPeer {
-    fn lacks(&self, board: &Scheduler, node: &str, now: &MonTime) -> bool {
-        (self.changes, self.claims) != (board.ledger.changes, board.claims)
-            || board.has_deeds_for(node, now)
+    fn is_behind(&self, scheduler: &Scheduler, node: &str, now: &MonTime) -> bool {
+        (self.changes, self.claims) != (scheduler.ledger.changes, scheduler.claims)
+            || scheduler.has_actions_for(node, now)
     }
 
-    /// The next letter, and the deeds in it.
-    pub(super) fn letter(
+    /// The next update, and the actions in it.
+    pub(super) fn update(
         &mut self,
-        board: &mut Scheduler,
+        scheduler: &mut Scheduler,
         node: &str,
         now: &MonTime,
     ) -> (Vec<u8>, Vec<ServiceAction>) {
-        // At first it gets its own entries, too: it may have lost them.
+        // The initial transfer includes the peer's own entries, which it may have lost.
         let known_to = Some(node).filter(|_| self.claims != 0);
-        let (lines, last) = board.ledger.lines(self.changes, known_to, BATCH);
+        let (lines, last) = scheduler.ledger.lines(self.changes, known_to, BATCH_BYTES);
         self.changes = last;
-        let whole = last == board.ledger.changes;
-        let mut head = MessageHeader { whole, claims: None, deeds: board.deeds_for(node, now) };
-        // A claim ends only behind all that was noted while it held.
-        if whole && std::mem::replace(&mut self.claims, board.claims) != board.claims {
+        let whole = last == scheduler.ledger.changes;
+        let mut head =
+            MessageHeader { whole, claims: None, actions: scheduler.take_actions_for(node, now) };
+        // Release a claim only after sending all changes made under it.
+        if whole && std::mem::replace(&mut self.claims, scheduler.claims) != scheduler.claims {
             let names = |all: bool| {
-                let units = board.units.iter().filter(|unit| all || unit.decides);
-                units.map(|unit| unit.name.clone()).collect()
+                let slots = scheduler.slots.iter().filter(|slot| all || slot.decides);
+                slots.map(|slot| slot.name.clone()).collect()
             };
             head.claims = Some((names(true), names(false)));
         }
         let first = serde_json::to_vec(&head).unwrap_or_default();
-        ([&first[..], b"\n", &lines].concat(), head.deeds)
+        ([&first[..], b"\n", &lines].concat(), head.actions)
     }
 }
 
-/// Tells one other watcher everything, until the end.
-pub(super) fn tell(watcher: &Watcher, node: &str) {
+/// Sends updates to one peer until shutdown, reconnecting as needed.
+pub(super) fn send_updates(watcher: &Watcher, node: &str) {
     loop {
         let error = match connect(watcher, node) {
-            Ok((stream, purpose)) => write_letters(watcher, node, stream, purpose),
+            Ok((stream, context)) => write_updates(watcher, node, stream, context),
             Err(error) => error,
         };
-        watcher.with(|board, now| {
-            let node = board.cluster.node(node)?;
+        watcher.with(|scheduler, now| {
+            let node = scheduler.cluster.node(node)?;
             let refused = error.kind() == ErrorKind::ConnectionRefused && node.alive.is_some();
-            node.refusing = refused.then(|| node.refusing.unwrap_or(now.steady));
-            let since = node.trouble.as_ref().map_or(now.steady, |(_, since)| *since);
-            node.trouble = Some(((&error).into(), since));
+            node.refusing = refused.then(|| node.refusing.unwrap_or(now.monotonic));
+            let since = node.connect_error.as_ref().map_or(now.monotonic, |(_, since)| *since);
+            node.connect_error = Some(((&error).into(), since));
             Some(())
         });
-        std::thread::sleep(BEAT / 2);
+        std::thread::sleep(KEEP_ALIVE / 2);
     }
 }
 
-/// By the address from which its heartbeats come, or by one that the configuration names.
+/// Tries the source address of the node's heartbeats, and the configured addresses.
 fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, SealContext)> {
-    let hosts: Vec<String> = watcher.with(|board, _| {
-        let named = board.plan.settings.text("nodes").unwrap_or_default().to_owned();
-        let heard = board.cluster.node(node).and_then(|node| node.address.clone());
+    let hosts: Vec<String> = watcher.with(|scheduler, _| {
+        let named = scheduler.plan.settings.text("nodes").unwrap_or_default().to_owned();
+        let heard = scheduler.cluster.node(node).and_then(|node| node.address.clone());
         latido_api::companion::peer_hosts(heard.as_deref(), named.split_whitespace())
     });
     let mut error = io::Error::other(msg!(watch_peer_no_address));
     let found = hosts.iter().filter_map(|host| host_names::resolve(host, WATCH_PORT).ok());
     for (tried, address) in found.flatten().enumerate() {
-        match greet(watcher, node, &address) {
+        match handshake(watcher, node, &address) {
             Ok(connection) => return Ok(connection),
-            // The named ones may be those of other nodes.
+            // The configured addresses may belong to other nodes.
             Err(why) if tried == 0 || why.kind() == ErrorKind::ConnectionRefused => error = why,
             Err(_) => {}
         }
@@ -197,49 +203,50 @@ fn connect(watcher: &Watcher, node: &str) -> io::Result<(TcpStream, SealContext)
     Err(error)
 }
 
-fn greet(
+fn handshake(
     watcher: &Watcher,
     node: &str,
     address: &SocketAddr,
 ) -> io::Result<(TcpStream, SealContext)> {
-    let mut stream = TcpStream::connect_timeout(address, PATIENCE)?;
+    let mut stream = TcpStream::connect_timeout(address, TIMEOUT)?;
     prepare(&stream)?;
-    let mut purpose = SealContext { challenge: [0; 16], count: 0 };
-    stream.read_exact(&mut purpose.challenge)?;
+    let mut context = SealContext { challenge: [0; 16], count: 0 };
+    stream.read_exact(&mut context.challenge)?;
     let names = format!("{} {node}", watcher.node);
-    stream.write_all(&seal(&watcher.keys(), &purpose.next(), names.as_bytes()))?;
+    stream.write_all(&seal(&watcher.keys(), &context.next(), names.as_bytes()))?;
     let refusal = |_| io::Error::other(msg!(watch_peer_refuses));
     stream.read_exact(&mut [0]).map_err(refusal)?;
-    Ok((stream, purpose))
+    Ok((stream, context))
 }
 
-/// Returns why it has ended.
-fn write_letters(
+/// Sends updates until the connection fails.
+fn write_updates(
     watcher: &Watcher,
     node: &str,
     mut stream: TcpStream,
-    mut purpose: SealContext,
+    mut context: SealContext,
 ) -> io::Error {
-    watcher.with(|board, _| {
-        board.cluster.node(node).map(|it| (it.refusing, it.trouble) = (None, None))
+    watcher.with(|scheduler, _| {
+        scheduler.cluster.node(node).map(|it| (it.refusing, it.connect_error) = (None, None))
     });
-    let mut told = SentToPeer::default();
+    let mut progress = SentToPeer::default();
     loop {
-        watcher.wait(BEAT, |board, now| told.lacks(board, node, now));
-        let (letter, deeds) = watcher.with(|board, now| told.letter(board, node, now));
-        let sealed = seal(&watcher.keys(), &purpose.next(), &letter);
+        watcher.wait(KEEP_ALIVE, |scheduler, now| progress.is_behind(scheduler, node, now));
+        let (update, actions) =
+            watcher.with(|scheduler, now| progress.update(scheduler, node, now));
+        let sealed = seal(&watcher.keys(), &context.next(), &update);
         let length = u32::try_from(sealed.len()).unwrap_or(u32::MAX).to_be_bytes();
         let sent = stream.write_all(&[&length[..], &sealed].concat());
         if let Err(error) = sent.and_then(|()| stream.read_exact(&mut [0])) {
-            watcher.with(|board, _| board.put_back(deeds));
+            watcher.with(|scheduler, _| scheduler.put_back(actions));
             return error;
         }
-        std::thread::sleep(GATHER);
+        std::thread::sleep(BATCH_DELAY);
     }
 }
 
 fn prepare(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
-    stream.set_write_timeout(Some(PATIENCE))
+    stream.set_read_timeout(Some(TIMEOUT))?;
+    stream.set_write_timeout(Some(TIMEOUT))
 }

@@ -1,5 +1,4 @@
-//! The state history of a service, and whether a period sends its alerts now: mon's rules, in mon's
-//! order.
+//! The recorded state of a service, and mon's rules for when a period sends its alerts.
 use super::alert::{AlertKind, summary};
 use super::now::MonTime;
 use super::output::OutputMessages;
@@ -8,64 +7,65 @@ use latido_config::monitor::{AlertAfter, Period, Sameness};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// mon's numbers for how a service is (`opstatus`).
+/// mon's `opstatus` values.
 pub(super) const FAILED: u8 = 0;
-pub(super) const WELL: u8 = 1;
+pub(super) const OK: u8 = 1;
 pub(super) const UNKNOWN: u8 = 5;
 pub(super) const UNTESTED: u8 = 7;
-/// Those that are failures: fail, link down, timeout.
+/// The statuses that count as failures: fail, link down, timeout.
 pub(super) const FAILURES: [u8; 3] = [FAILED, 4, 6];
-/// Those on which others may depend: well, cold start, warm start, unknown, untested.
-pub(super) const SUCCESSES: [u8; 5] = [WELL, 2, 3, UNKNOWN, UNTESTED];
+/// The statuses that satisfy a dependency: ok, cold start, warm start, unknown, untested.
+pub(super) const SUCCESSES: [u8; 5] = [OK, 2, 3, UNKNOWN, UNTESTED];
 /// Longest summary that is kept in a history or shown in a list, in characters.
 pub(super) const LINE_MAX: usize = 300;
-/// So many response times of a service are kept.
+/// Number of response times kept per service.
 const TIMES_KEPT: usize = 30;
-/// So many seconds before its end a certificate is a problem.
+/// Seconds before a certificate's expiry at which the warning starts.
 const CERTIFICATE_WARNING: i64 = 14 * 86_400;
 
-/// How a service has been. Times are seconds since 1970; 0: never.
+/// The replicated state of a service. Times are Unix seconds, and 0 means never.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct ServiceRecord {
     pub(super) status: u8,
     pub(super) last_status: u8,
     pub(super) exit: Option<i32>,
-    /// What the monitor or the trap has said last.
+    /// The output of the last monitor run or trap.
     pub(super) output: String,
-    /// The messages in that.
+    /// The translatable lines of `output`.
     #[serde(skip_serializing_if = "OutputMessages::is_empty")]
     pub(super) messages: OutputMessages,
     /// The summary of the last failure.
     pub(super) failure: String,
-    /// Since when it is watched.
+    /// When monitoring began.
     pub(super) since: u64,
-    /// Since when it is not; 0: it still is.
+    /// When the service was removed from the configuration.
     pub(super) until: u64,
     pub(super) last_check: u64,
-    /// So many seconds the monitor took.
+    /// The duration of the last check, in seconds.
     pub(super) took: u64,
     pub(super) last_trap: u64,
-    /// The last trap for whose sake it was written to the disk.
+    /// The time of the last trap that caused a write to disk.
     pub(super) saved_trap: u64,
     pub(super) trap_host: String,
     pub(super) last_success: u64,
-    /// When the present outage began; 0: there is none.
+    /// When the current outage began, or 0 if there is none.
     pub(super) first_failure: u64,
     pub(super) last_failure: u64,
     /// When the last outage ended.
     pub(super) recovered: u64,
     /// Failures in a row.
     pub(super) failures: u64,
-    /// Counts what can be acknowledged: an acknowledgement of an earlier failure is void.
-    pub(super) trouble: u64,
-    /// The trouble whose acknowledgement was alerted.
+    /// Incremented for each new failure, which invalidates earlier acknowledgements.
+    #[serde(rename = "trouble")]
+    pub(super) failure_id: u64,
+    /// The last `failure_id` for which an ackalert was raised.
     pub(super) ack_alerted: u64,
-    /// The time of the `disable` that was alerted.
+    /// The time of the last `disable` for which a disablealert was raised.
     pub(super) disable_alerted: u64,
-    /// By the names of its periods.
+    /// The counters by period name.
     pub(super) periods: BTreeMap<String, PeriodCounters>,
-    /// The last response times in microseconds, oldest first; none for a bad answer.
+    /// Recent response times in microseconds, oldest first. `None` for a failed check.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) times_us: Vec<Option<u32>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -78,22 +78,22 @@ pub(super) struct ServiceRecord {
 pub(super) struct WatchedCertificate {
     /// In seconds since 1970.
     pub(super) expires: i64,
-    /// That is soon, or past.
+    /// It expires soon or has expired.
     pub(super) is_due: bool,
-    /// There was an event since it became due.
+    /// The warning has been recorded as an event.
     pub(super) is_noted: bool,
 }
 
-/// What one period has counted.
+/// The alert counters of one period.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct PeriodCounters {
     pub(super) last_alert: u64,
     /// How often it has sent its alerts in this outage.
     pub(super) sent: u64,
-    /// From when `alertafter` counts.
+    /// The start of the `alertafter` window.
     pub(super) window: u64,
-    /// Failures since then.
+    /// Failures in that window.
     pub(super) failures: u64,
 }
 
@@ -117,7 +117,7 @@ impl Default for ServiceRecord {
             last_failure: 0,
             recovered: 0,
             failures: 0,
-            trouble: 0,
+            failure_id: 0,
             ack_alerted: 0,
             disable_alerted: 0,
             periods: BTreeMap::new(),
@@ -128,14 +128,14 @@ impl Default for ServiceRecord {
     }
 }
 
-/// Something that may be worth an alert.
+/// An event that may raise alerts.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct AlertEvent<'a> {
     pub(super) occasion: AlertKind,
     pub(super) exit: i32,
-    /// What the alert gets to read.
+    /// The alert program's standard input.
     pub(super) output: &'a str,
-    /// Which service a trap was meant for that nobody knows.
+    /// The unknown service that a trap was addressed to.
     pub(super) intended: Option<&'a str>,
 }
 
@@ -148,13 +148,13 @@ impl ServiceRecord {
         (self.last_status, self.status) = (self.status, status);
     }
 
-    /// Whether it differs from what it was in a way that must outlive a power cut. A service that
-    /// is asked and answers as before writes nothing to the disk.
-    pub(super) fn matters_after(&self, before: &ServiceRecord) -> bool {
-        let told = |it: &ServiceRecord| {
-            (it.status, it.trouble, it.ack_alerted, it.disable_alerted, it.until)
+    /// Whether the change from `before` must survive a power cut. A repeated result causes no
+    /// write.
+    pub(super) fn needs_saving(&self, before: &ServiceRecord) -> bool {
+        let significant = |it: &ServiceRecord| {
+            (it.status, it.failure_id, it.ack_alerted, it.disable_alerted, it.until)
         };
-        told(self) != told(before)
+        significant(self) != significant(before)
             || self.saved_trap != before.saved_trap
             || self.periods != before.periods
             || self.due_certificate() != before.due_certificate()
@@ -164,24 +164,24 @@ impl ServiceRecord {
         self.certificate.filter(|certificate| certificate.is_due)
     }
 
-    /// Notes the response time and the certificate of an answer.
+    /// Records the response time and the certificate of a result.
     pub(super) fn measure(&mut self, outcome: &RunResult, now: &MonTime) {
-        let is_well = outcome.exit == Some(0);
-        self.times_us.push(outcome.took_us.filter(|_| is_well));
+        let is_ok = outcome.exit == Some(0);
+        self.times_us.push(outcome.took_us.filter(|_| is_ok));
         self.times_us.drain(..self.times_us.len().saturating_sub(TIMES_KEPT));
         let was_noted = self.certificate.is_some_and(|known| known.is_noted);
-        // A server that fails may show none; one that works without has none any more.
-        let known = self.certificate.filter(|_| !is_well).map(|known| known.expires);
+        // Keep the known certificate after a failure, which may have prevented the handshake.
+        let known = self.certificate.filter(|_| !is_ok).map(|known| known.expires);
         self.certificate = outcome.certificate_expires.or(known).map(|expires| {
             let is_due = expires.saturating_sub_unsigned(now.wall) < CERTIFICATE_WARNING;
             WatchedCertificate { expires, is_due, is_noted: is_due && was_noted }
         });
     }
 
-    /// Notes a failure. Its output is noted after the alerts, which compare it with the one before.
+    /// Records a failure. The caller sets `output` later, because alerts need the previous one.
     pub(super) fn fail(&mut self, now: &MonTime) {
         if self.first_failure == 0 {
-            (self.first_failure, self.trouble) = (now.wall.max(1), self.trouble + 1);
+            (self.first_failure, self.failure_id) = (now.wall.max(1), self.failure_id + 1);
         }
         (self.last_failure, self.failures) = (now.wall, self.failures + 1);
         self.set_status(FAILED);
@@ -193,70 +193,71 @@ impl ServiceRecord {
             self.recovered = now.wall;
         }
         (self.first_failure, self.failures, self.last_success) = (0, 0, now.wall);
-        self.periods.retain(|name, tally| {
-            *tally = PeriodCounters { last_alert: tally.last_alert, ..PeriodCounters::default() };
+        self.periods.retain(|name, counters| {
+            *counters =
+                PeriodCounters { last_alert: counters.last_alert, ..PeriodCounters::default() };
             let period = periods.iter().find(|period| period.name == *name);
             period.and_then(Period::every).is_some_and(|(_, same)| same == Sameness::Strict)
         });
     }
 
-    /// Whether this output has another summary than the last failure; blanks do not count.
+    /// Whether the summary differs from the previous one, ignoring whitespace.
     pub(super) fn is_other_failure(&self, output: &str) -> bool {
         let letters = |text: &str| summary(text).replace(char::is_whitespace, "");
         letters(output) != letters(&self.output)
     }
 
-    /// What was acknowledged has become something else: it is counted and alerted anew.
-    pub(super) fn begin_anew(&mut self) {
-        (self.trouble, self.failures) = (self.trouble + 1, 1);
-        for tally in self.periods.values_mut() {
-            *tally = PeriodCounters { sent: tally.sent, ..PeriodCounters::default() };
+    /// Treats an acknowledged failure whose summary has changed as a new failure.
+    pub(super) fn start_new_failure(&mut self) {
+        (self.failure_id, self.failures) = (self.failure_id + 1, 1);
+        for counters in self.periods.values_mut() {
+            *counters = PeriodCounters { sent: counters.sent, ..PeriodCounters::default() };
         }
     }
 
-    /// A period without a label is known by its times. If somebody has changed them, it goes on
-    /// with what was counted under the old ones.
-    pub(super) fn follow(&mut self, periods: &[Period]) {
+    /// Moves the counters of removed periods to new ones. An unlabelled period is named after its
+    /// times, so editing them would otherwise reset its counters.
+    pub(super) fn migrate_counters(&mut self, periods: &[Period]) {
         for period in periods {
             let is_gone = |name: &&String| !periods.iter().any(|known| known.name == **name);
             if !self.periods.contains_key(&period.name)
                 && let Some(old) = self.periods.keys().find(is_gone).cloned()
-                && let Some(tally) = self.periods.remove(&old)
+                && let Some(counters) = self.periods.remove(&old)
             {
-                self.periods.insert(period.name.clone(), tally);
+                self.periods.insert(period.name.clone(), counters);
             }
         }
     }
 
-    /// The alerts that a period sends for this news; it notes that they were sent.
+    /// The alert commands that a period runs for this event. Counts them as sent.
     pub(super) fn alerts<'a>(
         &mut self,
         period: &'a Period,
-        news: &AlertEvent,
+        event: &AlertEvent,
         now: &MonTime,
     ) -> Vec<&'a str> {
-        // Who does not know the time of the day rather alerts at the wrong one.
+        // If the clock is not set, alert regardless of the period.
         if !now.is_in(&period.when).unwrap_or(true) {
             return Vec::new();
         }
-        let mut tally = self.periods.get(&period.name).copied().unwrap_or_default();
-        let known = tally.sent > 0 || period.settings.is_on("no_comp_alerts");
-        let due = match news.occasion {
+        let mut counters = self.periods.get(&period.name).copied().unwrap_or_default();
+        let known = counters.sent > 0 || period.settings.is_on("no_comp_alerts");
+        let due = match event.occasion {
             AlertKind::Up => {
                 let least = period.settings.seconds("upalertafter").unwrap_or(0);
                 known && now.since(self.first_failure) >= least
             }
             AlertKind::Ack => known,
-            occasion if occasion.is_failure() => self.is_due(period, &mut tally, news, now),
+            occasion if occasion.is_failure() => self.is_due(period, &mut counters, event, now),
             _ => true,
         };
-        let alerts = period.alerts(news.occasion.names().keyword, news.exit).filter(|_| due);
+        let alerts = period.alerts(event.occasion.names().keyword, event.exit).filter(|_| due);
         let alerts: Vec<&str> = alerts.collect();
-        if !alerts.is_empty() && news.occasion.is_failure() {
-            (tally.sent, tally.last_alert) = (tally.sent + 1, now.wall);
+        if !alerts.is_empty() && event.occasion.is_failure() {
+            (counters.sent, counters.last_alert) = (counters.sent + 1, now.wall);
         }
-        if tally != PeriodCounters::default() {
-            self.periods.insert(period.name.clone(), tally);
+        if counters != PeriodCounters::default() {
+            self.periods.insert(period.name.clone(), counters);
         }
         alerts
     }
@@ -264,25 +265,25 @@ impl ServiceRecord {
     fn is_due(
         &self,
         period: &Period,
-        tally: &mut PeriodCounters,
-        news: &AlertEvent,
+        counters: &mut PeriodCounters,
+        event: &AlertEvent,
         now: &MonTime,
     ) -> bool {
         let most = period.settings.count("numalerts").filter(|most| *most > 0);
-        if period.exits().is_some_and(|exits| !exits.contains(&news.exit))
-            || most.is_some_and(|most| tally.sent >= most)
+        if period.exits().is_some_and(|exits| !exits.contains(&event.exit))
+            || most.is_some_and(|most| counters.sent >= most)
         {
             return false;
         }
-        // After a clock was set back, nobody waits for it to come to the same time again.
-        (tally.last_alert, tally.window) =
-            (tally.last_alert.min(now.wall), tally.window.min(now.wall));
+        // A clock that was set back must not delay alerts.
+        (counters.last_alert, counters.window) =
+            (counters.last_alert.min(now.wall), counters.window.min(now.wall));
         if let Some((time, sameness)) = period.every()
-            && tally.last_alert != 0
-            && now.since(tally.last_alert) < time
+            && counters.last_alert != 0
+            && now.since(counters.last_alert) < time
             && match sameness {
-                Sameness::Summary => summary(&self.output) == summary(news.output),
-                Sameness::Detail => self.output == news.output,
+                Sameness::Summary => summary(&self.output) == summary(event.output),
+                Sameness::Detail => self.output == event.output,
                 Sameness::Outage | Sameness::Strict => true,
             }
         {
@@ -292,21 +293,21 @@ impl ServiceRecord {
             None => true,
             Some(AlertAfter::Failures(least)) => self.failures >= least,
             Some(AlertAfter::Time(time)) => {
-                tally.window = if tally.window == 0 { now.wall } else { tally.window };
-                now.since(tally.window) > time
+                counters.window = if counters.window == 0 { now.wall } else { counters.window };
+                now.since(counters.window) > time
             }
             Some(AlertAfter::Within(least, time)) => {
-                if tally.window == 0 || now.since(tally.window) > time {
-                    (tally.window, tally.failures) = (now.wall, 0);
+                if counters.window == 0 || now.since(counters.window) > time {
+                    (counters.window, counters.failures) = (now.wall, 0);
                 }
-                tally.failures += 1;
-                tally.failures >= least
+                counters.failures += 1;
+                counters.failures >= least
             }
         }
     }
 }
 
-/// Text from outside as one short line that steers no terminal.
+/// Reduces untrusted text to one short line without control characters.
 pub(super) fn one_line(text: &str) -> String {
     latido_checks::plain(text).chars().take(LINE_MAX).collect()
 }

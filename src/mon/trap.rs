@@ -16,7 +16,7 @@ use std::net::IpAddr;
 /// The oldest format version that mon accepts.
 const VERSION: f64 = 0.3807;
 /// The allowed clock skew for encrypted traps, in seconds.
-const CLOCKS: u64 = 300;
+const CLOCK_SKEW_MAX: u64 = 300;
 /// The maximum number of traps remembered for replay detection.
 const SEEN_MAX: usize = 1 << 18;
 /// The limit for summary and detail, in bytes: thousands of traps may be queued for another node.
@@ -80,19 +80,19 @@ impl Trap {
     pub(super) fn deliver(
         &self,
         from: &str,
-        board: &mut Scheduler,
+        scheduler: &mut Scheduler,
         now: &MonTime,
     ) -> Result<(), String> {
         let Trap { watch, service, status, summary, detail } = self;
         let names =
             [format!("{watch} {service}"), format!("default {service}"), "default default".into()];
         let meant = super::service_state::one_line(&format!("{watch}:{service}"));
-        let Some(found) = names.iter().position(|name| board.find(name).is_some()) else {
+        let Some(found) = names.iter().position(|name| scheduler.find(name).is_some()) else {
             return Err(format!("unknown service {meant}"));
         };
         let mut output = format!("{summary}\n{detail}");
         output.truncate(output.floor_char_boundary(TEXT_MAX));
-        let deed = ServiceAction {
+        let action = ServiceAction {
             service: names[found].clone(),
             what: "trap".to_owned(),
             outcome: RunResult::of(*status, output),
@@ -100,7 +100,7 @@ impl Trap {
             intended: (found > 0).then_some(meant),
             waits_since: 0,
         };
-        board.order(deed, now);
+        scheduler.submit(action, now);
         Ok(())
     }
 }
@@ -121,7 +121,7 @@ pub(super) struct TrapFilter {
     /// Whether clear-text passwords are accepted.
     clear: bool,
     /// Verified passwords, cached by their `auth.cf` entry because crypt(3) is deliberately slow.
-    right: BTreeMap<String, String>,
+    verified: BTreeMap<String, String>,
     /// Recently accepted encrypted traps: timestamp and part of the nonce.
     seen: BTreeSet<(u64, [u8; 8])>,
 }
@@ -144,8 +144,8 @@ impl TrapFilter {
             };
             rules.extend(addresses.into_iter().map(|it| (it, user.clone(), password.clone())));
         }
-        let seen = before.map(|gate| gate.seen).unwrap_or_default();
-        TrapFilter { rules, clear, right: BTreeMap::new(), seen }
+        let seen = before.map(|filter| filter.seen).unwrap_or_default();
+        TrapFilter { rules, clear, verified: BTreeMap::new(), seen }
     }
 
     /// The trap, or why it is refused.
@@ -171,11 +171,12 @@ impl TrapFilter {
             return Err("clear-text passwords require `clear_passwords`".to_owned());
         }
         let given = field(text, "pas").unwrap_or_default();
-        let was_right = self.right.get(&known).is_some_and(|it| password::is_same(it, &given));
-        if !(was_right || password::is_same(&known, &given) || password::fits(&given, &known)) {
+        let was_verified =
+            self.verified.get(&known).is_some_and(|it| password::is_same(it, &given));
+        if !(was_verified || password::is_same(&known, &given) || password::fits(&given, &known)) {
             return Err("wrong password".to_owned());
         }
-        self.right.insert(known, given);
+        self.verified.insert(known, given);
         Trap::read(text)
     }
 
@@ -189,10 +190,10 @@ impl TrapFilter {
         let text = open(&key(known), user.as_bytes(), &sealed).ok_or("wrong password")?;
         let text = String::from_utf8_lossy(&text);
         let time: u64 = field(&text, "tsp").and_then(|time| time.parse().ok()).unwrap_or(0);
-        if time.abs_diff(now.wall) > CLOCKS {
+        if time.abs_diff(now.wall) > CLOCK_SKEW_MAX {
             return Err("timestamp out of range: synchronise both clocks".to_owned());
         }
-        while self.seen.first().is_some_and(|(oldest, _)| now.since(*oldest) > CLOCKS) {
+        while self.seen.first().is_some_and(|(oldest, _)| now.since(*oldest) > CLOCK_SKEW_MAX) {
             self.seen.pop_first();
         }
         let nonce = sealed.get(1..9).and_then(|part| part.try_into().ok()).unwrap_or_default();
@@ -208,7 +209,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_auth_cf_allows_comes_in() {
+    fn only_traps_allowed_by_auth_cf_are_accepted() {
         let rule = |host: &str, user: &str, word: &str| [host, user, word].map(str::to_owned);
         // The crypt(3) hash of `secret`.
         let traps = vec![rule("127.0.0.1", "*", "*"), rule("192.0.2.7", "cron", "abNANd1rDfiNc")];
@@ -221,19 +222,19 @@ mod tests {
         let clear = |word: &str| format!("{plain}usr='cron'\npas='{word}'\n");
         let sealed = |word: &str, age| trap.datagram(now.wall - age, Some(("cron", word)));
 
-        let mut gate = TrapFilter::new(&auth, false, None);
-        assert_eq!(gate.admit(&plain, here, &now), Ok(trap.clone()));
+        let mut filter = TrapFilter::new(&auth, false, None);
+        assert_eq!(filter.admit(&plain, here, &now), Ok(trap.clone()));
         let good = sealed("abNANd1rDfiNc", 0);
-        assert!(gate.admit(&good, stranger, &now).is_err());
-        assert_eq!(gate.admit(&good, there, &now), Ok(trap.clone()));
+        assert!(filter.admit(&good, stranger, &now).is_err());
+        assert_eq!(filter.admit(&good, there, &now), Ok(trap.clone()));
         for text in
             [good, plain.clone(), clear("secret"), sealed("other", 0), sealed("abNANd1rDfiNc", 301)]
         {
-            assert!(gate.admit(&text, there, &now).is_err(), "{text}");
+            assert!(filter.admit(&text, there, &now).is_err(), "{text}");
         }
-        let mut gate = TrapFilter::new(&auth, true, None);
-        assert_eq!(gate.admit(&clear("secret"), there, &now), Ok(trap));
-        assert!(gate.admit(&clear("guess"), there, &now).is_err());
-        assert!(gate.admit(&clear(""), there, &now).is_err());
+        let mut filter = TrapFilter::new(&auth, true, None);
+        assert_eq!(filter.admit(&clear("secret"), there, &now), Ok(trap));
+        assert!(filter.admit(&clear("guess"), there, &now).is_err());
+        assert!(filter.admit(&clear(""), there, &now).is_err());
     }
 }

@@ -1,8 +1,8 @@
-//! Watchers without processes, sockets and clocks: for tests that let days pass in a second.
+//! Simulated watchers for tests, without processes, sockets or real time.
 use super::alert::summary;
 use super::ledger::Ledger;
 use super::now::MonTime;
-use super::peers::{SentToPeer, take};
+use super::peers::{SentToPeer, apply_update};
 use super::placement::MonCluster;
 use super::scheduler::{DisableTarget, RunResult, Scheduler};
 use super::trap::Trap;
@@ -12,17 +12,17 @@ use std::time::Duration;
 /// An alert that was sent.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SentAlert {
-    /// When it was decided, in seconds since 1970.
+    /// When it was raised, in Unix seconds.
     pub time: u64,
     /// `WATCH SERVICE`.
     pub service: String,
-    /// As `MON_ALERTTYPE` has it.
+    /// The value of `MON_ALERTTYPE`.
     pub kind: String,
     /// The program with its arguments.
     pub line: String,
     /// The first line of its input.
     pub summary: String,
-    /// Its hosts, between blanks.
+    /// Its hosts, separated by spaces.
     pub hosts: String,
     /// Its variables.
     pub variables: Vec<(String, String)>,
@@ -30,26 +30,26 @@ pub struct SentAlert {
     pub node: usize,
 }
 
-/// What a monitor answers: by the node that asks, `WATCH SERVICE`, the hosts and the time, the exit
-/// code and the output.
+/// A simulated monitor. Takes the node, `WATCH SERVICE`, the hosts and the time, and returns the
+/// exit code and the output.
 pub type MonitorFn<'a> = &'a dyn Fn(usize, &str, &[String], u64) -> (i32, String);
 
-/// Nodes that watch by the same plan, and have one group.
+/// A simulated cluster with one plan and one group.
 pub struct SimSite {
     plan: MonPlan,
     names: Vec<String>,
     /// `None`: that node is off.
-    pub(super) boards: Vec<Option<Scheduler>>,
-    /// What each has on its disk.
+    pub(super) schedulers: Vec<Option<Scheduler>>,
+    /// Each node's saved ledger.
     pub(super) disks: Vec<Vec<u8>>,
-    /// What each has told each other one.
-    told: Vec<Vec<SentToPeer>>,
+    /// Replication progress, indexed by sender and receiver.
+    sent_to: Vec<Vec<SentToPeer>>,
     pub(super) now: MonTime,
     /// Who owns the group.
     pub owner: Option<usize>,
-    /// This node has not heard yet who owns it.
+    /// A node that does not know the owner yet.
     pub(super) unaware: Option<usize>,
-    /// Alerts wait: they are decided, and not sent.
+    /// Alerts are raised but not sent.
     pub alerts_hang: bool,
     /// The watchers do not reach each other, though their engines do.
     pub is_cut: bool,
@@ -60,14 +60,16 @@ pub struct SimSite {
 }
 
 impl SimSite {
-    /// So many nodes, started at this time. The first one owns the group.
+    /// Starts `nodes` nodes at a Unix time. The first one owns the group.
     pub fn new(plan: &MonPlan, nodes: usize, time: u64) -> SimSite {
         let mut site = SimSite {
             plan: plan.clone(),
             names: (0..nodes).map(|node| format!("node{node}")).collect(),
-            boards: (0..nodes).map(|_| None).collect(),
+            schedulers: (0..nodes).map(|_| None).collect(),
             disks: vec![Vec::new(); nodes],
-            told: (0..nodes).map(|_| (0..nodes).map(|_| SentToPeer::default()).collect()).collect(),
+            sent_to: (0..nodes)
+                .map(|_| (0..nodes).map(|_| SentToPeer::default()).collect())
+                .collect(),
             now: MonTime::at(time, 1000),
             owner: Some(0),
             unaware: None,
@@ -85,52 +87,54 @@ impl SimSite {
         self.now.wall
     }
 
-    /// Switches a node on, with what it has on its disk.
+    /// Starts a node from its saved ledger.
     pub fn start(&mut self, node: usize) {
         let name = &self.names[node];
         let mut ledger = Ledger::new(name);
         self.disks[node].split(|byte| *byte == b'\n').for_each(|line| ledger.merge(line));
         let parts = (self.plan.clone(), ledger, MonCluster::new(name, &self.names));
-        self.boards[node] = Some(Scheduler::new(parts, true, 7, &self.now));
+        self.schedulers[node] = Some(Scheduler::new(parts, true, 7, &self.now));
         for other in 0..self.names.len() {
-            (self.told[node][other], self.told[other][node]) = Default::default();
+            (self.sent_to[node][other], self.sent_to[other][node]) = Default::default();
         }
     }
 
-    /// Cuts its power.
+    /// Cuts a node's power.
     pub fn kill(&mut self, node: usize) {
-        self.boards[node] = None;
+        self.schedulers[node] = None;
     }
 
     /// Lets one second pass.
     pub fn second(&mut self, monitors: MonitorFn<'_>) {
-        self.now = MonTime::at(self.now.wall + 1, self.now.steady + 1);
-        let (now, alive) = (self.now, self.boards.iter().map(Option::is_some).collect::<Vec<_>>());
-        for (node, board) in self.boards.iter_mut().enumerate() {
-            let Some(board) = board else { continue };
-            for (known, alive) in board.cluster.nodes.iter_mut().zip(&alive) {
-                known.alive = alive.then(|| known.alive.unwrap_or(now.steady));
-                known.trouble = self.is_cut.then(|| ("no answer".into(), 0));
+        self.now = MonTime::at(self.now.wall + 1, self.now.monotonic + 1);
+        let (now, alive) =
+            (self.now, self.schedulers.iter().map(Option::is_some).collect::<Vec<_>>());
+        for (node, scheduler) in self.schedulers.iter_mut().enumerate() {
+            let Some(scheduler) = scheduler else { continue };
+            for (known, alive) in scheduler.cluster.nodes.iter_mut().zip(&alive) {
+                known.alive = alive.then(|| known.alive.unwrap_or(now.monotonic));
+                known.connect_error = self.is_cut.then(|| ("no answer".into(), 0));
             }
             let owner = self.owner.filter(|_| self.unaware != Some(node));
             let owner = owner.map(|owner| self.names[owner].clone());
             let groups = Some(vec![("group".to_owned(), owner)]);
-            if std::mem::replace(&mut board.cluster.groups, groups) != board.cluster.groups {
-                board.place(&now);
+            if std::mem::replace(&mut scheduler.cluster.groups, groups) != scheduler.cluster.groups
+            {
+                scheduler.assign_services(&now);
             }
-            board.look_around(&now);
-            for question in board.tick(&now) {
-                let name = format!("{} {}", question.watch, question.service);
-                let (exit, output) = monitors(node, &name, &question.hosts, now.wall);
+            scheduler.review_peers(&now);
+            for run in scheduler.tick(&now) {
+                let name = format!("{} {}", run.watch, run.service);
+                let (exit, output) = monitors(node, &name, &run.hosts, now.wall);
                 let outcome = RunResult::of(exit, output).or_took(Duration::from_millis(2));
                 let outcome = RunResult { certificate_expires: self.certificate, ..outcome };
-                board.answered(&question, &outcome, &now);
+                scheduler.handle_result(&run, &outcome, &now);
             }
             if !self.alerts_hang {
-                send(board, node, &mut self.sent, &now);
+                send(scheduler, node, &mut self.sent, &now);
             }
-            if std::mem::take(&mut board.ledger.unsaved) {
-                self.disks[node] = board.ledger.lines(0, None, usize::MAX).0;
+            if std::mem::take(&mut scheduler.ledger.unsaved) {
+                self.disks[node] = scheduler.ledger.lines(0, None, usize::MAX).0;
             }
         }
         if !self.is_cut {
@@ -141,42 +145,42 @@ impl SimSite {
     fn exchange(&mut self) {
         let count = self.names.len();
         for (from, to) in (0..count * count).map(|pair| (pair / count, pair % count)) {
-            let Ok([Some(sender), Some(receiver)]) = self.boards.get_disjoint_mut([from, to])
+            let Ok([Some(sender), Some(receiver)]) = self.schedulers.get_disjoint_mut([from, to])
             else {
                 continue;
             };
-            let (letter, _) = self.told[from][to].letter(sender, &self.names[to], &self.now);
-            take(receiver, &self.names[from], &letter, &self.now);
+            let (update, _) = self.sent_to[from][to].update(sender, &self.names[to], &self.now);
+            apply_update(receiver, &self.names[from], &update, &self.now);
         }
     }
 
-    /// A trap arrives at a node. Whether it has a service for it.
+    /// Delivers a trap to a node. Returns whether a service accepted it.
     pub fn trap(&mut self, node: usize, trap: &Trap) -> bool {
-        let board = self.boards[node].as_mut();
-        board.is_some_and(|board| trap.deliver("127.0.0.1", board, &self.now).is_ok())
+        let scheduler = self.schedulers[node].as_mut();
+        scheduler.is_some_and(|scheduler| trap.deliver("127.0.0.1", scheduler, &self.now).is_ok())
     }
 
-    /// Somebody gives a node a command as to mon: `ack`, `disable` or `enable`. Whether it is done.
+    /// Runs mon's `ack`, `disable` or `enable` on a node. Returns whether it succeeded.
     pub fn command(&mut self, node: usize, line: &str) -> bool {
-        let Some(board) = &mut self.boards[node] else { return false };
+        let Some(scheduler) = &mut self.schedulers[node] else { return false };
         let words: Vec<&str> = line.split(' ').collect();
-        let unit = |at: usize| board.find(&words.get(at..at + 2)?.join(" "));
-        let subject = match (&words[..], unit(1), unit(2)) {
-            (["ack", _, _, why], Some(unit), _) => {
-                return board.acknowledge(unit, &format!(": {why}"), &self.now);
+        let slot = |at: usize| scheduler.find(&words.get(at..at + 2)?.join(" "));
+        let subject = match (&words[..], slot(1), slot(2)) {
+            (["ack", _, _, why], Some(slot), _) => {
+                return scheduler.acknowledge(slot, &format!(": {why}"), &self.now);
             }
-            ([_, "service", ..], _, Some(unit)) => DisableTarget::Service(unit),
+            ([_, "service", ..], _, Some(slot)) => DisableTarget::Service(slot),
             ([_, "watch", name], ..) => DisableTarget::Watch(name),
             ([_, "host", name], ..) => DisableTarget::Host(name),
             _ => return false,
         };
-        board.disable(subject, (words[0] == "disable").then_some(""), &self.now);
+        scheduler.disable(subject, (words[0] == "disable").then_some(""), &self.now);
         true
     }
 }
 
-fn send(board: &mut Scheduler, node: usize, sent: &mut Vec<SentAlert>, now: &MonTime) {
-    while let due @ [_, ..] = &board.due_alerts(now)[..] {
+fn send(scheduler: &mut Scheduler, node: usize, sent: &mut Vec<SentAlert>, now: &MonTime) {
+    while let due @ [_, ..] = &scheduler.due_alerts(now)[..] {
         for sending in due {
             let alert = &sending.alert;
             sent.push(SentAlert {
@@ -189,7 +193,7 @@ fn send(board: &mut Scheduler, node: usize, sent: &mut Vec<SentAlert>, now: &Mon
                 variables: alert.variables.clone(),
                 node,
             });
-            board.sent(sending.clone(), &RunResult::of(0, String::new()), now);
+            scheduler.sent(sending.clone(), &RunResult::of(0, String::new()), now);
         }
     }
 }

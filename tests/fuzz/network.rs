@@ -7,7 +7,7 @@ use proptest::prelude::*;
 fn fuzz_kept_messages() {
     kept("trap", latido_mon::fuzz::trap);
     kept("moncmd", latido_mon::fuzz::commands);
-    kept("mon_exchange", latido_mon::fuzz::letter);
+    kept("mon_exchange", latido_mon::fuzz::peer_update);
     kept("web_exchange", latido_web::fuzz::exchange);
     kept("http_headers", latido_web::fuzz::headers);
     kept("sync", latido_sync::fuzz::lines);

@@ -3,7 +3,7 @@
 use super::super::Trap;
 use super::super::alert::AlertKind;
 use super::super::escape::{escape, unescape};
-use super::super::now::{MonTime, in_words};
+use super::super::now::{MonTime, format_ctime};
 use super::super::scheduler::{DisableTarget, RunResult, Scheduler, ServiceAction};
 use super::super::service_state::one_line;
 use super::super::watcher::Watcher;
@@ -16,9 +16,9 @@ use std::time::Duration;
 /// The protocol version of mon 1.3.6.
 const VERSION: &str = "9745";
 /// The reply delay after a wrong password.
-const WRONG: Duration = Duration::from_secs(1);
+const LOGIN_FAILURE_DELAY: Duration = Duration::from_secs(1);
 /// The commands that are recorded in the history with the user's name.
-const NOTED: [&str; 8] = ["ack", "disable", "enable", "stop", "start", "reset", "set", "term"];
+const AUDITED: [&str; 8] = ["ack", "disable", "enable", "stop", "start", "reset", "set", "term"];
 /// mon's names of the values of `opstatus`.
 const STATUSES: [&str; 8] =
     ["fail", "ok", "coldstart", "warmstart", "linkdown", "unknown", "timeout", "untested"];
@@ -54,17 +54,18 @@ impl MonSession {
     pub(super) fn answer(&mut self, watcher: &Watcher, line: &str) -> String {
         let (command, rest) = split(line);
         let command = command.to_ascii_lowercase();
-        let reply = match FREE_COMMANDS.contains(&command.as_str()) || self.may(watcher, &command) {
-            true => self.carry_out(watcher, &command, rest),
-            false => Err("command could not be executed: auth.cf does not allow it".to_owned()),
-        };
-        if reply.is_ok() && NOTED.contains(&command.as_str()) {
+        let reply =
+            match FREE_COMMANDS.contains(&command.as_str()) || self.is_allowed(watcher, &command) {
+                true => self.execute(watcher, &command, rest),
+                false => Err("command could not be executed: auth.cf does not allow it".to_owned()),
+            };
+        if reply.is_ok() && AUDITED.contains(&command.as_str()) {
             watcher.note_command(&self.name(), &format!("{command} {}", unescape(rest)));
         }
         reply_text((&command, rest), reply, &watcher.node)
     }
 
-    fn may(&self, watcher: &Watcher, command: &str) -> bool {
+    fn is_allowed(&self, watcher: &Watcher, command: &str) -> bool {
         self.from.is_none()
             || watcher.auth().is_some_and(|it| it.allows(self.user.as_deref(), command))
     }
@@ -77,7 +78,7 @@ impl MonSession {
             .unwrap_or_else(|| "root".into())
     }
 
-    fn carry_out(&mut self, watcher: &Watcher, command: &str, rest: &str) -> MonReply {
+    fn execute(&mut self, watcher: &Watcher, command: &str, rest: &str) -> MonReply {
         let done =
             |done: bool, why: &str| if done { Ok(String::new()) } else { Err(why.to_owned()) };
         let own = self.from.is_none();
@@ -87,34 +88,38 @@ impl MonSession {
             ("version", _) => return Ok(format!("version {VERSION}\n")),
             ("login", _) => return done(self.log_in(watcher, split(rest)), ""),
             ("checkauth", asked) => {
-                return done(self.may(watcher, asked), "command could not be executed");
+                return done(self.is_allowed(watcher, asked), "command could not be executed");
             }
             ("reset", _) | ("reload", "auth") => {
                 let failed = |why| format!("{why}\n{command} failed, error in config file");
-                watcher.read_again(true).map_err(failed)?;
+                watcher.reload_config(true).map_err(failed)?;
                 if rest.contains("stopped") {
-                    watcher
-                        .with(|board, now| board.disable(DisableTarget::Scheduler, Some(""), now));
+                    watcher.with(|scheduler, now| {
+                        scheduler.disable(DisableTarget::Scheduler, Some(""), now)
+                    });
                 }
             }
             ("test", "config") => {
                 let failed =
                     |why| format!("{why}\ntest config completed, errors found in config file");
-                watcher.read_again(false).map_err(failed)?;
+                watcher.reload_config(false).map_err(failed)?;
             }
             // State is always saved and loaded automatically.
             ("savestate" | "loadstate", _) => {}
             ("because", _) if own => self.reason = unescape(rest),
             ("overview", _) if own => {
-                let overview = watcher.with(|board, now| board.overview(now));
+                let overview = watcher.with(|scheduler, now| scheduler.overview(now));
                 let text = serde_json::to_vec(&overview).map_err(|error| error.to_string())?;
                 return Ok(format!("{}\n", String::from_utf8_lossy(&text)));
             }
             ("trap", _) if own => {
                 let trap = Trap::read(&unescape(rest))?;
-                watcher.with(|board, now| trap.deliver(&watcher.node, board, now))?;
+                watcher.with(|scheduler, now| trap.deliver(&watcher.node, scheduler, now))?;
             }
-            _ => return watcher.with(|board, now| self.on_board(board, (command, rest), now)),
+            _ => {
+                return watcher
+                    .with(|scheduler, now| self.run_on_scheduler(scheduler, (command, rest), now));
+            }
         }
         Ok(String::new())
     }
@@ -132,66 +137,78 @@ impl MonSession {
             || known.is_some_and(|(_, hash)| !given.is_empty() && password::fits(given, hash));
         match right {
             true => self.user = Some(one_line(user)),
-            false => std::thread::sleep(WRONG),
+            false => std::thread::sleep(LOGIN_FAILURE_DELAY),
         }
         right
     }
 
-    pub(crate) fn on_board(
+    pub(crate) fn run_on_scheduler(
         &mut self,
-        board: &mut Scheduler,
+        scheduler: &mut Scheduler,
         (command, rest): (&str, &str),
         now: &MonTime,
     ) -> MonReply {
         let (first, after) = split(rest);
         match (command, first) {
-            ("list", _) => return lists::list(board, self.view.as_deref(), (first, after), now),
-            ("servertime", _) => return Ok(format!("{} {}\n", now.wall, in_words(now.wall))),
-            ("setview", _) if rest.is_empty() || board.plan.views.iter().any(|it| it.0 == rest) => {
+            ("list", _) => {
+                return lists::list(scheduler, self.view.as_deref(), (first, after), now);
+            }
+            ("servertime", _) => return Ok(format!("{} {}\n", now.wall, format_ctime(now.wall))),
+            ("setview", _)
+                if rest.is_empty() || scheduler.plan.views.iter().any(|it| it.0 == rest) =>
+            {
                 self.view = Some(rest.to_owned()).filter(|view| !view.is_empty());
                 return Ok(self.view("selecting view {}"));
             }
             ("setview", _) => return Err(format!("unknown view {rest}")),
             ("getview", _) => return Ok(self.view("view {} selected")),
-            ("stop", _) => board.disable(DisableTarget::Scheduler, Some(""), now),
-            ("start", _) => board.disable(DisableTarget::Scheduler, None, now),
-            ("term", _) => (board.ending, self.is_over) = (true, true),
-            ("enable", _) => switch(board, (first, after), None, now)?,
+            ("stop", _) => scheduler.disable(DisableTarget::Scheduler, Some(""), now),
+            ("start", _) => scheduler.disable(DisableTarget::Scheduler, None, now),
+            ("term", _) => (scheduler.shutting_down, self.is_over) = (true, true),
+            ("enable", _) => set_disabled(scheduler, (first, after), None, now)?,
             ("disable", _) => {
                 let text = format!("{}: {}", self.name(), self.reason);
-                switch(board, (first, after), Some(text.trim_end_matches([':', ' '])), now)?;
+                set_disabled(
+                    scheduler,
+                    (first, after),
+                    Some(text.trim_end_matches([':', ' '])),
+                    now,
+                )?;
             }
             ("ack", _) => {
-                let (unit, comment) = service(board, rest)?;
-                if !board.acknowledge(unit, &format!("{}: {}", self.name(), unescape(comment)), now)
-                {
+                let (slot, comment) = service(scheduler, rest)?;
+                if !scheduler.acknowledge(
+                    slot,
+                    &format!("{}: {}", self.name(), unescape(comment)),
+                    now,
+                ) {
                     return Err("service is in a non-failure state".to_owned());
                 }
             }
-            ("test", "monitor") => order(board, after, ("test", 0), now)?,
-            ("test", _) => test_alerts(board, (first, after), now)?,
-            ("clear", "timers") => order(board, after, ("clear", 0), now)?,
-            ("get", "maxkeep") => return Ok(format!("maxkeep = {}\n", board.history_length)),
+            ("test", "monitor") => submit(scheduler, after, ("test", 0), now)?,
+            ("test", _) => test_alerts(scheduler, (first, after), now)?,
+            ("clear", "timers") => submit(scheduler, after, ("clear", 0), now)?,
+            ("get", "maxkeep") => return Ok(format!("maxkeep = {}\n", scheduler.history_length)),
             ("set", "maxkeep") => {
-                board.history_length = after.parse().map_err(|_| "invalid number")?
+                scheduler.history_length = after.parse().map_err(|_| "invalid number")?
             }
             ("get", _) => {
-                let (unit, key) = service(board, rest)?;
-                let value = escape(&lists::value(board, unit, key, now));
+                let (slot, key) = service(scheduler, rest)?;
+                let value = escape(&lists::value(scheduler, slot, key, now));
                 return Ok(
-                    lists::data(&format!("{} {key}='{value}'", board.units[unit].name)) + "\n"
+                    lists::data(&format!("{} {key}='{value}'", scheduler.slots[slot].name)) + "\n"
                 );
             }
             ("set", _) => {
                 // In mon, access to `set` allows running any program.
-                let ("opstatus", status) = split(service(board, rest)?.1) else {
+                let ("opstatus", status) = split(service(scheduler, rest)?.1) else {
                     return Err("only opstatus and maxkeep can be set: change the file".to_owned());
                 };
                 let status = unescape(status);
                 let known = (0..)
                     .zip(STATUSES)
                     .find(|(n, name)| status == *name || status == n.to_string());
-                order(board, rest, ("set", known.ok_or("undefined opstatus")?.0), now)?;
+                submit(scheduler, rest, ("set", known.ok_or("undefined opstatus")?.0), now)?;
             }
             _ => return Err("invalid command".to_owned()),
         }
@@ -230,66 +247,66 @@ pub(crate) fn reply_text((command, rest): (&str, &str), reply: MonReply, node: &
     }
 }
 
-/// The unit that the first two words name, and the rest.
-fn service<'a>(board: &Scheduler, text: &'a str) -> Result<(usize, &'a str), String> {
+/// Parses `WATCH SERVICE`. Returns the service's slot and the remaining text.
+fn service<'a>(scheduler: &Scheduler, text: &'a str) -> Result<(usize, &'a str), String> {
     let (watch, rest) = split(text);
     let (service, rest) = split(rest);
-    let unit = board.find(&format!("{watch} {service}"));
-    Ok((unit.ok_or_else(|| format!("unknown service {watch}/{service}"))?, rest))
+    let slot = scheduler.find(&format!("{watch} {service}"));
+    Ok((slot.ok_or_else(|| format!("unknown service {watch}/{service}"))?, rest))
 }
 
-fn order(
-    board: &mut Scheduler,
+fn submit(
+    scheduler: &mut Scheduler,
     text: &str,
     (what, exit): (&str, i32),
     now: &MonTime,
 ) -> Result<(), String> {
-    let service = board.units[service(board, text)?.0].name.clone();
+    let service = scheduler.slots[service(scheduler, text)?.0].name.clone();
     let outcome = RunResult::of(exit, String::new());
-    board.order(
+    scheduler.submit(
         ServiceAction { service, what: what.to_owned(), outcome, ..ServiceAction::default() },
         now,
     );
     Ok(())
 }
 
-/// `text`: who disables it and why; `None`: it is enabled.
-fn switch(
-    board: &mut Scheduler,
+/// Disables the targets if `text` (the user and the reason) is given, and otherwise enables them.
+fn set_disabled(
+    scheduler: &mut Scheduler,
     (kind, names): (&str, &str),
     text: Option<&str>,
     now: &MonTime,
 ) -> Result<(), String> {
-    let plan = board.plan.clone();
+    let plan = scheduler.plan.clone();
     let is_host =
         |name: &str| plan.watches.iter().any(|it| it.hosts.iter().any(|host| host == name));
     let subjects = match kind {
         "watch" if plan.watch(names).is_some() => vec![DisableTarget::Watch(names)],
         "watch" => return Err(format!("unknown watch {names}")),
-        "service" => vec![DisableTarget::Service(service(board, names)?.0)],
+        "service" => vec![DisableTarget::Service(service(scheduler, names)?.0)],
         "host" => match names.split_whitespace().find(|name| !is_host(name)) {
             Some(name) => return Err(format!("host {name} is not in any watch")),
             None => names.split_whitespace().map(DisableTarget::Host).collect(),
         },
         _ => return Err("expected watch, service or host".to_owned()),
     };
-    subjects.into_iter().for_each(|subject| board.disable(subject, text, now));
+    subjects.into_iter().for_each(|subject| scheduler.disable(subject, text, now));
     Ok(())
 }
 
-/// `alert WATCH SERVICE EXIT PERIOD`; without the period: of all periods.
+/// Handles `test alert WATCH SERVICE EXIT [PERIOD]`. The default is all periods.
 fn test_alerts(
-    board: &mut Scheduler,
+    scheduler: &mut Scheduler,
     (keyword, rest): (&str, &str),
     now: &MonTime,
 ) -> Result<(), String> {
     let all =
         [AlertKind::Test, AlertKind::Up, AlertKind::Startup, AlertKind::Ack, AlertKind::Disable];
     let occasion = all.into_iter().find(|it| it.names().keyword == keyword).ok_or("test error")?;
-    let (unit, rest) = service(board, rest)?;
+    let (slot, rest) = service(scheduler, rest)?;
     let (exit, period) = split(rest);
     let period = Some(period).filter(|period| !period.is_empty());
-    match board.test_alerts(unit, (occasion, exit.parse().unwrap_or(1)), period, now) {
+    match scheduler.test_alerts(slot, (occasion, exit.parse().unwrap_or(1)), period, now) {
         0 => Err(format!("no such {keyword} is defined")),
         _ => Ok(()),
     }
@@ -311,20 +328,20 @@ mod tests {
         #[test]
         fn no_command_panics_and_no_data_looks_like_the_end_of_an_answer(
             words in vec(prop::sample::select(Vec::from_iter(WORDS.split(' '))), 200),
-            said in any::<String>(),
+            output in any::<String>(),
         ) {
             let plan = "[[watch]]\nname = 'w'\nmonitor = 'm'\ninterval = '1s'\ndepend = 'SELF:w'";
             let mut site = SimSite::new(&plan_of(plan).expect("valid"), 1, 1_800_000_000);
             let mut session = MonSession::from(None);
             for line in words.chunks(5) {
-                site.second(&|_, _, _, _| (1, format!("220 {said}\n520 {said}")));
-                let (board, now) = (site.boards[0].as_mut().expect("it is on"), site.now);
+                site.second(&|_, _, _, _| (1, format!("220 {output}\n520 {output}")));
+                let (scheduler, now) = (site.schedulers[0].as_mut().expect("it is on"), site.now);
                 for rest in (1..=5).map(|end| line[1..end].join(" ")) {
-                    let data = session.on_board(board, (line[0], &rest), &now).unwrap_or_default();
+                    let data = session.run_on_scheduler(scheduler, (line[0], &rest), &now).unwrap_or_default();
                     let is_end = |line: &str| line.starts_with("220 ") || line.starts_with("520 ");
                     prop_assert!(!data.lines().any(is_end));
                 }
-                let _ = Trap::read(&said);
+                let _ = Trap::read(&output);
             }
         }
     }

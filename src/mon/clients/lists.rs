@@ -6,7 +6,7 @@ use super::super::service_state::{FAILURES, SUCCESSES};
 use super::commands::MonReply;
 use latido_config::monitor::{Dependency, MonPlan, depends_on};
 
-/// A line of data, which no client must take for the end of the answer.
+/// Sanitises a data line, and indents it if it looks like a status line.
 pub(super) fn data(line: &str) -> String {
     let line = latido_checks::plain(line);
     let is_like_end = line.split_once(' ').is_some_and(|(first, _)| {
@@ -15,65 +15,66 @@ pub(super) fn data(line: &str) -> String {
     if is_like_end { format!(" {line}") } else { line }
 }
 
-/// `view`: only its watches.
+/// Handles `list`. A `view` restricts the reply to its watches.
 pub(super) fn list(
-    board: &Scheduler,
+    scheduler: &Scheduler,
     view: Option<&str>,
     (what, rest): (&str, &str),
     now: &MonTime,
 ) -> MonReply {
-    let plan = &*board.plan;
+    let plan = &*scheduler.plan;
     let shown = |watch: &str| is_shown(plan, view, watch);
-    let units = (0..board.units.len()).filter(|unit| shown(&board.units[*unit].of(plan).0.name));
-    let units: Vec<usize> = units.collect();
+    let slots =
+        (0..scheduler.slots.len()).filter(|slot| shown(&scheduler.slots[*slot].of(plan).0.name));
+    let slots: Vec<usize> = slots.collect();
     let each =
-        |line: &dyn Fn(usize) -> Vec<String>| units.iter().flat_map(|it| line(*it)).collect();
+        |line: &dyn Fn(usize) -> Vec<String>| slots.iter().flat_map(|it| line(*it)).collect();
     let with_status = |all: &[u8]| {
-        each(&|unit| {
+        each(&|slot| {
             Vec::from_iter(
-                all.contains(&board.course(unit).status).then(|| status(board, unit, now)),
+                all.contains(&scheduler.record(slot).status).then(|| status(scheduler, slot, now)),
             )
         })
     };
     let last = |lines: Vec<String>| {
-        let older = lines.len().saturating_sub(board.history_length);
+        let older = lines.len().saturating_sub(scheduler.history_length);
         lines[older..].iter().map(|it| escape(it)).collect()
     };
-    let name = |unit: usize| &board.units[unit].name;
+    let name = |slot: usize| &scheduler.slots[slot].name;
     let lines: Vec<String> = match what {
-        "state" => vec![match board.stopped_since() {
+        "state" => vec![match scheduler.stopped_since() {
             Some(time) => format!("scheduler stopped since {time}"),
             None => "scheduler running".to_owned(),
         }],
-        "watch" => each(&|unit| vec![name(unit).clone()]),
-        "descriptions" => each(&|unit| {
-            vec![format!("{} {}", name(unit), escape(&value(board, unit, "description", now)))]
+        "watch" => each(&|slot| vec![name(slot).clone()]),
+        "descriptions" => each(&|slot| {
+            vec![format!("{} {}", name(slot), escape(&value(scheduler, slot, "description", now)))]
         }),
-        "opstatus" if rest.is_empty() => each(&|unit| vec![status(board, unit, now)]),
+        "opstatus" if rest.is_empty() => each(&|slot| vec![status(scheduler, slot, now)]),
         "opstatus" => {
-            named(board, rest)?.into_iter().map(|unit| status(board, unit, now)).collect()
+            named(scheduler, rest)?.into_iter().map(|slot| status(scheduler, slot, now)).collect()
         }
         "failures" => with_status(&FAILURES),
         "successes" => with_status(&SUCCESSES),
         "warnings" => with_status(&[2, 3, 5, 9]),
-        "deps" => each(&|unit| dependencies(board, unit, now)),
+        "deps" => each(&|slot| dependencies(scheduler, slot, now)),
         "group" => {
             let watch = plan.watch(rest).ok_or("list group error, undefined group")?;
             let star = |host: &str| {
-                if board.disabled(DisableTarget::Host(host)).is_some() { "*" } else { "" }
+                if scheduler.disabled(DisableTarget::Host(host)).is_some() { "*" } else { "" }
             };
             let hosts: String =
                 watch.hosts.iter().map(|host| format!(" {}{host}", star(host))).collect();
             vec![format!("hostgroup {rest}{hosts}")]
         }
-        "disabled" => disabled(board, &shown, &units),
+        "disabled" => disabled(scheduler, &shown, &slots),
         "alerthist" => {
             let oldest = plan.settings.seconds("historictime").unwrap_or(u64::MAX);
-            let alerts = board.ledger.alerts().filter(|alert| now.since(alert.time) <= oldest);
+            let alerts = scheduler.ledger.alerts().filter(|alert| now.since(alert.time) <= oldest);
             last(alerts.map(|alert| alert.history_line()).collect())
         }
-        "failurehist" => last(board.failures.iter().cloned().collect()),
-        "dtlog" => board.ledger.outages().map(|outage| outage.line()).collect(),
+        "failurehist" => last(scheduler.failures.iter().cloned().collect()),
+        "dtlog" => scheduler.ledger.outages().map(|outage| outage.line()).collect(),
         "pids" => vec![format!("server {}", std::process::id())],
         "views" => vec![plan.views.iter().fold("views".to_owned(), |line, it| line + " " + &it.0)],
         "aliasgroups" => {
@@ -81,9 +82,9 @@ pub(super) fn list(
             Vec::from_iter((!names.is_empty()).then(|| names.join(" ")))
         }
         "aliases" => {
-            let asked =
+            let is_requested =
                 |name: &str| rest.is_empty() || rest.split_whitespace().any(|it| it == name);
-            let aliases = plan.aliases.iter().filter(|(name, _)| asked(name));
+            let aliases = plan.aliases.iter().filter(|(name, _)| is_requested(name));
             let lines = |(name, lines): &(String, Vec<String>)| {
                 [&[format!("alias {name}")][..], lines, &[String::new()]].concat()
             };
@@ -91,7 +92,7 @@ pub(super) fn list(
         }
         _ => return Err("unknown list command".to_owned()),
     };
-    // Clients take a service's name to end with a blank, also where nothing follows it.
+    // Clients expect a space after a service's name, even at the end of a line.
     let end = |line: &str| if line.ends_with(' ') { " \n" } else { "\n" };
     Ok(lines.iter().map(|line| data(line) + end(line)).collect())
 }
@@ -101,42 +102,45 @@ fn is_shown(plan: &MonPlan, view: Option<&str>, watch: &str) -> bool {
     view.is_none_or(|(_, watches)| watches.iter().any(|known| known == watch))
 }
 
-/// `web,http mail`
-fn named(board: &Scheduler, names: &str) -> Result<Vec<usize>, String> {
-    let mut units = Vec::new();
+/// The slots of the services in a list such as `web,http mail`.
+fn named(scheduler: &Scheduler, names: &str) -> Result<Vec<usize>, String> {
+    let mut slots = Vec::new();
     for name in names.split_whitespace() {
         let (watch, service) = name.split_once(',').unwrap_or((name, ""));
-        let before = units.len();
-        units.extend((0..board.units.len()).filter(|unit| {
-            let known = board.units[*unit].of(&board.plan);
+        let before = slots.len();
+        slots.extend((0..scheduler.slots.len()).filter(|slot| {
+            let known = scheduler.slots[*slot].of(&scheduler.plan);
             known.0.name == watch && (service.is_empty() || known.1.name == service)
         }));
-        if units.len() == before || units.len() > board.units.len() {
+        if slots.len() == before || slots.len() > scheduler.slots.len() {
             return Err(format!("{name} does not exist, or is named twice"));
         }
     }
-    Ok(units)
+    Ok(slots)
 }
 
-fn disabled(board: &Scheduler, shown: &dyn Fn(&str) -> bool, units: &[usize]) -> Vec<String> {
+fn disabled(scheduler: &Scheduler, shown: &dyn Fn(&str) -> bool, slots: &[usize]) -> Vec<String> {
     let mut lines = Vec::new();
-    for watch in board.plan.watches.iter().filter(|watch| shown(&watch.name)) {
-        let hosts =
-            watch.hosts.iter().filter(|host| board.disabled(DisableTarget::Host(host)).is_some());
+    for watch in scheduler.plan.watches.iter().filter(|watch| shown(&watch.name)) {
+        let hosts = watch
+            .hosts
+            .iter()
+            .filter(|host| scheduler.disabled(DisableTarget::Host(host)).is_some());
         let hosts: String = hosts.map(|host| format!(" {host}")).collect();
         lines.extend((!hosts.is_empty()).then(|| format!("group {}:{hosts}", watch.name)));
-        let off = board.disabled(DisableTarget::Watch(&watch.name));
+        let off = scheduler.disabled(DisableTarget::Watch(&watch.name));
         lines.extend(off.map(|_| format!("watch {}", watch.name)));
     }
-    for unit in units.iter().filter(|unit| board.disabled(DisableTarget::Service(**unit)).is_some())
+    for slot in
+        slots.iter().filter(|slot| scheduler.disabled(DisableTarget::Service(**slot)).is_some())
     {
-        lines.push(format!("watch {}", board.units[*unit].name.replace(' ', " service ")));
+        lines.push(format!("watch {}", scheduler.slots[*slot].name.replace(' ', " service ")));
     }
     lines
 }
 
-fn dependencies(board: &Scheduler, unit: usize, now: &MonTime) -> Vec<String> {
-    let (name, expression) = (&board.units[unit].name, value(board, unit, "depend", now));
+fn dependencies(scheduler: &Scheduler, slot: usize, now: &MonTime) -> Vec<String> {
+    let (name, expression) = (&scheduler.slots[slot].name, value(scheduler, slot, "depend", now));
     let parts: Vec<String> =
         depends_on(&expression).iter().map(|(a, b)| format!("{a}:{b}")).collect();
     let or_none = |text: String| if text.is_empty() { "NONE".to_owned() } else { text };
@@ -145,8 +149,8 @@ fn dependencies(board: &Scheduler, unit: usize, now: &MonTime) -> Vec<String> {
 }
 
 /// What `get` answers: a setting, or a field of the status.
-pub(super) fn value(board: &Scheduler, unit: usize, key: &str, now: &MonTime) -> String {
-    let (watch, service) = board.units[unit].of(&board.plan);
+pub(super) fn value(scheduler: &Scheduler, slot: usize, key: &str, now: &MonTime) -> String {
+    let (watch, service) = scheduler.slots[slot].of(&scheduler.plan);
     if let Some(text) = service.settings.text(key) {
         return match service.settings.seconds(key).filter(|_| key != "description") {
             Some(seconds) => seconds.to_string(),
@@ -155,7 +159,7 @@ pub(super) fn value(board: &Scheduler, unit: usize, key: &str, now: &MonTime) ->
         };
     }
     let key = key.strip_prefix('_').map(|key| key.replace("op_status", "opstatus"));
-    let fields = key.iter().flat_map(|_| fields(board, unit, now));
+    let fields = key.iter().flat_map(|_| fields(scheduler, slot, now));
     fields
         .into_iter()
         .find(|(name, _)| Some(*name) == key.as_deref())
@@ -163,36 +167,37 @@ pub(super) fn value(board: &Scheduler, unit: usize, key: &str, now: &MonTime) ->
         .unwrap_or_default()
 }
 
-fn status(board: &Scheduler, unit: usize, now: &MonTime) -> String {
-    let fields = fields(board, unit, now);
+fn status(scheduler: &Scheduler, slot: usize, now: &MonTime) -> String {
+    let fields = fields(scheduler, slot, now);
     let words: Vec<String> =
         fields.iter().map(|(name, it)| format!("{name}={}", escape(it))).collect();
     words.join(" ")
 }
 
-fn fields(board: &Scheduler, unit: usize, now: &MonTime) -> Vec<(&'static str, String)> {
-    let (known, course) = (&board.units[unit], board.course(unit));
-    let (watch, service) = known.of(&board.plan);
-    let setting = |key: &'static str| (key, value(board, unit, key, now));
+fn fields(scheduler: &Scheduler, slot: usize, now: &MonTime) -> Vec<(&'static str, String)> {
+    let (known, record) = (&scheduler.slots[slot], scheduler.record(slot));
+    let (watch, service) = known.of(&scheduler.plan);
+    let setting = |key: &'static str| (key, value(scheduler, slot, key, now));
     let number = |key: &'static str, number: u64| (key, number.to_string());
-    let ack = board.acknowledgement(unit, &course);
+    let ack = scheduler.acknowledgement(slot, &record);
     let counted = service.periods.iter().filter(|it| !it.settings.is_on("alerts_dont_count"));
     let sent =
-        counted.filter_map(|period| course.periods.get(&period.name)).map(|it| it.sent).sum();
-    let holds = [Dependency::Alerts, Dependency::Monitor].map(|of| board.holds(unit, of, now));
-    let (first, detail) = course.output.split_once('\n').unwrap_or((&course.output, ""));
-    let asked = service.check.as_ref().map(|check| check.question.text());
+        counted.filter_map(|period| record.periods.get(&period.name)).map(|it| it.sent).sum();
+    let holds = [Dependency::Alerts, Dependency::Monitor]
+        .map(|of| scheduler.dependencies_met(slot, of, now));
+    let (first, detail) = record.output.split_once('\n').unwrap_or((&record.output, ""));
+    let check_text = service.check.as_ref().map(|check| check.question.text());
     let mut fields = vec![
         ("group", watch.name.clone()),
         ("service", service.name.clone()),
-        number("opstatus", course.status.into()),
-        number("last_opstatus", course.last_status.into()),
-        ("exitval", course.exit.map_or("undef".to_owned(), |exit| exit.to_string())),
-        number("timer", board.next_in(unit, now).unwrap_or(0)),
-        number("last_success", course.last_success),
-        number("last_trap", course.last_trap),
-        ("last_traphost", course.trap_host.clone()),
-        number("last_check", course.last_check),
+        number("opstatus", record.status.into()),
+        number("last_opstatus", record.last_status.into()),
+        ("exitval", record.exit.map_or("undef".to_owned(), |exit| exit.to_string())),
+        number("timer", scheduler.next_in(slot, now).unwrap_or(0)),
+        number("last_success", record.last_success),
+        number("last_trap", record.last_trap),
+        ("last_traphost", record.trap_host.clone()),
+        number("last_check", record.last_check),
         number("ack", ack.map_or(0, |ack| ack.time)),
         ("ackcomment", ack.map(|ack| ack.text.clone()).unwrap_or_default()),
         number("alerts_sent", sent),
@@ -201,22 +206,22 @@ fn fields(board: &Scheduler, unit: usize, now: &MonTime) -> Vec<(&'static str, S
         setting("hostdepend"),
         setting("monitordepend"),
         setting("alertdepend"),
-        ("monitor", asked.unwrap_or_else(|| setting("monitor").1)),
+        ("monitor", check_text.unwrap_or_else(|| setting("monitor").1)),
         ("last_summary", first.to_owned()),
         ("last_detail", detail.to_owned()),
     ];
-    if let Some(interval) = service.interval(course.is_failing()) {
-        fields.extend([number("interval", interval), number("monitor_duration", course.took)]);
-        fields.push(number("monitor_running", known.asked.is_some().into()));
+    if let Some(interval) = service.interval(record.is_failing()) {
+        fields.extend([number("interval", interval), number("monitor_duration", record.took)]);
+        fields.push(number("monitor_running", known.running_since.is_some().into()));
     }
     let optional = ["exclude_period", "exclude_hosts", "randskew"].map(setting);
     fields.extend(optional.into_iter().filter(|(_, value)| !value.is_empty()));
-    let last_alert = course.periods.values().map(|tally| tally.last_alert).max();
+    let last_alert = record.periods.values().map(|counters| counters.last_alert).max();
     fields.extend(last_alert.filter(|time| *time != 0).map(|time| number("last_alert", time)));
-    if course.first_failure != 0 {
-        fields.push(number("last_failure", course.last_failure));
-        fields.push(number("first_failure", course.first_failure));
-        fields.push(number("failure_duration", now.since(course.first_failure)));
+    if record.first_failure != 0 {
+        fields.push(number("last_failure", record.last_failure));
+        fields.push(number("first_failure", record.first_failure));
+        fields.push(number("failure_duration", now.since(record.first_failure)));
     }
     fields
 }

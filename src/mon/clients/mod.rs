@@ -5,7 +5,7 @@ mod lists;
 
 use super::listen;
 use super::trap::TrapFilter;
-use super::watcher::{Watcher, say};
+use super::watcher::{Watcher, log_line};
 use commands::MonSession;
 use latido_api::watched::at_socket;
 use latido_config::PerlRegex;
@@ -20,39 +20,42 @@ use std::time::{Duration, Instant};
 /// Longest command, in bytes.
 const LINE_MAX: u64 = 64 << 10;
 /// The default client idle timeout (`cltimeout`), in seconds.
-const PATIENCE: u64 = 30;
+const DEFAULT_TIMEOUT: u64 = 30;
 /// The requested receive buffer size for traps, in bytes.
-const TRAPS_KEPT: usize = 4 << 20;
+const TRAP_BUFFER_BYTES: usize = 4 << 20;
 /// The minimum interval between reporting refused traps and resolving the senders' names again.
 const MINUTE: Duration = Duration::from_secs(60);
 
 fn settings(watcher: &Watcher) -> MonSettings {
-    watcher.with(|board, _| board.plan.settings.clone())
+    watcher.with(|scheduler, _| scheduler.plan.settings.clone())
 }
 
-/// The address and the port that these two keywords name.
-fn place(settings: &MonSettings, (bind, port): (&str, &str)) -> (String, u16) {
+/// The listening address and port from two settings.
+fn bind_address(settings: &MonSettings, (bind, port): (&str, &str)) -> (String, u16) {
     let port = settings.count(port).and_then(|port| u16::try_from(port).ok());
     (settings.text(bind).unwrap_or("0.0.0.0").to_owned(), port.unwrap_or(MON_PORT))
 }
 
 /// Serves mon clients until shutdown.
 pub(super) fn serve_network(watcher: &Arc<Watcher>) {
-    let (host, port) = place(&settings(watcher), ("serverbind", "serverport"));
+    let (host, port) = bind_address(&settings(watcher), ("serverbind", "serverport"));
     let bind = || TcpListener::bind((host.as_str(), port));
-    let listener =
-        listen::insist(watcher, &msg!(watch_host_port, host, protocol = "TCP", port), &bind);
+    let listener = listen::bind_with_retry(
+        watcher,
+        &msg!(watch_host_port, host, protocol = "TCP", port),
+        &bind,
+    );
     let accept = || listener.accept().map(|(stream, from)| (stream, Some(from.ip())));
     listen::serve(watcher, &accept, |watcher, stream: TcpStream| {
         let settings = settings(watcher);
         let from = stream.peer_addr().map(|address| address.ip().to_canonical());
-        let patience = Duration::from_secs(settings.seconds("cltimeout").unwrap_or(PATIENCE));
+        let timeout = Duration::from_secs(settings.seconds("cltimeout").unwrap_or(DEFAULT_TIMEOUT));
         if let Some(from) = from.ok().filter(|from| is_allowed(settings.text("clientallow"), *from))
-            && stream.set_read_timeout(Some(patience)).is_ok()
-            && stream.set_write_timeout(Some(patience)).is_ok()
+            && stream.set_read_timeout(Some(timeout)).is_ok()
+            && stream.set_write_timeout(Some(timeout)).is_ok()
         {
             let _ = stream.set_nodelay(true);
-            talk(watcher, MonSession::from(Some(from)), &mut &stream, &mut &stream);
+            serve_session(watcher, MonSession::from(Some(from)), &mut &stream, &mut &stream);
         }
     });
 }
@@ -69,27 +72,33 @@ fn is_allowed(patterns: Option<&str>, from: IpAddr) -> bool {
 
 /// Serves `latido monitor` and the status page until shutdown. Only root, this process and the web
 /// companion can access the directory.
-pub(super) fn serve_this_machine(watcher: &Arc<Watcher>) {
+pub(super) fn serve_local(watcher: &Arc<Watcher>) {
     let bind = || {
-        at_socket(&watcher.place, &|path| {
+        at_socket(&watcher.directory, &|path| {
             let _ = std::fs::remove_file(path);
             let listener = UnixListener::bind(path)?;
             std::fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o666))?;
             Ok(listener)
         })
     };
-    let listener = listen::insist(watcher, &watcher.place.display().to_string().into(), &bind);
+    let listener =
+        listen::bind_with_retry(watcher, &watcher.directory.display().to_string().into(), &bind);
     let accept = || listener.accept().map(|(stream, _)| (stream, None));
     listen::serve(watcher, &accept, |watcher, stream: UnixStream| {
-        let patience = Some(Duration::from_secs(PATIENCE));
-        let _ = stream.set_read_timeout(patience).and(stream.set_write_timeout(patience));
+        let timeout = Some(Duration::from_secs(DEFAULT_TIMEOUT));
+        let _ = stream.set_read_timeout(timeout).and(stream.set_write_timeout(timeout));
         let mut session = MonSession::from(None);
         session.user = latido_platform::user::behind(&stream);
-        talk(watcher, session, &mut &stream, &mut &stream);
+        serve_session(watcher, session, &mut &stream, &mut &stream);
     });
 }
 
-fn talk(watcher: &Watcher, mut session: MonSession, input: &mut dyn Read, output: &mut dyn Write) {
+fn serve_session(
+    watcher: &Watcher,
+    mut session: MonSession,
+    input: &mut dyn Read,
+    output: &mut dyn Write,
+) {
     let mut input = BufReader::new(input);
     while !session.is_over {
         let mut line = Vec::new();
@@ -105,32 +114,35 @@ fn talk(watcher: &Watcher, mut session: MonSession, input: &mut dyn Read, output
 }
 
 /// Receives traps until shutdown.
-pub(super) fn take_traps(watcher: &Arc<Watcher>) {
-    let (host, port) = place(&settings(watcher), ("trapbind", "trapport"));
+pub(super) fn receive_traps(watcher: &Arc<Watcher>) {
+    let (host, port) = bind_address(&settings(watcher), ("trapbind", "trapport"));
     let bind = || UdpSocket::bind((host.as_str(), port));
-    let socket =
-        listen::insist(watcher, &msg!(watch_host_port, host, protocol = "UDP", port), &bind);
-    let _ = rustix::net::sockopt::set_socket_recv_buffer_size(&socket, TRAPS_KEPT);
-    let (mut gate, mut made, mut refused) = (None, (0, Instant::now()), None::<Instant>);
+    let socket = listen::bind_with_retry(
+        watcher,
+        &msg!(watch_host_port, host, protocol = "UDP", port),
+        &bind,
+    );
+    let _ = rustix::net::sockopt::set_socket_recv_buffer_size(&socket, TRAP_BUFFER_BYTES);
+    let (mut filter, mut made, mut refused) = (None, (0, Instant::now()), None::<Instant>);
     let mut datagram = vec![0; 64 << 10];
     loop {
         let Ok((length, from)) = socket.recv_from(&mut datagram) else { continue };
         let (text, from) = (String::from_utf8_lossy(&datagram[..length]), from.ip().to_canonical());
         // A sender's name may have failed to resolve earlier.
         let is_stale = refused.is_some_and(|at| at > made.1) && made.1.elapsed() > MINUTE;
-        if made.0 != watcher.readings() || is_stale {
-            made = (watcher.readings(), Instant::now());
+        if made.0 != watcher.config_generation() || is_stale {
+            made = (watcher.config_generation(), Instant::now());
             let clear = settings(watcher).is_on("clear_passwords");
-            gate = Some(TrapFilter::new(&watcher.auth().unwrap_or_default(), clear, gate));
+            filter = Some(TrapFilter::new(&watcher.auth().unwrap_or_default(), clear, filter));
         }
-        let Some(gate) = &mut gate else { continue };
-        let trap = gate.admit(&text, from, &super::now::MonTime::read());
+        let Some(filter) = &mut filter else { continue };
+        let trap = filter.admit(&text, from, &super::now::MonTime::read());
         let deliver =
             |trap: super::Trap| watcher.with(|it, now| trap.deliver(&from.to_string(), it, now));
         if let Err(why) = trap.and_then(deliver)
             && refused.is_none_or(|at| at.elapsed() > MINUTE)
         {
-            say(&format!("refused a trap from {from}: {why}"));
+            log_line(&format!("refused a trap from {from}: {why}"));
             refused = Some(Instant::now());
         }
     }

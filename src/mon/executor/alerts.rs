@@ -1,6 +1,6 @@
 //! Delivery of alerts: by a program, or as mon's own `mail.alert` and `file.alert` would.
 use super::super::alert::{Alert, AlertKind, detail, summary};
-use super::super::now::in_words;
+use super::super::now::format_ctime;
 use super::super::scheduler::RunResult;
 use super::super::service_state::one_line;
 use super::programs::{ProgramRole, ServiceCall, user};
@@ -14,7 +14,7 @@ use std::net::UdpSocket;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-/// Sends one alert. `runtime`: where the engine's socket is.
+/// Sends one alert. `runtime` is the directory of the engine's socket.
 pub(super) fn send(plan: &MonPlan, alert: &Alert, runtime: &Path) -> Result<RunResult, Message> {
     let call = ServiceCall::of(plan, alert)?;
     if !call.service.alerts().any(|line| line == alert.line) {
@@ -23,7 +23,7 @@ pub(super) fn send(plan: &MonPlan, alert: &Alert, runtime: &Path) -> Result<RunR
     let (by, arguments) = plan.alert_by(&alert.line)?;
     let (options, rest) = options(&arguments);
     let option = |name: &str| options.iter().find(|(known, _)| *known == name).map(|it| it.1);
-    let said = one_line(option("-S").unwrap_or(summary(&alert.output)));
+    let headline = one_line(option("-S").unwrap_or(summary(&alert.output)));
     match by {
         AlertBy::Program(program) => {
             let mut command = call.command(&program);
@@ -37,12 +37,12 @@ pub(super) fn send(plan: &MonPlan, alert: &Alert, runtime: &Path) -> Result<RunR
             let mut command = call.command(&sendmail);
             command.args(["-oi", "-t"]);
             command.args(option("-f").iter().flat_map(|from| ["-f", from, "-F", from]));
-            call.run(command, &mail(alert, &call, (&rest.join(","), &said)), ProgramRole::Alert)
+            call.run(command, &mail(alert, &call, (&rest.join(","), &headline)), ProgramRole::Alert)
         }
         AlertBy::File => {
             let name = rest.first().map_or("file", String::as_str);
             let file = plan.path("logdir").join(option("-d").unwrap_or_default()).join(name);
-            append(plan, &file, &entry(alert, &call, &said))
+            append(plan, &file, &entry(alert, &call, &headline))
         }
         AlertBy::Restart([]) => {
             restart(&rest.iter().map(String::as_str).collect::<Vec<_>>(), runtime)
@@ -55,12 +55,12 @@ pub(super) fn send(plan: &MonPlan, alert: &Alert, runtime: &Path) -> Result<RunR
 /// The options at the beginning, each with its value, and the other arguments.
 fn options(mut arguments: &[String]) -> (Vec<(&str, &str)>, &[String]) {
     let mut options = Vec::new();
-    while let Some((name, glued)) = arguments.first().and_then(|word| word.split_at_checked(2))
+    while let Some((name, attached)) = arguments.first().and_then(|word| word.split_at_checked(2))
         && name.starts_with('-')
     {
-        let takes_next = glued.is_empty() && !["-u", "-T", "-O"].contains(&name);
+        let takes_next = attached.is_empty() && !["-u", "-T", "-O"].contains(&name);
         let value = arguments.get(1).filter(|_| takes_next);
-        options.push((name, value.map_or(glued, String::as_str)));
+        options.push((name, value.map_or(attached, String::as_str)));
         arguments = &arguments[1 + usize::from(value.is_some())..];
     }
     (options, arguments)
@@ -68,36 +68,36 @@ fn options(mut arguments: &[String]) -> (Vec<(&str, &str)>, &[String]) {
 
 /// `Sat Dec 26 06:07:50`
 fn short_time(alert: &Alert) -> String {
-    in_words(alert.time).split_whitespace().take(4).collect::<Vec<_>>().join(" ")
+    format_ctime(alert.time).split_whitespace().take(4).collect::<Vec<_>>().join(" ")
 }
 
-/// As mon's `mail.alert` writes it: people have filters for its subject.
-fn mail(alert: &Alert, call: &ServiceCall, (to, said): (&str, &str)) -> String {
+/// Uses the format of mon's `mail.alert`, because users filter by its subject.
+fn mail(alert: &Alert, call: &ServiceCall, (to, headline): (&str, &str)) -> String {
     let Alert { watch, service, .. } = alert;
     let word = if alert.occasion == AlertKind::Up { "UPALERT" } else { "ALERT" };
     format!(
         "To: {to}\nSubject: {word} {watch}/{service}: {} ({})\nX-Mailer: latido\n\
          Auto-Submitted: auto-generated\nMIME-Version: 1.0\n\
          Content-Type: text/plain; charset=utf-8\nContent-Transfer-Encoding: 8bit\n\n\
-         Summary output        : {said}\n\nGroup                 : {watch}\n\
+         Summary output        : {headline}\n\nGroup                 : {watch}\n\
          Service               : {service}\nTime noticed          : {}\n\
          Members               : {}\n\nDetailed text (if any) follows:\n\
          -------------------------------\n{}",
-        in_head(said),
+        encode_header(headline),
         short_time(alert),
-        in_words(alert.time),
+        format_ctime(alert.time),
         call.hosts().join(" "),
         lines(detail(&alert.output)),
     )
 }
 
-/// As mon's `file.alert` writes it. A line with a dot ends it, so none of the monitor's is one.
-fn entry(alert: &Alert, call: &ServiceCall, said: &str) -> String {
+/// Uses the format of mon's `file.alert`. A lone dot ends an entry, so it is doubled in the detail.
+fn entry(alert: &Alert, call: &ServiceCall, headline: &str) -> String {
     let Alert { watch, service, time, .. } = alert;
     let without_end = |line| if line == ".\n" { "..\n" } else { line };
     let status = alert.variables.iter().find(|(name, _)| name == "MON_OPSTATUS");
     format!(
-        "{} {watch} {service} {time} ({}) {said}\nDESCR={}\nOPSTATUS={}\n{}.\n",
+        "{} {watch} {service} {time} ({}) {headline}\nDESCR={}\nOPSTATUS={}\n{}.\n",
         alert.occasion.names().variable,
         short_time(alert),
         call.service.settings.text("description").unwrap_or_default(),
@@ -106,13 +106,13 @@ fn entry(alert: &Alert, call: &ServiceCall, said: &str) -> String {
     )
 }
 
-/// Text from outside, line by line without what steers a terminal.
+/// Removes control characters from each line.
 fn lines(text: &str) -> String {
     text.lines().map(|line| latido_checks::plain(line) + "\n").collect()
 }
 
-/// A text for the head of a mail, which has ASCII only: RFC 2047, in words that are short enough.
-fn in_head(text: &str) -> String {
+/// Encodes non-ASCII text for a mail header, within the word length limit of RFC 2047.
+fn encode_header(text: &str) -> String {
     if text.is_ascii() {
         return text.to_owned();
     }
@@ -131,10 +131,10 @@ pub(super) fn log(plan: &MonPlan, keyword: &str, text: &str) -> Result<RunResult
     append(plan, &plan.path(keyword), &lines(text))
 }
 
-/// With the rights of the user that alerts run as.
+/// Appends to a file as the alert user.
 fn append(plan: &MonPlan, file: &Path, text: &str) -> Result<RunResult, Message> {
     let user = user(plan, ProgramRole::Alert)?;
-    // A FIFO must not hold it up, and root follows no link that somebody has put in its place.
+    // Do not block on a FIFO, and do not follow a symlink as root.
     let is_root = user.as_ref().is_some_and(|user| user.uid == 0);
     let flags = libc::O_NONBLOCK | if is_root { libc::O_NOFOLLOW } else { 0 };
     let write = || {
@@ -147,8 +147,8 @@ fn append(plan: &MonPlan, file: &Path, text: &str) -> Result<RunResult, Message>
     Ok(RunResult::of(0, String::new()))
 }
 
-/// Whether one of the hosts that have failed is this machine: a web server is not started anew here
-/// because the standby has none.
+/// Whether this machine is one of the failed hosts. A failure on the standby must not restart the
+/// local server.
 fn fails_here(alert: &Alert, hosts: &[String]) -> bool {
     let failed = summary(&alert.output).split_whitespace();
     let mut failed = failed.filter(|word| hosts.iter().any(|host| host == word));
@@ -158,13 +158,13 @@ fn fails_here(alert: &Alert, hosts: &[String]) -> bool {
     })
 }
 
-/// Has the engine stop and start the resource with one of these names.
+/// Asks the engine to restart the resource with one of these names.
 fn restart(names: &[&str], runtime: &Path) -> Result<RunResult, Message> {
     let first = names.first().ok_or_else(|| msg!(watch_restart_what))?;
     let ask = || {
         let mut client = Client::connect(runtime)?;
         let status = client.status()?;
-        // People are at work, and have asked that nothing is done about what fails.
+        // Maintenance mode suspends recovery.
         if status.maintenance.is_some() {
             return Ok(ControlReply::done(None));
         }

@@ -1,14 +1,14 @@
-//! The executor, the process with root's rights: reads mon's files, and runs monitors and alerts as
-//! their users.
+//! The executor, a root process that reads mon's files and runs monitors and alerts as their
+//! configured users.
 //!
-//! It speaks to nobody but the engine and its watcher, and does not trust the watcher, which faces
-//! the network: a job names a service, and only what the files say of that service is run.
+//! It talks only to the engine and the watcher. The watcher faces the network and is not trusted: a
+//! job names a service, and only the programs configured for that service are run.
 mod alerts;
 mod programs;
 
 use super::alert::Alert;
 use super::scheduler::{MonitorRun, RunResult};
-use super::watcher::{say, spawn};
+use super::watcher::{log_line, spawn};
 use latido_api::Client;
 use latido_api::companion::{self, AfterEngine, CompanionExit, Privileges};
 use latido_api::watched::{self, MonitorSettings};
@@ -29,22 +29,22 @@ use std::time::Duration;
 
 /// Longest job, in bytes.
 const JOB_MAX: u64 = 4 << 20;
-/// Jobs under way at once: more than a watcher ever gives.
+/// Maximum number of concurrent jobs. The watcher's own limits are lower.
 const JOBS_MAX: usize = 256;
-/// In the runtime directory: the startup alerts were sent since this machine's start.
+/// A file in the runtime directory that exists if the startup alerts were sent since boot.
 const STARTED: &str = "monitor-started";
-/// Bytes of the watcher's memory, the stacks of its threads included.
+/// The watcher's memory limit, including thread stacks.
 const WATCHER_BYTES: u64 = 512 << 20;
 
-/// What a job is.
+/// The kind of a job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum ExecTask {
-    /// Read the files, and go by what can be used of them. The output is a [`LoadedPlan`].
+    /// Load the configuration, skipping invalid parts. The output is a [`LoadedPlan`].
     #[default]
     Begin,
-    /// The same, but only if all of it can be used.
+    /// Load the configuration only if it has no errors.
     Renew,
-    /// Say only whether it can.
+    /// Validate the configuration without applying it.
     Examine,
     Monitor,
     Alert,
@@ -54,12 +54,12 @@ pub(super) enum ExecTask {
     Downtimes,
 }
 
-/// What the watcher asks for.
+/// A request from the watcher.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct ExecJob {
     pub(super) number: u64,
     pub(super) task: ExecTask,
-    /// The alert. For a monitor: its service, hosts and variables. For a file: its output.
+    /// The job's arguments. A monitor uses the service, hosts and variables; a log uses `output`.
     pub(super) alert: Alert,
 }
 
@@ -68,26 +68,26 @@ impl ExecJob {
         ExecJob { task, ..ExecJob::default() }
     }
 
-    pub(super) fn asking(question: &MonitorRun) -> ExecJob {
+    pub(super) fn for_monitor(question: &MonitorRun) -> ExecJob {
         let MonitorRun { watch, service, hosts, variables } = question.clone();
         let alert = Alert { watch, service, hosts, variables, ..Alert::default() };
         ExecJob { alert, ..ExecJob::of(ExecTask::Monitor) }
     }
 }
 
-/// What the files say.
+/// The configuration that the executor has loaded.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct LoadedPlan {
-    /// Counts the readings.
+    /// Incremented on each load.
     pub(super) number: u64,
-    /// The whole plan, as `latido.toml` would have it.
+    /// The whole plan, in the syntax of `latido.toml`.
     pub(super) plan: String,
     pub(super) auth: Option<Auth>,
-    /// The `monitor` lines for which no program is run.
+    /// The `monitor` lines that use a built-in monitor.
     pub(super) builtin: Vec<String>,
-    /// What could not be used.
+    /// The errors in the parts that were skipped.
     pub(super) errors: Vec<String>,
-    /// The startup alerts are to be sent.
+    /// Whether to send the startup alerts.
     pub(super) starting: bool,
 }
 
@@ -99,26 +99,26 @@ impl LoadedPlan {
 
 struct Executor {
     settings: MonitorSettings,
-    /// The plan in force, and how often the files were read.
+    /// The current plan and its [`LoadedPlan::number`].
     plan: Mutex<(Arc<MonPlan>, u64)>,
     answers: Mutex<UnixStream>,
 }
 
-/// The process itself. Its standard input leads to the engine. Returns the exit code.
+/// Runs the executor, whose standard input is connected to the engine. Returns the exit code.
 pub fn run() -> u8 {
     let work = |client: Client, settings| {
-        keep(client.into_stream(), settings)
+        run_with_watcher(client.into_stream(), settings)
             .unwrap_or_else(|why| CompanionExit::Failed(why.to_string()))
     };
     let root = |_: &_| Privileges::RootForPrograms;
     companion::main(c"latido-keeper", AfterEngine::Finishes, Client::monitor_settings, root, work)
 }
 
-fn keep(
+fn run_with_watcher(
     engine: UnixStream,
     settings: MonitorSettings,
 ) -> Result<CompanionExit, Box<dyn std::error::Error>> {
-    let _turn = watched::take_turn(&settings.runtime, &|| say(""));
+    let _turn = watched::take_turn(&settings.runtime, &|| log_line(""));
     let (ours, theirs) = UnixStream::pair()?;
     let mut command = Command::new("/proc/self/exe");
     command.arg0("latido").args(["monitor", "watcher"]);
@@ -139,17 +139,17 @@ fn keep(
     }
 }
 
-/// Does each job on a thread of its own, until the watcher ends.
-fn serve(keeper: &Arc<Executor>, jobs: UnixStream) {
+/// Runs each job on its own thread, until the watcher exits.
+fn serve(executor: &Arc<Executor>, jobs: UnixStream) {
     let mut jobs = BufReader::new(jobs);
     loop {
         let mut line = Vec::new();
         let _ = jobs.by_ref().take(JOB_MAX).read_until(b'\n', &mut line);
         let Ok(job) = serde_json::from_slice::<ExecJob>(&line) else { return };
-        let (number, worker) = (job.number, keeper.clone());
+        let (number, worker) = (job.number, executor.clone());
         let work = move || worker.answer(number, &worker.work(&job));
-        if Arc::strong_count(keeper) > JOBS_MAX || !spawn("job", work) {
-            keeper.answer(number, &RunResult::not_run(msg!(watch_no_thread)));
+        if Arc::strong_count(executor) > JOBS_MAX || !spawn("job", work) {
+            executor.answer(number, &RunResult::not_run(msg!(watch_no_thread)));
         }
     }
 }
@@ -185,7 +185,7 @@ impl Executor {
                 return Err(errors.join("\n").into());
             }
             ExecTask::Examine => return Ok(RunResult::of(0, String::new())),
-            _ => found.iter().for_each(|found| say(&found.to_string())),
+            _ => found.iter().for_each(|found| log_line(&found.to_string())),
         }
         let mut builtin: Vec<String> = Vec::new();
         for line in plan.services().filter_map(|(_, service)| service.settings.text("monitor")) {
@@ -197,11 +197,17 @@ impl Executor {
         }
         let starting = std::fs::File::create_new(runtime.join(STARTED)).is_ok()
             || (task == ExecTask::Renew && plan.settings.is_on("startupalerts_on_reset"));
-        let mut kept = lock(&self.plan);
-        let brief =
-            LoadedPlan { number: kept.1 + 1, plan: plan.tables(), auth, builtin, errors, starting };
-        *kept = (Arc::new(plan), brief.number);
-        let output = serde_json::to_vec(&brief).map_err(|error| error.to_string())?;
+        let mut current = lock(&self.plan);
+        let loaded = LoadedPlan {
+            number: current.1 + 1,
+            plan: plan.tables(),
+            auth,
+            builtin,
+            errors,
+            starting,
+        };
+        *current = (Arc::new(plan), loaded.number);
+        let output = serde_json::to_vec(&loaded).map_err(|error| error.to_string())?;
         let output = String::from_utf8_lossy(&output).into_owned();
         Ok(RunResult { exit: Some(0), output, ..RunResult::default() })
     }

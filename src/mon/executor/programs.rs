@@ -17,16 +17,16 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// Seconds that a program may take, unless `timeout` says otherwise.
-const PATIENCE: u64 = 300;
-/// A user is looked up no more often than this: that reads all groups of the machine.
-const USER_KNOWN: Duration = Duration::from_secs(10);
-/// The exit code of what was killed, as a shell has it: this, and the number of the signal.
-const KILLED: i32 = 128;
-/// The exit code of what took too long, as timeout(1) has it.
-const TOO_LATE: i32 = 124;
+/// The default `timeout` of a program, in seconds.
+const DEFAULT_TIMEOUT: u64 = 300;
+/// How long a user lookup is cached. It is slow because it reads all groups.
+const USER_CACHE_TTL: Duration = Duration::from_secs(10);
+/// Added to the signal number to form the exit code of a killed program, as in a shell.
+const EXIT_SIGNAL_BASE: i32 = 128;
+/// The exit code after a timeout, as in timeout(1).
+const EXIT_TIMEOUT: i32 = 124;
 
-/// A service of the plan, for which something is run.
+/// A job, and the configured service that it belongs to.
 pub(super) struct ServiceCall<'a> {
     plan: &'a MonPlan,
     watch: &'a Watch,
@@ -34,12 +34,11 @@ pub(super) struct ServiceCall<'a> {
     job: &'a Alert,
 }
 
-/// What is run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ProgramRole {
-    /// Nothing that it starts outlives it.
+    /// Its child processes are killed when it exits.
     Monitor,
-    /// It may start a server.
+    /// Its child processes keep running, so that it can start a server.
     Alert,
 }
 
@@ -50,16 +49,16 @@ impl<'a> ServiceCall<'a> {
         Ok(ServiceCall { plan, watch, service, job })
     }
 
-    /// Those of the job's hosts that the watch has.
+    /// The job's hosts, restricted to those configured for the watch.
     pub(super) fn hosts(&self) -> Vec<String> {
         self.watch.hosts.iter().filter(|host| self.job.hosts.contains(host)).cloned().collect()
     }
 
-    /// A program with the variables that mon gives it.
+    /// A command with mon's environment variables.
     pub(super) fn command(&self, program: &Path) -> Command {
         let mut command = user_program::command(program);
         command.envs(self.service.environment.iter().filter_map(|line| line.split_once('=')));
-        for (name, value) in self.job.variables.iter().filter(|(name, _)| is_mons(name)) {
+        for (name, value) in self.job.variables.iter().filter(|(name, _)| is_mon_variable(name)) {
             command.env(name, value.replace('\0', " "));
         }
         command.env("MON_GROUP", &self.watch.name).env("MON_SERVICE", &self.service.name);
@@ -70,7 +69,7 @@ impl<'a> ServiceCall<'a> {
         command
     }
 
-    /// Runs it with this input, and waits for its end.
+    /// Runs the command with `input` on standard input, and waits for it to exit.
     pub(super) fn run(
         &self,
         mut command: Command,
@@ -91,13 +90,13 @@ impl<'a> ServiceCall<'a> {
             Some(user) => msg!(answer_cannot_run_as, program, user = user.name, error),
             None => msg!(answer_cannot_run, program, error),
         })?;
-        let patience =
-            Duration::from_secs(self.plan.settings.seconds("timeout").unwrap_or(PATIENCE));
+        let timeout =
+            Duration::from_secs(self.plan.settings.seconds("timeout").unwrap_or(DEFAULT_TIMEOUT));
         let mut output = CapturedOutput::head(pipe, RunResult::LONGEST);
-        let end = child.run_until(Instant::now() + patience, Duration::ZERO, &mut output);
+        let end = child.run_until(Instant::now() + timeout, Duration::ZERO, &mut output);
         match (end, role) {
             (None, _) | (_, ProgramRole::Alert) => {}
-            // Most leave nothing behind, and looking through all processes costs more than they do.
+            // Most monitors leave no children, so avoid the costly scan of all processes.
             _ if !output.is_open() => child.kill_group(),
             _ => _ = child.kill(Duration::ZERO),
         }
@@ -107,33 +106,33 @@ impl<'a> ServiceCall<'a> {
         Ok(match end {
             Some(ChildExit::Exited(code)) => RunResult::of(code, output),
             Some(ChildExit::Signalled(signal)) => {
-                broken(KILLED + signal, msg!(monitor_killed, program, signal))
+                broken(EXIT_SIGNAL_BASE + signal, msg!(monitor_killed, program, signal))
             }
             None => {
-                let time = format_duration(patience);
-                broken(TOO_LATE, msg!(monitor_too_slow, program, time))
+                let time = format_duration(timeout);
+                broken(EXIT_TIMEOUT, msg!(monitor_too_slow, program, time))
             }
         })
     }
 }
 
-fn is_mons(name: &str) -> bool {
+fn is_mon_variable(name: &str) -> bool {
     name.starts_with("MON_") && name.chars().all(|c| c.is_ascii_uppercase() || c == '_')
 }
 
-/// Whom programs run as; `None`: as this process, which is not root.
+/// The user to run programs as, or `None` if this process is not root.
 pub(super) fn user(plan: &MonPlan, role: ProgramRole) -> Result<Option<User>, Message> {
-    /// For each role: the name that was asked for, who was found, and when.
-    type Known = (Option<String>, User, Instant);
-    static KNOWN: Mutex<[Option<Known>; 2]> = Mutex::new([None, None]);
+    /// The configured name, the user found, and the time of the lookup.
+    type CachedUser = (Option<String>, User, Instant);
+    static CACHE: Mutex<[Option<CachedUser>; 2]> = Mutex::new([None, None]);
     if !rustix::process::geteuid().is_root() {
         return Ok(None);
     }
     let own = plan.settings.text("alert_user").filter(|_| role == ProgramRole::Alert);
     let name = own.or(plan.settings.text("user"));
-    let kept = &mut lock(&KNOWN)[role as usize];
-    let is_good = |it: &&Known| it.0.as_deref() == name && it.2.elapsed() < USER_KNOWN;
-    if let Some((_, user, _)) = kept.as_ref().filter(is_good) {
+    let cached = &mut lock(&CACHE)[role as usize];
+    let is_good = |it: &&CachedUser| it.0.as_deref() == name && it.2.elapsed() < USER_CACHE_TTL;
+    if let Some((_, user, _)) = cached.as_ref().filter(is_good) {
         return Ok(Some(user.clone()));
     }
     let user = match name {
@@ -141,7 +140,7 @@ pub(super) fn user(plan: &MonPlan, role: ProgramRole) -> Result<Option<User>, Me
         // Debian's mon runs as a user of its own, who owns its directories.
         None => User::local("mon").map_or_else(User::unprivileged, Ok)?,
     };
-    *kept = Some((name.map(str::to_owned), user.clone(), Instant::now()));
+    *cached = Some((name.map(str::to_owned), user.clone(), Instant::now()));
     Ok(Some(user))
 }
 
@@ -149,14 +148,14 @@ pub(super) fn user(plan: &MonPlan, role: ProgramRole) -> Result<Option<User>, Me
 pub(super) fn monitor(plan: &MonPlan, job: &Alert) -> Result<RunResult, Message> {
     let call = ServiceCall::of(plan, job)?;
     if let Some(check) = &call.service.check {
-        return Ok(monitors::by_check(
+        return Ok(monitors::run_check(
             check,
             &call.hosts(),
             user(plan, ProgramRole::Monitor)?.as_ref(),
         ));
     }
     let line = call.service.settings.text("monitor").unwrap_or_default();
-    // A built-in monitor that is unsure leaves the verdict to the program of its name.
+    // Also reached for a built-in monitor that falls back to mon's program of the same name.
     plan.monitor_by(line)?;
     let found = plan.monitor_program(line).map_err(|_| msg!(monitor_gone));
     let (program, arguments, with_hosts) = found?;

@@ -1,5 +1,5 @@
-//! The dialogues of mon's monitors for mail and FTP servers. They ask more than the checks of the
-//! same names: the server must also end the session properly.
+//! The dialogues of mon's monitors for mail and FTP servers. Unlike Latido's own checks, they also
+//! require the server to end the session properly.
 use super::super::service_state::one_line;
 use super::bad;
 use latido_checks::{CheckError, CheckLimit, CheckResult, Dialogue};
@@ -7,21 +7,21 @@ use latido_config::Protocol;
 use latido_messages::{Message, msg};
 
 pub(super) fn ask(protocol: Protocol, server: (&str, u16), limit: CheckLimit) -> CheckResult {
-    let talk = &mut Dialogue::open(server, limit)?;
+    let dialogue = &mut Dialogue::open(server, limit)?;
     match protocol {
-        Protocol::Smtp => smtp(talk),
-        Protocol::Pop3 => pop3(talk),
-        Protocol::Imap => imap(talk),
-        Protocol::Ftp => ftp(talk),
+        Protocol::Smtp => smtp(dialogue),
+        Protocol::Pop3 => pop3(dialogue),
+        Protocol::Imap => imap(dialogue),
+        Protocol::Ftp => ftp(dialogue),
         Protocol::Tcp | Protocol::Ssh | Protocol::Ntp => Ok(()),
     }?;
     Ok(Message::default())
 }
 
-/// The next line that is not to be `skipped`.
-fn line(talk: &mut Dialogue, skipped: &dyn Fn(&str) -> bool) -> Result<String, CheckError> {
+/// The next line for which `skipped` is false.
+fn line(dialogue: &mut Dialogue, skipped: &dyn Fn(&str) -> bool) -> Result<String, CheckError> {
     loop {
-        let line = String::from_utf8_lossy(&talk.line()?).into_owned();
+        let line = String::from_utf8_lossy(&dialogue.line()?).into_owned();
         if line.is_empty() {
             return bad(msg!(answer_hung_up));
         }
@@ -31,7 +31,7 @@ fn line(talk: &mut Dialogue, skipped: &dyn Fn(&str) -> bool) -> Result<String, C
     }
 }
 
-/// Checks the beginning of the reply to a command; without one, of the greeting.
+/// Checks that a reply starts with `wanted`. An empty `command` means the greeting.
 fn expect(command: &str, reply: &str, wanted: &str) -> Result<(), CheckError> {
     let said = one_line(reply);
     match command {
@@ -41,41 +41,41 @@ fn expect(command: &str, reply: &str, wanted: &str) -> Result<(), CheckError> {
     }
 }
 
-fn smtp(talk: &mut Dialogue) -> Result<(), CheckError> {
-    expect("", &line(talk, &|it| it.starts_with("220-"))?, "220 ")?;
-    talk.say(&[b"HELO ", rustix::system::uname().nodename().to_bytes(), b"\r\n"].concat());
-    let greeted = expect("HELO", &line(talk, &|it| it.starts_with("250-"))?, "250 ");
-    talk.say(b"quit\r\n");
+fn smtp(dialogue: &mut Dialogue) -> Result<(), CheckError> {
+    expect("", &line(dialogue, &|it| it.starts_with("220-"))?, "220 ")?;
+    dialogue.say(&[b"HELO ", rustix::system::uname().nodename().to_bytes(), b"\r\n"].concat());
+    let greeted = expect("HELO", &line(dialogue, &|it| it.starts_with("250-"))?, "250 ");
+    dialogue.say(b"quit\r\n");
     greeted?;
-    expect("QUIT", &line(talk, &|_| false)?, "221 ")
+    expect("QUIT", &line(dialogue, &|_| false)?, "221 ")
 }
 
-fn pop3(talk: &mut Dialogue) -> Result<(), CheckError> {
-    expect("", &line(talk, &|_| false)?, "+OK")?;
-    talk.say(b"quit\r\n");
-    expect("QUIT", &line(talk, &|_| false)?, "+OK")
+fn pop3(dialogue: &mut Dialogue) -> Result<(), CheckError> {
+    expect("", &line(dialogue, &|_| false)?, "+OK")?;
+    dialogue.say(b"quit\r\n");
+    expect("QUIT", &line(dialogue, &|_| false)?, "+OK")
 }
 
-fn imap(talk: &mut Dialogue) -> Result<(), CheckError> {
-    let greeting = line(talk, &|_| false)?;
+fn imap(dialogue: &mut Dialogue) -> Result<(), CheckError> {
+    let greeting = line(dialogue, &|_| false)?;
     if !greeting.starts_with("* PREAUTH") && !greeting.starts_with("* BYE") {
         expect("", &greeting, "* OK")?;
     }
-    talk.say(b"A1 LOGIN ANONYMOUS ANONYMOUS\r\n");
-    let reply = line(talk, &|it| !it.starts_with("A1 "))?;
+    dialogue.say(b"A1 LOGIN ANONYMOUS ANONYMOUS\r\n");
+    let reply = line(dialogue, &|it| !it.starts_with("A1 "))?;
     if !reply.starts_with("A1 OK ") {
         return bad(msg!(monitor_imap_login, said = one_line(&reply[3..])));
     }
-    talk.say(b"A3 LOGOUT\r\n");
-    expect("LOGOUT", &line(talk, &|it| !it.starts_with("A3 "))?, "A3 OK ")
+    dialogue.say(b"A3 LOGOUT\r\n");
+    expect("LOGOUT", &line(dialogue, &|it| !it.starts_with("A3 "))?, "A3 OK ")
 }
 
-/// After `quit` the server may say nothing but goodbye, and must hang up.
-fn ftp(talk: &mut Dialogue) -> Result<(), CheckError> {
-    line(talk, &|it| !it.starts_with("220 "))?;
-    talk.say(b"quit\r\n");
+/// After `quit` the server must send only a 221 reply, and close the connection.
+fn ftp(dialogue: &mut Dialogue) -> Result<(), CheckError> {
+    line(dialogue, &|it| !it.starts_with("220 "))?;
+    dialogue.say(b"quit\r\n");
     loop {
-        match &talk.line()?[..] {
+        match &dialogue.line()?[..] {
             [] => return Ok(()),
             [b'0'..=b'9', b'0'..=b'9', b'0'..=b'9', b'-', ..] => {}
             reply => expect("QUIT", &String::from_utf8_lossy(reply), "221 ")?,

@@ -1,6 +1,7 @@
-//! mon's `dns.monitor`: name servers have the master's zones, or know some names, or just answer.
+//! mon's `dns.monitor`: checks that name servers are in sync with the masters, resolve given names,
+//! or reply at all.
 use super::super::scheduler::RunResult;
-use super::{CheckMeasures, bad, each_host, sum_up};
+use super::{CheckMeasures, bad, each_host, summarize};
 use latido_checks::{CheckError, CheckLimit, CheckResult, Records};
 use latido_config::monitor::Dns;
 use latido_messages::Message;
@@ -9,7 +10,7 @@ use std::time::Duration;
 
 /// The type of the record that has a zone's serial number (RFC 1035, section 3.3.13).
 const SOA: u16 = 6;
-/// The program's exit codes if its one master fails, and if all do or they disagree.
+/// mon's exit codes: a required master fails; all masters fail or disagree.
 const ONE_MASTER: i32 = 251;
 const ALL_MASTERS: i32 = 252;
 
@@ -21,9 +22,9 @@ pub(super) fn ask(
 ) -> RunResult {
     let records = |server: &str, name: &str, kind| {
         let found = latido_checks::records(server, name, kind, CheckLimit::within(timeout))?;
-        // mon's program asks again by TCP.
+        // mon's program retries a truncated reply over TCP.
         if found.is_cut {
-            measures.doubt();
+            measures.request_fallback();
         }
         Ok(found)
     };
@@ -35,14 +36,15 @@ pub(super) fn ask(
             Ok(newest) => newest,
             Err(failure) => return failure,
         };
-        let ask = |server: &str| is_near(zone, serial(server, zone)?, newest, wanted.threshold);
+        let ask =
+            |server: &str| check_serial(zone, serial(server, zone)?, newest, wanted.threshold);
         rounds.push(each_host(servers, &ask));
     }
     for (name, kind, address) in &wanted.queries {
         let found = |server: &str| records(server, name, (*kind, true));
-        rounds.push(each_host(servers, &|it| knows(name, address.as_deref(), &found(it)?)));
+        rounds.push(each_host(servers, &|it| check_records(name, address.as_deref(), &found(it)?)));
     }
-    // A server that serves its own zones only refuses this, which is an answer, too.
+    // An authoritative-only server refuses this query, which also counts as a reply.
     if rounds.is_empty() {
         let ask = |server: &str| records(server, ".", (SOA, true)).map(|_| Message::default());
         rounds.push(each_host(servers, &ask));
@@ -51,10 +53,10 @@ pub(super) fn ask(
     let most = rounds.iter().map(failures).max().unwrap_or(0).min(250);
     let of = |server: usize| rounds.iter().map(|round| round[server].clone()).find(Result::is_err);
     let answers = (0..servers.len()).map(|server| of(server).unwrap_or(Ok(Message::default())));
-    RunResult { exit: i32::try_from(most).ok(), ..sum_up(servers, &Vec::from_iter(answers)) }
+    RunResult { exit: i32::try_from(most).ok(), ..summarize(servers, &Vec::from_iter(answers)) }
 }
 
-/// The highest serial number of the masters; `None`: none is named.
+/// The highest serial number of the masters, or `None` if none is configured.
 fn newest(
     wanted: &Dns,
     zone: &str,
@@ -62,7 +64,7 @@ fn newest(
 ) -> Result<Option<u32>, RunResult> {
     let masters = &wanted.masters;
     let failed = |exit, answers: &[CheckResult]| {
-        Err(RunResult { exit: Some(exit), ..sum_up(masters, answers) })
+        Err(RunResult { exit: Some(exit), ..summarize(masters, answers) })
     };
     let answers = each_host(masters, &|master| serial(master).map(|it| it.to_string().into()));
     let number = |answer: &CheckResult| answer.as_ref().ok()?.parse::<u32>().ok();
@@ -76,14 +78,14 @@ fn newest(
         _ => {}
     }
     let near = |answer| match number(answer) {
-        Some(own) => is_near(zone, own, newest, wanted.threshold),
+        Some(own) => check_serial(zone, own, newest, wanted.threshold),
         None => Ok(Message::default()),
     };
     let answers: Vec<CheckResult> = answers.iter().map(near).collect();
     if answers.iter().any(Result::is_err) { failed(ALL_MASTERS, &answers) } else { Ok(newest) }
 }
 
-fn is_near(zone: &str, own: u32, newest: Option<u32>, threshold: u64) -> CheckResult {
+fn check_serial(zone: &str, own: u32, newest: Option<u32>, threshold: u64) -> CheckResult {
     match newest.filter(|newest| u64::from(newest.abs_diff(own)) > threshold) {
         Some(newest) => bad(msg!(monitor_zone_serial, zone, own, newest)),
         None => Ok(Message::default()),
@@ -92,7 +94,7 @@ fn is_near(zone: &str, own: u32, newest: Option<u32>, threshold: u64) -> CheckRe
 
 fn serial(zone: &str, records: &Records) -> Result<u32, CheckError> {
     records.refusal.clone().map_or(Ok(()), Err)?;
-    // Two names come first, and four more numbers follow it.
+    // The serial is the first of the five 32-bit fields that end an SOA record.
     let number =
         |data: &[u8]| data.last_chunk::<20>()?.first_chunk().map(|it| u32::from_be_bytes(*it));
     let found = records.others.iter().find(|(kind, _)| *kind == SOA).and_then(|it| number(&it.1));
@@ -102,7 +104,7 @@ fn serial(zone: &str, records: &Records) -> Result<u32, CheckError> {
     }
 }
 
-fn knows(name: &str, address: Option<&str>, records: &Records) -> CheckResult {
+fn check_records(name: &str, address: Option<&str>, records: &Records) -> CheckResult {
     records.refusal.clone().map_or(Ok(()), Err)?;
     match address {
         Some(address) if !records.addresses.iter().any(|it| address.parse() == Ok(*it)) => {

@@ -6,14 +6,14 @@ use latido_messages::msg;
 use latido_platform::mount_table::MountTable;
 use std::path::Path;
 
-/// Linux keeps so many bytes of a program's name.
+/// Linux truncates process names to this many bytes.
 const NAME_MAX: usize = 15;
 
 /// `ps.monitor` counts these by the name of their script.
 const INTERPRETERS: [&str; 6] = ["perl", "python", "python3", "python3.9", "lua5.1", "lua5.2"];
 
-/// Each as `named:1-2`, `sshd:1-`. `as_ps`: by the rules of Debian's `ps.monitor`, which counts
-/// zombies, too, and takes a bound of 0 for none.
+/// Checks process counts such as `named:1-2` or `sshd:1-`. With `as_ps`, zombies count and a bound
+/// of 0 means no bound, as in Debian's `ps.monitor`.
 pub(super) fn processes(wanted: &[String], as_ps: bool) -> Vec<CheckResult> {
     let all = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     let all =
@@ -52,10 +52,10 @@ fn process_name(process: &Path, as_ps: bool) -> Option<String> {
     Some(line.split(['\0', ' ']).nth(1)?.rsplit('/').next()?.to_owned())
 }
 
-/// As Debian's `freespace.monitor` has it: `/var:10%`, `/var:500000` (KiB), and inodes behind that:
-/// `/var:2G:1000`. `mounted`: a disk must be mounted just there, which tells when one is lost.
-/// Without it this is `disk.monitor`, which counts as df(1) does and wants a tenth by default.
-pub(super) fn room(word: &str, mounted: bool) -> CheckResult {
+/// Checks free space, in the syntax of Debian's `freespace.monitor`: `/var:10%`, `/var:500000`
+/// (KiB), or with inodes `/var:2G:1000`. With `mounted`, the path must be a mount point. Without
+/// it, this is `disk.monitor`, which counts like df(1) and requires 10% by default.
+pub(super) fn free_space(word: &str, mounted: bool) -> CheckResult {
     let mut parts = word.split(':');
     let path = parts.next().unwrap_or_default();
     let disk = rustix::fs::statvfs(path).or_else(|error| bad(error.to_string()))?;
@@ -63,15 +63,16 @@ pub(super) fn room(word: &str, mounted: bool) -> CheckResult {
         return bad(msg!(monitor_not_mounted));
     }
     let (free, block) = (disk.f_bavail as f64, disk.f_frsize as f64);
-    // As df(1) counts: what is kept for root is neither used nor free.
+    // As in df(1), blocks reserved for root are neither used nor free.
     let usable = (disk.f_blocks.saturating_sub(disk.f_bfree) + disk.f_bavail) as f64;
     let whole = if mounted { disk.f_blocks as f64 } else { usable };
-    let bytes = least(parts.next().or(mounted.then_some("0")), whole * block, 1024.0);
+    let bytes = parse_threshold(parts.next().or(mounted.then_some("0")), whole * block, 1024.0);
     let inodes = parts.next();
     if mounted && inodes.is_some() && disk.f_files == 0 {
         return bad(msg!(monitor_few_inodes, count = 0));
     }
-    let (Some(bytes), Some(inodes)) = (bytes, least(inodes, disk.f_files as f64, 1.0)) else {
+    let (Some(bytes), Some(inodes)) = (bytes, parse_threshold(inodes, disk.f_files as f64, 1.0))
+    else {
         return Err(CheckError::NotAsked(msg!(monitor_space_syntax)));
     };
     if free * block < bytes {
@@ -83,13 +84,12 @@ pub(super) fn room(word: &str, mounted: bool) -> CheckResult {
     }
 }
 
-/// How much of `whole` must be free: a tenth, unless it is written. `plain`: what a number without
-/// a unit counts.
-fn least(written: Option<&str>, whole: f64, plain: f64) -> Option<f64> {
-    let written = written.unwrap_or("10%");
-    let number = written.trim_end_matches(|c: char| !c.is_ascii_digit());
-    let unit = match written[number.len()..].to_ascii_uppercase().as_str() {
-        "" => plain,
+/// Parses a threshold, by default 10% of `whole`. A bare number is multiplied by `default_unit`.
+fn parse_threshold(configured: Option<&str>, whole: f64, default_unit: f64) -> Option<f64> {
+    let configured = configured.unwrap_or("10%");
+    let number = configured.trim_end_matches(|c: char| !c.is_ascii_digit());
+    let unit = match configured[number.len()..].to_ascii_uppercase().as_str() {
+        "" => default_unit,
         "%" => whole / 100.0,
         unit => 1024_f64.powi((1..).zip(["K", "M", "G", "T"]).find(|it| it.1 == unit)?.0),
     };

@@ -1,5 +1,5 @@
-//! The monitors that are built in, and the checks of `latido.toml`. Each answers as mon's programs
-//! do: the hosts that have failed on the first line, and below it why.
+//! The built-in monitors, and the checks of `latido.toml`. Their output follows mon's convention:
+//! the failed hosts on the first line, then the reasons.
 mod dialogues;
 mod dns;
 mod machine;
@@ -20,24 +20,24 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-/// So many hosts of one service are asked at once.
-const AT_ONCE: usize = 32;
-const STACK: usize = 128 << 10;
-/// So many more threads may be started for that, by all services together.
-static SPARE: AtomicUsize = AtomicUsize::new(512);
+/// Maximum number of hosts of one service that are checked concurrently.
+const PARALLEL_HOSTS_MAX: usize = 32;
+const STACK_BYTES: usize = 128 << 10;
+/// The remaining budget of extra threads, shared by all services.
+static SPARE_THREADS: AtomicUsize = AtomicUsize::new(512);
 
 /// What the checks of one service's hosts have measured: the slowest good answer, and the first
 /// certificate to expire.
 #[derive(Default)]
 struct CheckMeasures {
     measured: Mutex<(Option<Duration>, Option<i64>)>,
-    /// Something came up that only mon's program can judge.
-    is_unsure: AtomicBool,
+    /// The built-in monitor met a case that only mon's program handles.
+    needs_fallback: AtomicBool,
 }
 
 impl CheckMeasures {
-    fn doubt(&self) {
-        self.is_unsure.store(true, Ordering::Relaxed);
+    fn request_fallback(&self) {
+        self.needs_fallback.store(true, Ordering::Relaxed);
     }
 
     fn timed(&self, ask: &dyn Fn() -> CheckResult) -> CheckResult {
@@ -66,9 +66,9 @@ impl CheckMeasures {
     }
 }
 
-/// Asks a service, unless that takes a program. `builtin`: the `monitor` lines that take none.
-/// `program` runs mon's monitor, whose verdict counts where the built-in one is unsure.
-pub(super) fn by_itself(
+/// Checks a service in this process, or returns `None` if it needs an external program. `builtin`
+/// lists the built-in `monitor` lines. `program` runs mon's monitor as a fallback.
+pub(super) fn run_in_process(
     service: &Service,
     builtin: &[String],
     hosts: &[String],
@@ -76,7 +76,7 @@ pub(super) fn by_itself(
 ) -> Option<RunResult> {
     if let Some(check) = &service.check {
         let is_program = matches!(check.question, Question::Exec { .. });
-        return (!is_program).then(|| by_check(check, hosts, None));
+        return (!is_program).then(|| run_check(check, hosts, None));
     }
     let line =
         service.settings.text("monitor").filter(|line| builtin.iter().any(|it| it == line))?;
@@ -89,12 +89,12 @@ pub(super) fn by_itself(
     let added = hosts.iter().filter(|_| alone.is_none() && !is_local);
     let subjects: Vec<String> = call.builtin.arguments.iter().chain(added).cloned().collect();
     let measures = CheckMeasures::default();
-    let own = measures.add_to(by_builtin(&call, &subjects, &measures));
-    let is_unsure = subjects.is_empty() || measures.is_unsure.into_inner();
-    Some(is_unsure.then(program).filter(|it| it.exit.is_some()).unwrap_or(own))
+    let own = measures.add_to(run_builtin(&call, &subjects, &measures));
+    let needs_fallback = subjects.is_empty() || measures.needs_fallback.into_inner();
+    Some(needs_fallback.then(program).filter(|it| it.exit.is_some()).unwrap_or(own))
 }
 
-fn by_builtin(call: &BuiltinCall, subjects: &[String], measures: &CheckMeasures) -> RunResult {
+fn run_builtin(call: &BuiltinCall, subjects: &[String], measures: &CheckMeasures) -> RunResult {
     let builtin = &call.builtin;
     let limit = || CheckLimit::within(builtin.timeout);
     let answers = match &builtin.monitor {
@@ -103,41 +103,44 @@ fn by_builtin(call: &BuiltinCall, subjects: &[String], measures: &CheckMeasures)
             return ping::ask(call, (*any, *slowest), subjects, measures);
         }
         MonitorKind::Processes => machine::processes(subjects, call.name == "ps"),
-        MonitorKind::Room { mounted } => each(subjects, &|word| machine::room(word, *mounted)),
+        MonitorKind::Room { mounted } => {
+            in_parallel(subjects, &|word| machine::free_space(word, *mounted))
+        }
         MonitorKind::Snmp(community) => each_host(subjects, &|host| {
-            // Net-SNMP takes a port behind a host.
-            let place = host.split_once(':').and_then(|it| Some((it.0, it.1.parse().ok()?)));
-            snmp::ask(place.unwrap_or((host, builtin.port)), community, limit())
+            // Net-SNMP accepts `host:port`.
+            let address = host.split_once(':').and_then(|it| Some((it.0, it.1.parse().ok()?)));
+            snmp::ask(address.unwrap_or((host, builtin.port)), community, limit())
         }),
         _ => each_host(subjects, &|host| services::ask(builtin, host, measures)),
     };
-    sum_up(subjects, &answers)
+    summarize(subjects, &answers)
 }
 
-/// Whether a check is asked of each host.
-pub(super) fn is_for_each(check: &Check) -> bool {
+/// Whether a check runs once per host.
+pub(super) fn is_per_host(check: &Check) -> bool {
     check.question != check.for_host("", None).question
 }
 
-/// `user`: whom a program runs as for which nobody is named.
-pub(super) fn by_check(check: &Check, hosts: &[String], user: Option<&User>) -> RunResult {
+/// Runs a check from `latido.toml`. `user` is the default user for an `exec` check.
+pub(super) fn run_check(check: &Check, hosts: &[String], user: Option<&User>) -> RunResult {
     let alone = [check.question.text()];
-    let subjects = if is_for_each(check) { hosts } else { &alone };
+    let subjects = if is_per_host(check) { hosts } else { &alone };
     let measures = CheckMeasures::default();
     let ask = |host: &str| measures.ask(&check.for_host(host, None), user);
-    let answers = if is_for_each(check) { each_host(hosts, &ask) } else { each(subjects, &ask) };
+    let answers =
+        if is_per_host(check) { each_host(hosts, &ask) } else { in_parallel(subjects, &ask) };
     let warns = answers.iter().flatten().any(latido_checks::is_warning);
-    measures.add_to(RunResult { warns, ..sum_up(subjects, &answers) })
+    measures.add_to(RunResult { warns, ..summarize(subjects, &answers) })
 }
 
-/// An IPv6 address stands in brackets.
+/// Puts an IPv6 address in brackets.
 fn in_url(host: &str) -> String {
     if host.contains(':') { format!("[{host}]") } else { host.to_owned() }
 }
 
-/// As [`each`]. A host whose name nobody knows has failed, as it has for its clients.
+/// Like [`in_parallel`], but a name that does not resolve counts as a failure of that host.
 fn each_host(hosts: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<CheckResult> {
-    each(hosts, &|host| match ask(host) {
+    in_parallel(hosts, &|host| match ask(host) {
         Err(CheckError::NotAsked(why))
             if latido_platform::host_names::resolve(host, 0).is_err() =>
         {
@@ -147,8 +150,11 @@ fn each_host(hosts: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Ve
     })
 }
 
-/// The answer for each. They are asked at the same time: one that hangs holds up no other.
-fn each(subjects: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<CheckResult> {
+/// Checks the subjects concurrently, so that one that hangs does not delay the others.
+fn in_parallel(
+    subjects: &[String],
+    ask: &(dyn Fn(&str) -> CheckResult + Sync),
+) -> Vec<CheckResult> {
     let (next, answers) =
         (AtomicUsize::new(0), Mutex::new(vec![Ok(Message::default()); subjects.len()]));
     let work = || {
@@ -158,32 +164,32 @@ fn each(subjects: &[String], ask: &(dyn Fn(&str) -> CheckResult + Sync)) -> Vec<
             lock(&answers)[at] = answer;
         }
     };
-    let wanted = subjects.len().clamp(1, AT_ONCE) - 1;
+    let wanted = subjects.len().clamp(1, PARALLEL_HOSTS_MAX) - 1;
     let take = |spare: usize| Some(spare.saturating_sub(wanted));
     #[allow(deprecated, reason = "the new name, `try_update`, needs Rust 1.95")]
-    let spare = SPARE.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
+    let spare = SPARE_THREADS.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take);
     let helpers = spare.unwrap_or(0).min(wanted);
     std::thread::scope(|scope| {
         for _ in 0..helpers {
-            // Without it the others do its share.
-            let _ = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, work);
+            // If a thread cannot start, the others do its share.
+            let _ = std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work);
         }
         work();
     });
-    SPARE.fetch_add(helpers, Ordering::Relaxed);
+    SPARE_THREADS.fetch_add(helpers, Ordering::Relaxed);
     std::mem::take(&mut lock(&answers))
 }
 
-fn sum_up(subjects: &[String], answers: &[CheckResult]) -> RunResult {
+fn summarize(subjects: &[String], answers: &[CheckResult]) -> RunResult {
     let (mut failed, mut detail) = (Vec::new(), Vec::new());
     for (subject, answer) in subjects.iter().zip(answers) {
-        let Err(trouble) = answer else { continue };
+        let Err(error) = answer else { continue };
         failed.push(subject.as_str());
-        detail.push(msg!(labelled, label = subject, text = trouble.message()));
+        detail.push(msg!(labelled, label = subject, text = error.message()));
     }
     match failed.is_empty() {
         true => RunResult::of(0, String::new()),
-        // That `curl` is missing says nothing about the service.
+        // A local problem is not a failure of the service.
         false if !answers.iter().any(|answer| matches!(answer, Err(CheckError::Bad(_)))) => {
             RunResult::not_run(detail.swap_remove(0))
         }
@@ -194,7 +200,6 @@ fn sum_up(subjects: &[String], answers: &[CheckResult]) -> RunResult {
     }
 }
 
-/// It does not work.
 fn bad<T>(why: impl Into<Message>) -> Result<T, CheckError> {
     Err(CheckError::Bad(why.into()))
 }

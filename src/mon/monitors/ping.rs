@@ -1,6 +1,6 @@
 //! mon's `ping.monitor` and `fping.monitor`.
 use super::super::scheduler::RunResult;
-use super::{CheckMeasures, bad, each_host, sum_up};
+use super::{CheckMeasures, bad, each_host, summarize};
 use latido_checks::{CheckError, CheckLimit};
 use latido_config::format_duration;
 use latido_config::monitor::BuiltinCall;
@@ -8,12 +8,12 @@ use latido_messages::{Message, msg};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// fping(8) ends so if it finds no address of a name.
+/// The exit code of fping(8) for a name that does not resolve.
 const NO_ADDRESS: i32 = 2;
-/// So long the name of a host may take, besides the waits for its replies.
-const LOOK_UP: Duration = Duration::from_secs(10);
+/// Extra time allowed for the name lookup.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// `any`: one host that answers is enough, however slowly.
+/// With `any`, a reply from one host is enough, however slow.
 pub(super) fn ask(
     call: &BuiltinCall,
     (any, slowest): (bool, Option<Duration>),
@@ -23,7 +23,7 @@ pub(super) fn ask(
     let [has_answer, has_slow, has_unknown] = [false; 3].map(AtomicBool::new);
     let late = |time| bad(msg!(answer_timeout, time = format_duration(time)));
     let one = |host: &str| {
-        let limit = CheckLimit::within(call.builtin.timeout + LOOK_UP);
+        let limit = CheckLimit::within(call.builtin.timeout + LOOKUP_TIMEOUT);
         let took = match latido_checks::round_trip(host, &call.waits, limit) {
             Err(CheckError::Bad(_)) => return late(call.builtin.timeout),
             other => other.inspect_err(|_| has_unknown.store(true, Ordering::Relaxed))?,
@@ -33,7 +33,7 @@ pub(super) fn ask(
         has_slow.store(true, Ordering::Relaxed);
         late(slowest)
     };
-    let outcome = sum_up(hosts, &each_host(hosts, &|host| measures.timed(&|| one(host))));
+    let outcome = summarize(hosts, &each_host(hosts, &|host| measures.timed(&|| one(host))));
     let is_unknown = call.name == "fping" && !any && has_unknown.into_inner();
     let exit = match outcome.exit {
         _ if any && has_answer.into_inner() => Some(0),

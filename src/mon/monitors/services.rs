@@ -9,10 +9,10 @@ use latido_messages::Message;
 use latido_messages::msg;
 use std::time::{Duration, Instant};
 
-/// What mon's `http.monitor` takes for well.
+/// The status codes that mon's `http.monitor` accepts.
 const STATUSES: [&str; 4] = ["200", "301", "302", "401"];
-/// So much of an answer is searched here, in bytes.
-const HEARD_MAX: usize = 1 << 20;
+/// Maximum number of response bytes that are searched.
+const RESPONSE_MAX: usize = 1 << 20;
 /// Telnet's commands: RFC 854.
 const COMMAND: u8 = 255;
 const END: u8 = 240;
@@ -25,17 +25,17 @@ const DONT: u8 = 254;
 pub(super) fn ask(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> CheckResult {
     let Builtin { port, timeout, .. } = *builtin;
     let (server, limit) = ((host, port), CheckLimit::within(timeout));
-    let by_check = |question| measures.ask(&Check { timeout, ..Check::new(question) }, None);
+    let run_check = |question| measures.ask(&Check { timeout, ..Check::new(question) }, None);
     match &builtin.monitor {
         MonitorKind::Greeting(protocol @ (Protocol::Ssh | Protocol::Ntp)) => {
-            by_check(Question::Service { protocol: *protocol, host: host.to_owned(), port })
+            run_check(Question::Service { protocol: *protocol, host: host.to_owned(), port })
         }
         MonitorKind::Greeting(protocol) => {
             measures.timed(&|| dialogues::ask(*protocol, server, limit))
         }
         MonitorKind::Https(path) => {
             let url = format!("https://{}:{port}{path}", in_url(host));
-            match by_check(Question::Http { url, status: None, contains: None, verify: false }) {
+            match run_check(Question::Http { url, status: None, contains: None, verify: false }) {
                 Err(CheckError::Bad(said)) if said.starts_with("401") => Ok(said),
                 answer => answer,
             }
@@ -44,7 +44,8 @@ pub(super) fn ask(builtin: &Builtin, host: &str, measures: &CheckMeasures) -> Ch
             let site = in_url(host);
             let request =
                 format!("GET {path} HTTP/1.0\r\nHost: {site}\r\nUser-Agent: {agent}\r\n\r\n");
-            let ask = || Dialogue::open(server, limit).map(|talk| (talk, request.as_bytes()));
+            let ask =
+                || Dialogue::open(server, limit).map(|dialogue| (dialogue, request.as_bytes()));
             match pattern {
                 Some(pattern) => page(ask(), pattern, measures),
                 None => status(ask()?),
@@ -61,9 +62,9 @@ fn compile(pattern: &str, flags: &str) -> Result<PerlRegex, CheckError> {
     PerlRegex::new(pattern, flags).map_err(|_| none())
 }
 
-fn status((mut talk, request): (Dialogue, &[u8])) -> CheckResult {
-    talk.say(request);
-    let first = String::from_utf8_lossy(&talk.line()?).into_owned();
+fn status((mut dialogue, request): (Dialogue, &[u8])) -> CheckResult {
+    dialogue.say(request);
+    let first = String::from_utf8_lossy(&dialogue.line()?).into_owned();
     let is_version =
         |it: &str| !it.is_empty() && it.chars().all(|c| c.is_ascii_digit() || c == '.');
     let parts = first.strip_prefix("HTTP/").and_then(|it| it.split_once(char::is_whitespace));
@@ -76,39 +77,39 @@ fn status((mut talk, request): (Dialogue, &[u8])) -> CheckResult {
     }
 }
 
-/// As with mon, the pattern counts more than the status, and more than a timeout: it is looked for
-/// in the lines that have come until then.
+/// As in mon, the check passes if the lines received match the pattern, even after an error status
+/// or a timeout.
 fn page(
     opened: Result<(Dialogue, &[u8]), CheckError>,
     pattern: &str,
     measures: &CheckMeasures,
 ) -> CheckResult {
-    let (wanted, mut heard) = (compile(pattern, "s")?, Vec::new());
-    let ended = opened.and_then(|(mut talk, request)| {
-        talk.say(request);
-        while heard.len() < HEARD_MAX {
-            match talk.line()? {
+    let (wanted, mut response) = (compile(pattern, "s")?, Vec::new());
+    let ended = opened.and_then(|(mut dialogue, request)| {
+        dialogue.say(request);
+        while response.len() < RESPONSE_MAX {
+            match dialogue.line()? {
                 line if line.is_empty() => break,
-                line => heard.extend(line),
+                line => response.extend(line),
             }
         }
         Ok(())
     });
-    if wanted.is_in(&heard) {
+    if wanted.is_in(&response) {
         return Ok(Message::default());
     }
-    if heard.len() >= HEARD_MAX {
-        measures.doubt();
+    if response.len() >= RESPONSE_MAX {
+        measures.request_fallback();
     }
     ended?;
-    let first = heard.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    let first = response.split(|byte| *byte == b'\n').next().unwrap_or_default();
     match one_line(&String::from_utf8_lossy(first)) {
-        _ if heard.is_empty() => bad(msg!(answer_hung_up)),
+        _ if response.is_empty() => bad(msg!(answer_hung_up)),
         said => bad(msg!(answer_page_lacks, said, part = pattern)),
     }
 }
 
-/// `prompt`: as Perl writes it, `/ogin:/i`.
+/// `prompt` is in Perl syntax, such as `/ogin:/i`.
 fn telnet(
     server: (&str, u16),
     prompt: &str,
@@ -118,34 +119,34 @@ fn telnet(
     let parts = prompt.strip_prefix('/').and_then(|rest| rest.rsplit_once('/'));
     let (pattern, flags) = parts.unwrap_or((prompt, ""));
     let wanted = compile(pattern, flags)?;
-    let mut talk = Dialogue::open(server, limit)?;
+    let mut dialogue = Dialogue::open(server, limit)?;
     let (mut text, mut unread) = (Vec::new(), Vec::new());
-    // An empty prompt is there at once.
+    // An empty prompt matches without reading.
     while !wanted.is_in(&text) {
-        // The whole text is searched again after each part, so less of it than of a page.
-        let is_long = text.len() + unread.len() >= HEARD_MAX / 16;
-        let more = if is_long { Vec::new() } else { talk.bytes()? };
+        // The limit is lower than for HTTP because each read searches the whole text again.
+        let is_long = text.len() + unread.len() >= RESPONSE_MAX / 16;
+        let more = if is_long { Vec::new() } else { dialogue.bytes()? };
         if more.is_empty() {
             if is_long {
-                measures.doubt();
+                measures.request_fallback();
             }
             return bad(msg!(monitor_no_prompt, prompt));
         }
         unread.extend(more);
-        talk.say(&decode(&mut unread, &mut text));
+        dialogue.say(&decode(&mut unread, &mut text));
     }
     Ok(Message::default())
 }
 
-/// Moves what is complete from `unread` to `text`, without telnet's commands and with the line ends
-/// that Net::Telnet makes. Returns the refusals of the server's options, which it waits for.
+/// Moves complete sequences from `unread` to `text`, dropping telnet commands and converting line
+/// ends like Net::Telnet. Returns the bytes to send to refuse the server's options.
 fn decode(unread: &mut Vec<u8>, text: &mut Vec<u8>) -> Vec<u8> {
     let (mut refusals, mut rest) = (Vec::new(), &unread[..]);
     loop {
-        let (length, letter) = match *rest {
+        let (length, byte) = match *rest {
             [] | [COMMAND | b'\r'] | [COMMAND, WILL..=DONT] => break,
-            [COMMAND, wish @ (DO | WILL), option, ..] => {
-                refusals.extend([COMMAND, if wish == DO { WONT } else { DONT }, option]);
+            [COMMAND, verb @ (DO | WILL), option, ..] => {
+                refusals.extend([COMMAND, if verb == DO { WONT } else { DONT }, option]);
                 (3, None)
             }
             [COMMAND, WONT | DONT, ..] => (3, None),
@@ -157,17 +158,17 @@ fn decode(unread: &mut Vec<u8>, text: &mut Vec<u8>) -> Vec<u8> {
             [COMMAND, ..] => (2, None),
             [b'\r', b'\n', ..] => (2, Some(b'\n')),
             [b'\r', 0, ..] => (2, Some(b'\r')),
-            [letter, ..] => (1, Some(letter)),
+            [byte, ..] => (1, Some(byte)),
         };
-        text.extend(letter);
+        text.extend(byte);
         rest = &rest[length..];
     }
     *unread = rest.to_vec();
     refusals
 }
 
-/// The echo service (RFC 862), as `up_rtt.monitor` asks it: the quickest datagram must not take
-/// longer than `slowest`. If none comes back, a connection by TCP is enough.
+/// Checks the echo service (RFC 862) like `up_rtt.monitor`: one datagram must return within
+/// `slowest`. If none returns at all, a TCP connection is enough.
 fn echo(
     server: (&str, u16),
     (datagrams, slowest): (u64, Option<Duration>),

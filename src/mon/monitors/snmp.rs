@@ -8,7 +8,7 @@ use latido_messages::Message;
 use latido_messages::msg;
 use latido_platform::seal::random;
 
-/// UCD-SNMP-MIB::prErrMessage, 1.3.6.1.4.1.2021.2.1.101: empty for each process that is well.
+/// UCD-SNMP-MIB::prErrMessage, 1.3.6.1.4.1.2021.2.1.101: empty for a healthy process.
 const MESSAGES: [u8; 10] = [0x2b, 6, 1, 4, 1, 0x8f, 0x65, 2, 1, 101];
 const ROWS_MAX: usize = 200;
 /// Tags of the Basic Encoding Rules (X.690), and of SNMP.
@@ -23,7 +23,7 @@ const RESPONSE: u8 = 0xa2;
 pub(super) fn ask(agent: (&str, u16), community: &str, limit: CheckLimit) -> CheckResult {
     let (mut name, mut wrong) = (MESSAGES.to_vec(), Vec::new());
     for row in 0..ROWS_MAX {
-        // Positive, and no shorter in any other encoding.
+        // The first byte makes the request id positive and its encoding minimal.
         let number = [0x40, random::<1>()[0], random::<1>()[0]];
         let zero = value(INTEGER, &[0]);
         let binding = value(SEQUENCE, &[value(NAME, &name), value(NULL, &[])].concat());
@@ -37,7 +37,7 @@ pub(super) fn ask(agent: (&str, u16), community: &str, limit: CheckLimit) -> Che
         let reply =
             latido_checks::exchange(agent, &value(SEQUENCE, &parts.concat()), limit, &mut is_ours)?;
         match read(&reply, &number) {
-            // The end of what this community may see. An agent without `proc` lines is well.
+            // The end of this community's MIB view. An agent that only lacks `proc` lines passes.
             Some((next, _)) if next == MESSAGES && row == 0 => {
                 return bad(msg!(monitor_no_proc_line));
             }
@@ -59,7 +59,7 @@ fn value(tag: u8, content: &[u8]) -> Vec<u8> {
     [&head, content].concat()
 }
 
-/// Takes the next value off: its tag and its content.
+/// Consumes one BER value. Returns its tag and content.
 fn take<'a>(bytes: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
     let (&[tag, first], rest) = bytes.split_first_chunk()?;
     let (length, rest) = match first {

@@ -1,4 +1,4 @@
-//! Certificates of watched services that expire soon: a problem while it lasts, and one event.
+//! Expiry warnings for the certificates of watched services: a lasting problem, and one event.
 use super::super::now::MonTime;
 use super::Scheduler;
 use jiff::Timestamp;
@@ -6,27 +6,27 @@ use jiff::tz::Offset;
 use latido_messages::{Message, msg};
 
 impl Scheduler {
-    /// Each as its end and `WATCH SERVICE`, the first to expire first.
+    /// The expiry time and `WATCH SERVICE` of each expiring certificate, earliest first.
     pub(super) fn due_certificates(&self) -> Vec<(i64, String)> {
         let mut all = Vec::new();
-        for (unit, known) in self.units.iter().enumerate() {
-            let due = self.ledger.course(&known.name).and_then(|course| course.due_certificate());
-            let due = due.filter(|_| !self.is_disabled(unit));
+        for (slot, known) in self.slots.iter().enumerate() {
+            let due = self.ledger.record(&known.name).and_then(|record| record.due_certificate());
+            let due = due.filter(|_| !self.is_disabled(slot));
             all.extend(due.map(|certificate| (certificate.expires, known.name.clone())));
         }
         all.sort();
         all
     }
 
-    /// The next one that has had no event yet: `WATCH SERVICE`, and what to say. It comes again
-    /// with each answer until [`Scheduler::certificate_noted`].
+    /// The `WATCH SERVICE` and warning of the next certificate that needs an event. Each check
+    /// queues it again until [`Scheduler::certificate_noted`] is called.
     pub(in super::super) fn certificate_to_note(
         &mut self,
         now: &MonTime,
     ) -> Option<(String, Message)> {
         loop {
             let name = self.certificates_to_note.pop_first()?;
-            let due = self.ledger.course(&name).and_then(|course| course.due_certificate());
+            let due = self.ledger.record(&name).and_then(|record| record.due_certificate());
             if let Some(certificate) = due.filter(|certificate| !certificate.is_noted) {
                 let message = warning(&name, certificate.expires, now);
                 return Some((name, message));
@@ -35,14 +35,14 @@ impl Scheduler {
     }
 
     pub(in super::super) fn certificate_noted(&mut self, name: &str, now: &MonTime) {
-        let Some(unit) = self.find(name) else { return };
-        let mut course = self.course(unit);
-        course.certificate.iter_mut().for_each(|certificate| certificate.is_noted = true);
-        self.keep(unit, course, now);
+        let Some(slot) = self.find(name) else { return };
+        let mut record = self.record(slot);
+        record.certificate.iter_mut().for_each(|certificate| certificate.is_noted = true);
+        self.store_record(slot, record, now);
     }
 }
 
-/// `service`: `WATCH SERVICE`.
+/// The expiry warning for the service named `WATCH SERVICE`.
 pub(super) fn warning(service: &str, expires: i64, now: &MonTime) -> Message {
     let name = service.replace(' ', "/");
     let at = Offset::UTC.to_datetime(Timestamp::from_second(expires).unwrap_or_default());

@@ -1,5 +1,4 @@
-//! Requests of users and traps. Switches are noted on any node; the rest is done by the node that
-//! decides about the service.
+//! Commands and traps. Any node can set a flag; other actions go to the service's decider.
 use super::super::alert::AlertKind;
 use super::super::ledger::{AdminFlag, LedgerItem};
 use super::super::now::MonTime;
@@ -9,28 +8,28 @@ use latido_config::monitor::Watch;
 use latido_messages::msg;
 use serde::{Deserialize, Serialize};
 
-/// So many deeds may wait for another node: ten seconds of a thousand traps each.
-const DEEDS_MAX: usize = 10_000;
-/// So many bytes of traps go to another node at once.
-const BATCH: usize = 256 << 10;
-/// What has waited for so many seconds is forgotten: newer traps may have come by another node.
-const STALE: u64 = 60;
+/// Queue limit for actions that await another node: ten seconds at 1,000 traps a second.
+const ACTIONS_MAX: usize = 10_000;
+/// Target size of the actions in one update to a peer.
+const BATCH_BYTES: usize = 256 << 10;
+/// Seconds after which a queued action is dropped. Newer traps may have arrived via another node.
+const STALE_AFTER: u64 = 60;
 const STOPPED: &str = "stopped";
 
 /// What can be disabled.
 #[derive(Clone, Copy, Debug)]
 pub(in super::super) enum DisableTarget<'a> {
-    /// All its services: they are not asked.
+    /// None of the watch's services is checked.
     Watch(&'a str),
-    /// The unit with this number: it is asked, and nobody is alerted.
+    /// The service in this slot is still checked, but raises no alerts.
     Service(usize),
-    /// In all watches: it is not asked.
+    /// The host is skipped in all watches.
     Host(&'a str),
     /// Everything: mon's `stop`.
     Scheduler,
 }
 
-/// Something for the node that decides about a service.
+/// An action for a service's decider.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(in super::super) struct ServiceAction {
@@ -38,13 +37,13 @@ pub(in super::super) struct ServiceAction {
     pub(in super::super) service: String,
     /// `test`, `clear`, `set` or `trap`.
     pub(in super::super) what: String,
-    /// Of a trap; for `set` the exit code is the status.
+    /// The result in a trap. For `set`, the exit code is the new status.
     pub(in super::super) outcome: RunResult,
     /// Where a trap came from.
     pub(in super::super) from: String,
     /// The unknown service that it was meant for.
     pub(in super::super) intended: Option<String>,
-    /// Since when it has waited on this node, in steady seconds.
+    /// When it was queued on this node, in monotonic seconds.
     #[serde(skip)]
     pub(in super::super) waits_since: u64,
 }
@@ -55,22 +54,22 @@ impl Scheduler {
     }
 
     pub(in super::super) fn stopped_since(&self) -> Option<u64> {
-        self.ledger.switch(STOPPED).map(|switch| switch.time)
+        self.ledger.flag(STOPPED).map(|flag| flag.time)
     }
 
-    /// Who has disabled it, and why; `None`: it is enabled.
+    /// The flag that disables the target, or `None` if it is enabled.
     pub(in super::super) fn disabled(&self, subject: DisableTarget) -> Option<&AdminFlag> {
-        self.ledger.switch(&self.key(subject))
+        self.ledger.flag(&self.key(subject))
     }
 
     pub(super) fn is_watch_disabled(&self, watch: &str) -> bool {
         self.disabled(DisableTarget::Watch(watch)).is_some()
     }
 
-    /// Whether a service is disabled, or its watch.
-    pub(super) fn is_disabled(&self, unit: usize) -> bool {
-        self.disabled(DisableTarget::Service(unit)).is_some()
-            || self.is_watch_disabled(&self.units[unit].of(&self.plan).0.name)
+    /// Whether a service or its watch is disabled.
+    pub(super) fn is_disabled(&self, slot: usize) -> bool {
+        self.disabled(DisableTarget::Service(slot)).is_some()
+            || self.is_watch_disabled(&self.slots[slot].of(&self.plan).0.name)
     }
 
     pub(super) fn enabled_hosts(&self, watch: &Watch) -> Vec<String> {
@@ -81,14 +80,14 @@ impl Scheduler {
     fn key(&self, subject: DisableTarget) -> String {
         match subject {
             DisableTarget::Watch(name) => ["watch ", name].concat(),
-            DisableTarget::Service(unit) => ["service ", &self.units[unit].name].concat(),
+            DisableTarget::Service(slot) => ["service ", &self.slots[slot].name].concat(),
             DisableTarget::Host(name) => ["host ", name].concat(),
             DisableTarget::Scheduler => STOPPED.to_owned(),
         }
     }
 
-    /// Disables something, with who does and why; `None`: enables it. As with mon, a watch goes
-    /// with its only host.
+    /// Disables the target if `text` (the user and the reason) is given, and otherwise enables it.
+    /// As in mon, a change to a watch's only host also applies to the watch.
     pub(in super::super) fn disable(
         &mut self,
         subject: DisableTarget,
@@ -102,135 +101,143 @@ impl Scheduler {
         }
         let (on, text) = (text.is_some(), one_line(text.unwrap_or_default()));
         if on || self.disabled(subject).is_some() {
-            let switch = AdminFlag { on, time: now.wall, text, trouble: 0 };
-            self.ledger.put(self.key(subject), LedgerItem::Switch(switch), now);
+            let flag = AdminFlag { on, time: now.wall, text, failure_id: 0 };
+            self.ledger.put(self.key(subject), LedgerItem::Flag(flag), now);
             self.urgent = true;
         }
     }
 
-    /// Who takes care of the present failure.
+    /// The acknowledgement of the current failure.
     pub(in super::super) fn acknowledgement(
         &self,
-        unit: usize,
-        course: &ServiceRecord,
+        slot: usize,
+        record: &ServiceRecord,
     ) -> Option<&AdminFlag> {
-        let switch = self.ledger.switch(&format!("ack {}", self.units[unit].name))?;
-        (course.first_failure != 0 && switch.trouble == course.trouble).then_some(switch)
+        let flag = self.ledger.flag(&format!("ack {}", self.slots[slot].name))?;
+        (record.first_failure != 0 && flag.failure_id == record.failure_id).then_some(flag)
     }
 
-    /// Nobody is alerted of this failure any more. False: it does not fail.
-    pub(in super::super) fn acknowledge(&mut self, unit: usize, text: &str, now: &MonTime) -> bool {
-        let course = self.course(unit);
-        if course.is_failing() {
-            let (text, trouble) = (one_line(text), course.trouble);
-            let switch = AdminFlag { on: true, time: now.wall, text, trouble };
-            self.ledger.put(
-                format!("ack {}", self.units[unit].name),
-                LedgerItem::Switch(switch),
-                now,
-            );
+    /// Suppresses further alerts for the current failure. Returns false if there is none.
+    pub(in super::super) fn acknowledge(&mut self, slot: usize, text: &str, now: &MonTime) -> bool {
+        let record = self.record(slot);
+        if record.is_failing() {
+            let (text, failure_id) = (one_line(text), record.failure_id);
+            let flag = AdminFlag { on: true, time: now.wall, text, failure_id };
+            self.ledger.put(format!("ack {}", self.slots[slot].name), LedgerItem::Flag(flag), now);
             self.urgent = true;
         }
-        course.is_failing()
+        record.is_failing()
     }
 
-    /// Does it, or keeps it for the node that decides.
-    pub(in super::super) fn order(&mut self, deed: ServiceAction, now: &MonTime) {
-        let Some(unit) = self.find(&deed.service) else { return };
-        if self.units[unit].decides {
-            // Nothing overtakes what has waited for this node to decide.
-            self.do_deeds(now);
-            return self.carry_out(unit, &deed, now);
+    /// Executes an action, or queues it for the service's decider.
+    pub(in super::super) fn submit(&mut self, action: ServiceAction, now: &MonTime) {
+        let Some(slot) = self.find(&action.service) else { return };
+        if self.slots[slot].decides {
+            // Preserve the order of actions.
+            self.run_queued_actions(now);
+            return self.execute(slot, &action, now);
         }
-        if deed.what == "test" {
-            self.carry_out(unit, &deed, now);
+        if action.what == "test" {
+            self.execute(slot, &action, now);
         }
-        if self.deeds.len() >= DEEDS_MAX {
-            return self.complain("deeds", msg!(watch_traps_overflow), 600, now);
+        if self.actions.len() >= ACTIONS_MAX {
+            return self.report_problem("deeds", msg!(watch_traps_overflow), 600, now);
         }
-        self.deeds.push_back(ServiceAction { waits_since: now.steady, ..deed });
+        self.actions.push_back(ServiceAction { waits_since: now.monotonic, ..action });
     }
 
-    /// Does what has waited, of the services about which this node decides by now.
-    pub(super) fn do_deeds(&mut self, now: &MonTime) {
-        while self.deeds.front().is_some_and(|deed| deed.waits_since + STALE < now.steady) {
-            self.deeds.pop_front();
+    /// Drops stale actions, and executes those whose decider is now this node.
+    pub(super) fn run_queued_actions(&mut self, now: &MonTime) {
+        while self
+            .actions
+            .front()
+            .is_some_and(|action| action.waits_since + STALE_AFTER < now.monotonic)
+        {
+            self.actions.pop_front();
         }
-        if self.deeds.is_empty()
-            || std::mem::replace(&mut self.deeds_seen, self.claims) == self.claims
+        if self.actions.is_empty()
+            || std::mem::replace(&mut self.actions_scanned, self.claims) == self.claims
         {
             return;
         }
-        for deed in std::mem::take(&mut self.deeds) {
-            match self.find(&deed.service) {
-                Some(unit) if self.units[unit].decides => self.carry_out(unit, &deed, now),
-                Some(_) => self.deeds.push_back(deed),
+        for action in std::mem::take(&mut self.actions) {
+            match self.find(&action.service) {
+                Some(slot) if self.slots[slot].decides => self.execute(slot, &action, now),
+                Some(_) => self.actions.push_back(action),
                 None => {}
             }
         }
     }
 
-    /// Whether something waits for this other node.
-    pub(in super::super) fn has_deeds_for(&self, node: &str, now: &MonTime) -> bool {
-        self.deeds.iter().any(|deed| self.cluster.holder(&deed.service, now.steady) == Some(node))
+    pub(in super::super) fn has_actions_for(&self, node: &str, now: &MonTime) -> bool {
+        self.actions
+            .iter()
+            .any(|action| self.cluster.holder(&action.service, now.monotonic) == Some(node))
     }
 
-    /// Takes out what waits for this other node. If it does not get them: [`Scheduler::put_back`].
-    pub(in super::super) fn deeds_for(&mut self, node: &str, now: &MonTime) -> Vec<ServiceAction> {
+    /// Dequeues a batch of actions for a peer. Call [`Scheduler::put_back`] if sending fails.
+    pub(in super::super) fn take_actions_for(
+        &mut self,
+        node: &str,
+        now: &MonTime,
+    ) -> Vec<ServiceAction> {
         let (mut taken, mut bytes) = (Vec::new(), 0);
-        for deed in std::mem::take(&mut self.deeds) {
-            if bytes < BATCH && self.cluster.holder(&deed.service, now.steady) == Some(node) {
-                bytes += 100 + deed.outcome.output.len();
-                taken.push(deed);
+        for action in std::mem::take(&mut self.actions) {
+            if bytes < BATCH_BYTES
+                && self.cluster.holder(&action.service, now.monotonic) == Some(node)
+            {
+                bytes += 100 + action.outcome.output.len();
+                taken.push(action);
             } else {
-                self.deeds.push_back(deed);
+                self.actions.push_back(action);
             }
         }
         taken
     }
 
-    pub(in super::super) fn put_back(&mut self, deeds: Vec<ServiceAction>) {
-        deeds.into_iter().rev().for_each(|deed| self.deeds.push_front(deed));
-        (self.deeds_seen, self.urgent) = (0, true);
+    pub(in super::super) fn put_back(&mut self, actions: Vec<ServiceAction>) {
+        actions.into_iter().rev().for_each(|action| self.actions.push_front(action));
+        (self.actions_scanned, self.urgent) = (0, true);
     }
 
-    fn carry_out(&mut self, unit: usize, deed: &ServiceAction, now: &MonTime) {
-        let (plan, mut course) = (self.plan.clone(), self.course(unit));
-        let service = self.units[unit].of(&plan).1;
-        let after = |keyword: &str| service.settings.seconds(keyword).map(|time| now.steady + time);
-        let known = &mut self.units[unit];
-        match deed.what.as_str() {
+    fn execute(&mut self, slot: usize, action: &ServiceAction, now: &MonTime) {
+        let (plan, mut record) = (self.plan.clone(), self.record(slot));
+        let service = self.slots[slot].of(&plan).1;
+        let after =
+            |keyword: &str| service.settings.seconds(keyword).map(|time| now.monotonic + time);
+        let known = &mut self.slots[slot];
+        match action.what.as_str() {
             "test" => (known.next, self.urgent) = (known.next.and(Some(0)), true),
             "clear" => {
                 known.trap_due = after("traptimeout");
-                known.next = known.next.and(service.interval(false)).map(|it| now.steady + it);
-                course.failures = 0;
-                let cleared = |tally: &mut PeriodCounters| {
-                    *tally = PeriodCounters { sent: tally.sent, ..PeriodCounters::default() }
+                known.next = known.next.and(service.interval(false)).map(|it| now.monotonic + it);
+                record.failures = 0;
+                let cleared = |counters: &mut PeriodCounters| {
+                    *counters = PeriodCounters { sent: counters.sent, ..PeriodCounters::default() }
                 };
-                course.periods.values_mut().for_each(cleared);
-                self.keep(unit, course, now);
+                record.periods.values_mut().for_each(cleared);
+                self.store_record(slot, record, now);
             }
             "set" => {
-                let status = deed.outcome.exit.and_then(|it| u8::try_from(it).ok()).unwrap_or(0);
+                let status = action.outcome.exit.and_then(|it| u8::try_from(it).ok()).unwrap_or(0);
                 match FAILURES.contains(&status) {
-                    true => course.fail(now),
-                    false => self.end_outage(unit, &mut course, now),
+                    true => record.fail(now),
+                    false => self.end_outage(slot, &mut record, now),
                 }
-                course.set_status(status);
-                self.keep(unit, course, now);
+                record.set_status(status);
+                self.store_record(slot, record, now);
             }
             "trap" => {
                 known.trap_due = after("traptimeout");
-                known.trap_over = after("trapduration").filter(|_| deed.outcome.exit != Some(0));
-                (course.last_trap, course.trap_host) = (now.wall, deed.from.clone());
-                // After a power cut of all nodes the time on the disk must not look like silence.
+                known.trap_over = after("trapduration").filter(|_| action.outcome.exit != Some(0));
+                (record.last_trap, record.trap_host) = (now.wall, action.from.clone());
+                // Save often enough that a power cut of all nodes causes no false trap timeout.
                 let timeout = service.settings.seconds("traptimeout");
-                if timeout.is_some_and(|timeout| now.since(course.saved_trap) >= timeout / 2) {
-                    course.saved_trap = now.wall;
+                if timeout.is_some_and(|timeout| now.since(record.saved_trap) >= timeout / 2) {
+                    record.saved_trap = now.wall;
                 }
-                let result = (AlertKind::Trap, &deed.outcome, deed.intended.as_deref());
-                self.conclude(unit, course, result, now);
+                let result = (AlertKind::Trap, &action.outcome, action.intended.as_deref());
+                self.record_result(slot, record, result, now);
             }
             _ => {}
         }

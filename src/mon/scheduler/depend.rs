@@ -5,67 +5,72 @@ use super::Scheduler;
 use latido_config::monitor::{Dependency, depends_on, holds};
 use std::collections::BTreeMap;
 
-/// So deep dependencies are followed, whatever `dep_recur_limit` says.
+/// Upper limit for `dep_recur_limit`.
 const DEPTH_MAX: u64 = 32;
 
-/// One look at dependencies.
+/// The state of one traversal of the dependency graph.
 struct DependSearch<'a> {
     of: Dependency,
-    /// The `dep_memory` of the service that depends.
+    /// The `dep_memory` of the dependent service.
     memory: u64,
-    /// What has been found of each unit.
+    /// Whether each visited slot is healthy.
     found: BTreeMap<usize, bool>,
     now: &'a MonTime,
 }
 
 impl Scheduler {
-    /// Whether nothing that it depends on in this way stands against it.
-    pub(in super::super) fn holds(&self, unit: usize, of: Dependency, now: &MonTime) -> bool {
+    /// Whether the service's dependencies of this kind are satisfied.
+    pub(in super::super) fn dependencies_met(
+        &self,
+        slot: usize,
+        of: Dependency,
+        now: &MonTime,
+    ) -> bool {
         let depth = self.plan.settings.count("dep_recur_limit").unwrap_or(10).min(DEPTH_MAX);
-        // A service that is met again counts as well: none keeps its own alerts back.
-        let found = BTreeMap::from([(unit, true)]);
-        self.search(unit, depth, &mut DependSearch { of, memory: self.memory(unit), found, now })
+        // In a cycle the service counts as healthy, so that it cannot suppress its own alerts.
+        let found = BTreeMap::from([(slot, true)]);
+        self.search(slot, depth, &mut DependSearch { of, memory: self.memory(slot), found, now })
     }
 
-    fn search(&self, unit: usize, depth: u64, search: &mut DependSearch) -> bool {
-        let Some(expression) = self.units[unit].of(&self.plan).1.dependency(search.of) else {
+    fn search(&self, slot: usize, depth: u64, search: &mut DependSearch) -> bool {
+        let Some(expression) = self.slots[slot].of(&self.plan).1.dependency(search.of) else {
             return true;
         };
         holds(expression, &mut |name| {
-            let Some(other) = self.named_by(unit, name) else { return true };
+            let Some(other) = self.named_by(slot, name) else { return true };
             if let Some(known) = search.found.get(&other) {
                 return *known;
             }
             search.found.insert(other, true);
-            let well = self.failed(other, search.memory, search.now).is_none()
+            let healthy = self.failed(other, search.memory, search.now).is_none()
                 && (depth == 0 || self.search(other, depth - 1, search));
-            search.found.insert(other, well);
-            well
+            search.found.insert(other, healthy);
+            healthy
         })
     }
 
     /// The hosts that fail in the services of `hostdepend`: the words of their summaries.
-    pub(super) fn failing_hosts(&self, unit: usize, now: &MonTime) -> Vec<String> {
-        let expression = self.units[unit].of(&self.plan).1.dependency(Dependency::Hosts);
+    pub(super) fn failing_hosts(&self, slot: usize, now: &MonTime) -> Vec<String> {
+        let expression = self.slots[slot].of(&self.plan).1.dependency(Dependency::Hosts);
         let others = depends_on(expression.unwrap_or_default());
-        let others = others.into_iter().filter_map(|name| self.named_by(unit, name));
-        let failed = others.filter_map(|other| self.failed(other, self.memory(unit), now));
+        let others = others.into_iter().filter_map(|name| self.named_by(slot, name));
+        let failed = others.filter_map(|other| self.failed(other, self.memory(slot), now));
         failed.flat_map(ServiceRecord::failing_words).map(str::to_owned).collect()
     }
 
-    /// Its course if it fails, or has a moment ago.
-    fn failed(&self, unit: usize, memory: u64, now: &MonTime) -> Option<&ServiceRecord> {
-        let course = self.ledger.course(&self.units[unit].name)?;
-        let lately = now.since(course.recovered) < memory.max(self.memory(unit));
-        (!SUCCESSES.contains(&course.status) || (lately && course.recovered != 0)).then_some(course)
+    /// The service's record, if it is failing or recovered less than `dep_memory` ago.
+    fn failed(&self, slot: usize, memory: u64, now: &MonTime) -> Option<&ServiceRecord> {
+        let record = self.ledger.record(&self.slots[slot].name)?;
+        let lately = now.since(record.recovered) < memory.max(self.memory(slot));
+        (!SUCCESSES.contains(&record.status) || (lately && record.recovered != 0)).then_some(record)
     }
 
-    fn memory(&self, unit: usize) -> u64 {
-        self.units[unit].of(&self.plan).1.settings.seconds("dep_memory").unwrap_or(0)
+    fn memory(&self, slot: usize) -> u64 {
+        self.slots[slot].of(&self.plan).1.settings.seconds("dep_memory").unwrap_or(0)
     }
 
-    fn named_by(&self, unit: usize, (watch, service): (&str, &str)) -> Option<usize> {
-        let watch = if watch == "SELF" { &self.units[unit].of(&self.plan).0.name } else { watch };
+    fn named_by(&self, slot: usize, (watch, service): (&str, &str)) -> Option<usize> {
+        let watch = if watch == "SELF" { &self.slots[slot].of(&self.plan).0.name } else { watch };
         self.find(&format!("{watch} {service}"))
     }
 }

@@ -1,7 +1,7 @@
-//! The scheduler: which monitor runs when, what follows from a result, which alerts are pending.
+//! The scheduler: decides when monitors run, and which alerts their results raise.
 //!
-//! It has no clock, and neither reads nor writes anything: the watcher's threads bring it what
-//! happens and fetch what is to be done. Tests run it in virtual time.
+//! It has no clock and does no I/O. The watcher's threads pass it events and fetch its work. Tests
+//! run it in virtual time.
 mod alerts;
 mod certificates;
 mod commands;
@@ -30,142 +30,147 @@ use std::collections::BTreeSet;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-/// Longest text of a trouble, in characters.
-const TROUBLE_MAX: usize = 500;
+/// Maximum length of a problem's text, in characters.
+const PROBLEM_MAX: usize = 500;
 
-/// Everything that the watcher knows.
+/// The state of all watches on this node.
 pub(super) struct Scheduler {
     pub(super) plan: Arc<MonPlan>,
     pub(super) ledger: Ledger,
     pub(super) cluster: MonCluster,
     /// One for each service, in the order of the plan.
-    pub(super) units: Vec<ServiceSlot>,
-    /// Their places by their names.
-    places: BTreeMap<String, usize>,
-    /// Counts the changes of which services there are, and about which this node decides.
+    pub(super) slots: Vec<ServiceSlot>,
+    /// Indices into `slots`, by `WATCH SERVICE`.
+    slot_by_name: BTreeMap<String, usize>,
+    /// Incremented when the set of services changes, or the set that this node decides for.
     pub(super) claims: u64,
-    /// Something is to be done before the next second.
+    /// Run the next tick without waiting for the next second.
     pub(super) urgent: bool,
-    /// This process ends as soon as the alerts are sent that are under way.
-    pub(super) ending: bool,
-    /// The claims, and how the other watchers were, when [`Scheduler::look_around`] last placed.
+    /// The process exits once the running alerts have finished.
+    pub(super) shutting_down: bool,
+    /// `claims` and the peers' liveness when [`Scheduler::review_peers`] last assigned services.
     placed: (u64, Vec<bool>),
-    /// What fails, and by which events of the ledger and which claims.
+    /// The cached report, with the values of `ledger.events` and `claims` that it is valid for.
     reported: ((u64, u64), WatchesReport),
-    /// The certificates that were due then.
+    /// The expiring certificates, cached together with `reported`.
     reported_certificates: Vec<(i64, String)>,
     /// The services whose certificate is due, and has had no event yet.
     certificates_to_note: BTreeSet<String>,
-    /// It knows what has happened without it.
+    /// The engine is ready, and the wait for the peers' state is over.
     ready: bool,
-    /// Monitors that are under way.
-    asking: usize,
-    /// More were due than may be.
+    running_monitors: usize,
+    /// The concurrency limit has delayed a monitor.
     throttled: bool,
-    /// The alerts that are under way.
+    /// The alerts being sent.
     sending: Vec<PendingAlert>,
-    /// Alerts that are sent here and now, and stand in no history: tests, and `redistribute`.
-    loose: VecDeque<Alert>,
-    /// What waits for the node that decides about its service.
-    deeds: VecDeque<ServiceAction>,
-    /// What `claims` was when it was last looked whether some of them are for this node.
-    deeds_seen: u64,
+    /// Queued alerts that bypass the ledger: tests and `redistribute`.
+    unrecorded: VecDeque<Alert>,
+    /// Actions that await their service's decider.
+    actions: VecDeque<ServiceAction>,
+    /// The value of `claims` when `actions` was last scanned.
+    actions_scanned: u64,
     /// Lines for mon's log of downtimes.
     pub(super) downtimes: Vec<String>,
     /// The last failures that were seen here, as mon lists them.
     pub(super) failures: VecDeque<String>,
-    /// So many lines mon's clients get of a history.
+    /// Maximum number of history lines returned to mon's clients.
     pub(super) history_length: usize,
-    /// What does not work, by what it is about; each with the steady second until which it is said.
+    /// Current problems by subject, each with its expiry in monotonic seconds.
     troubles: BTreeMap<String, (Message, u64)>,
-    dice: u64,
+    rng: u64,
 }
 
-/// A service, and what is due for it on this node. Times are steady seconds.
+/// A service and its timers on this node. Times are monotonic seconds.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ServiceSlot {
     /// `WATCH SERVICE`.
     pub(super) name: String,
-    /// Where both stand in the plan.
-    place: (usize, usize),
-    /// This node decides about it.
+    /// The indices of the watch and the service in the plan.
+    plan_index: (usize, usize),
+    /// This node is the service's decider.
     pub(super) decides: bool,
-    /// When this node begins to, unless it becomes somebody's turn before.
+    /// When this node takes over as a stand-in, unless a decider is designated first.
     stands_in: Option<u64>,
-    /// Its startup alerts are still to be sent, unless another node decides about it first.
+    /// The startup alerts are pending. Cleared if another node becomes the decider first.
     starting: bool,
-    /// When it is asked next; `None`: not on this node.
+    /// When the next check is due, or `None` if this node does not check the service.
     next: Option<u64>,
     /// When the running check began.
-    pub(super) asked: Option<MonTime>,
-    /// When it has failed unless a trap comes.
+    pub(super) running_since: Option<MonTime>,
+    /// When `traptimeout` expires.
     trap_due: Option<u64>,
-    /// When the failure that a trap has told is over.
+    /// When `trapduration` expires.
     trap_over: Option<u64>,
-    /// For its condition: what this node's own answers come to; `None`: there are none yet.
+    /// The state of the service's condition, from local results only. `None` before the first.
     verdict: Option<(RiseFall, Message)>,
 }
 
 impl ServiceSlot {
     pub(super) fn of<'a>(&self, plan: &'a MonPlan) -> (&'a Watch, &'a Service) {
-        let watch = &plan.watches[self.place.0];
-        (watch, &watch.services[self.place.1])
+        let watch = &plan.watches[self.plan_index.0];
+        (watch, &watch.services[self.plan_index.1])
     }
 }
 
 impl Scheduler {
-    /// `starting`: Latido was just started on this machine. `dice`: any number.
+    /// `starting` requests the startup alerts. `rng` seeds the random delays.
     pub(super) fn new(
         (plan, ledger, cluster): (MonPlan, Ledger, MonCluster),
         starting: bool,
-        dice: u64,
+        rng: u64,
         now: &MonTime,
     ) -> Scheduler {
-        let mut board = Scheduler {
+        let mut scheduler = Scheduler {
             plan: Arc::default(),
             ledger,
             cluster,
-            units: Vec::new(),
-            places: BTreeMap::new(),
+            slots: Vec::new(),
+            slot_by_name: BTreeMap::new(),
             claims: 0,
             urgent: true,
-            ending: false,
+            shutting_down: false,
             placed: (0, Vec::new()),
             reported: Default::default(),
             reported_certificates: Vec::new(),
             certificates_to_note: BTreeSet::new(),
             ready: false,
-            asking: 0,
+            running_monitors: 0,
             throttled: false,
             sending: Vec::new(),
-            loose: VecDeque::new(),
-            deeds: VecDeque::new(),
-            deeds_seen: 0,
+            unrecorded: VecDeque::new(),
+            actions: VecDeque::new(),
+            actions_scanned: 0,
             downtimes: Vec::new(),
             failures: VecDeque::new(),
             history_length: 0,
             troubles: BTreeMap::new(),
-            dice: dice | 1,
+            rng: rng | 1,
         };
-        board.follow(plan, starting, now);
-        board
+        scheduler.set_plan(plan, starting, now);
+        scheduler
     }
 
-    /// Goes by this plan from now on. What is known of the services that stay is kept.
-    pub(super) fn follow(&mut self, plan: MonPlan, starting: bool, now: &MonTime) {
-        let (before, places) = (std::mem::take(&mut self.units), std::mem::take(&mut self.places));
+    /// Replaces the plan, keeping the state of the services that remain.
+    pub(super) fn set_plan(&mut self, plan: MonPlan, starting: bool, now: &MonTime) {
+        let (before, slot_by_name) =
+            (std::mem::take(&mut self.slots), std::mem::take(&mut self.slot_by_name));
         let mut changed = Vec::new();
         for (outer, watch) in plan.watches.iter().enumerate() {
             for (inner, service) in watch.services.iter().enumerate() {
                 let name = format!("{} {}", watch.name, service.name);
-                let known = places.get(&name).map(|at| &before[*at]);
+                let known = slot_by_name.get(&name).map(|at| &before[*at]);
                 if known.is_some_and(|known| known.of(&self.plan).1 != service) {
-                    changed.push(self.units.len());
+                    changed.push(self.slots.len());
                 }
-                self.places.insert(name.clone(), self.units.len());
+                self.slot_by_name.insert(name.clone(), self.slots.len());
                 let known = known.cloned().unwrap_or_default();
                 let starting = starting || known.starting;
-                self.units.push(ServiceSlot { name, place: (outer, inner), starting, ..known });
+                self.slots.push(ServiceSlot {
+                    name,
+                    plan_index: (outer, inner),
+                    starting,
+                    ..known
+                });
             }
         }
         let length = plan.settings.count("histlength").unwrap_or(100);
@@ -173,48 +178,48 @@ impl Scheduler {
         self.plan = Arc::new(plan);
         self.troubles
             .retain(|about, _| !about.starts_with("monitor") && !about.starts_with("alert"));
-        for unit in changed {
-            self.units[unit].next = None;
-            self.wind_up(unit, now);
+        for slot in changed {
+            self.slots[slot].next = None;
+            self.reset_trap_timers(slot, now);
         }
         (self.claims, self.urgent) = (self.claims + 1, true);
     }
 
-    /// The unit of `WATCH SERVICE`.
+    /// The slot of `WATCH SERVICE`.
     pub(super) fn find(&self, name: &str) -> Option<usize> {
-        self.places.get(name).copied()
+        self.slot_by_name.get(name).copied()
     }
 
-    pub(super) fn course(&self, unit: usize) -> ServiceRecord {
-        self.ledger.course(&self.units[unit].name).cloned().unwrap_or_default()
+    pub(super) fn record(&self, slot: usize) -> ServiceRecord {
+        self.ledger.record(&self.slots[slot].name).cloned().unwrap_or_default()
     }
 
-    fn keep(&mut self, unit: usize, course: ServiceRecord, now: &MonTime) {
-        let key = ["course ", &self.units[unit].name].concat();
-        self.ledger.put(key, LedgerItem::Course(Box::new(course)), now);
+    fn store_record(&mut self, slot: usize, record: ServiceRecord, now: &MonTime) {
+        let key = ["course ", &self.slots[slot].name].concat();
+        self.ledger.put(key, LedgerItem::Record(Box::new(record)), now);
     }
 
-    /// Says for so many seconds that something does not work, unless it is mended before.
-    pub(super) fn complain(&mut self, about: &str, text: Message, lasts: u64, now: &MonTime) {
-        let until = now.steady.saturating_add(lasts);
+    /// Reports a problem for `lasts` seconds, or until it is cleared.
+    pub(super) fn report_problem(&mut self, about: &str, text: Message, lasts: u64, now: &MonTime) {
+        let until = now.monotonic.saturating_add(lasts);
         // It may quote a file, and has to fit into a request to the engine.
         let plain = latido_checks::plain(&text);
-        let text = if text == &*plain { text } else { plain.into() }.one_line(TROUBLE_MAX);
+        let text = if text == &*plain { text } else { plain.into() }.one_line(PROBLEM_MAX);
         let before = self.troubles.insert(about.to_owned(), (text.clone(), until));
         if before.is_none_or(|(said, _)| said != text) {
-            super::watcher::say(&text);
+            super::watcher::log_line(&text);
         }
     }
 
-    pub(super) fn mended(&mut self, about: &str) {
+    pub(super) fn clear_problem(&mut self, about: &str) {
         self.troubles.remove(about);
     }
 
-    /// A number below this one, by chance (Marsaglia's xorshift).
-    fn roll(&mut self, below: u64) -> u64 {
-        self.dice ^= self.dice << 13;
-        self.dice ^= self.dice >> 7;
-        self.dice ^= self.dice << 17;
-        self.dice % below.max(1)
+    /// A pseudo-random number less than `below` (Marsaglia's xorshift).
+    fn random_below(&mut self, below: u64) -> u64 {
+        self.rng ^= self.rng << 13;
+        self.rng ^= self.rng >> 7;
+        self.rng ^= self.rng << 17;
+        self.rng % below.max(1)
     }
 }

@@ -1,9 +1,9 @@
-//! The exchange between the watcher and the engine: who owns what, and how the services are.
+//! The watcher's connection to the engine: fetches group owners, and reports service states.
 use super::super::alert::{Alert, AlertKind, summary};
 use super::super::now::MonTime;
 use super::super::scheduler::{RunResult, Scheduler};
 use super::super::service_state::one_line;
-use super::{SECOND, Watcher, say};
+use super::{SECOND, Watcher, log_line};
 use latido_api::history::Record;
 use latido_api::report::Report;
 use latido_api::{ClientError, ControlRequest, Order};
@@ -13,127 +13,139 @@ use latido_messages::msg;
 use latido_platform::thread::lock;
 use std::sync::Arc;
 
-/// While nothing happens, the status is asked for and conditions are told once in so many seconds.
-const IDLE: u32 = 10;
-/// After an event the status is asked for so many times: a group's owner changes a moment later.
-const AFTER_NEWS: u32 = 3;
-/// A condition holds for so many milliseconds.
-const HOLDS_MS: u64 = 30_000;
+/// Seconds between status requests and condition renewals while nothing changes.
+const IDLE_INTERVAL: u32 = 10;
+/// Number of status requests after an event, because a group's owner changes slightly later.
+const POLLS_AFTER_EVENT: u32 = 3;
+/// How long a reported condition stays valid.
+const CONDITION_TTL_MS: u64 = 30_000;
 /// Longest reason of a failure in an event, in characters.
 const REASON_MAX: usize = 500;
 
-/// Keeps up with the engine until it ends, and this process with it.
-pub(super) fn follow(watcher: &Arc<Watcher>) {
-    let (mut marks, mut curious, mut conditions) = (None::<(String, String)>, 0, Vec::new());
+/// Polls the engine until it exits, then ends this process.
+pub(super) fn poll(watcher: &Arc<Watcher>) {
+    let (mut marks, mut polls_left, mut conditions) = (None::<(String, String)>, 0, Vec::new());
     for round in 0_u32.. {
-        let (report, ending) = watcher.with(|board, now| (board.report(now), board.ending));
+        let (report, shutting_down) =
+            watcher.with(|scheduler, now| (scheduler.report(now), scheduler.shutting_down));
         let request = ControlRequest { watches: Some(report), ..ControlRequest::of(Order::Told) };
-        let Some(note) = watcher.tell(&request).ok().filter(|_| !ending) else { watcher.end() };
+        let Some(note) = watcher.request(&request).ok().filter(|_| !shutting_down) else {
+            watcher.end()
+        };
         // The engine answers with the number of its last event, and how often it was reloaded.
         let (event, reloads) = note.split_once(' ').unwrap_or_default();
         let before = marks.replace((event.to_owned(), reloads.to_owned()));
         if before.as_ref().is_some_and(|before| before.1 != reloads) {
             watcher.reload();
         }
-        curious = if before.is_some_and(|before| before.0 == event) { curious } else { AFTER_NEWS };
-        let waits = watcher.with(|board, _| board.cluster.groups.is_none());
-        if waits || curious > 0 || round % IDLE == 0 {
-            curious = curious.saturating_sub(1);
+        polls_left = if before.is_some_and(|before| before.0 == event) {
+            polls_left
+        } else {
+            POLLS_AFTER_EVENT
+        };
+        let waits = watcher.with(|scheduler, _| scheduler.cluster.groups.is_none());
+        if waits || polls_left > 0 || round % IDLE_INTERVAL == 0 {
+            polls_left = polls_left.saturating_sub(1);
             let status = lock(&watcher.engine).status();
-            status
-                .into_iter()
-                .for_each(|status| watcher.with(|board, now| see(board, &status, now)));
+            status.into_iter().for_each(|status| {
+                watcher.with(|scheduler, now| apply_status(scheduler, &status, now))
+            });
         }
-        let present = watcher.with(|board, _| board.conditions());
-        for told in present.iter().filter(|it| round % IDLE == 0 || !conditions.contains(*it)) {
-            watcher.tell_condition(told);
+        let present = watcher.with(|scheduler, _| scheduler.conditions());
+        for condition in
+            present.iter().filter(|it| round % IDLE_INTERVAL == 0 || !conditions.contains(*it))
+        {
+            watcher.report_condition(condition);
         }
         conditions = present;
         watcher.note_certificates();
         latido_checks::report_warnings(&watcher.engine);
-        watcher.wait(SECOND, |board, _| board.ending);
+        watcher.wait(SECOND, |scheduler, _| scheduler.shutting_down);
     }
 }
 
-fn see(board: &mut Scheduler, status: &Report, now: &MonTime) {
+fn apply_status(scheduler: &mut Scheduler, status: &Report, now: &MonTime) {
     for known in &status.nodes {
-        let Some(node) = board.cluster.node(&known.name) else { continue };
-        node.alive = known.is_heard().then(|| node.alive.unwrap_or(now.steady));
+        let Some(node) = scheduler.cluster.node(&known.name) else { continue };
+        node.alive = known.is_heard().then(|| node.alive.unwrap_or(now.monotonic));
         node.address = known.address.clone().or(node.address.take());
     }
     let groups = status.groups.iter().map(|group| (group.name.clone(), group.owner.clone()));
     // An engine that has just started waits for its peers: a switch's port may take half a minute.
     if status.ready {
-        board.cluster.groups = Some(groups.collect());
+        scheduler.cluster.groups = Some(groups.collect());
     }
-    board.place(now);
-    board.urgent = true;
+    scheduler.assign_services(now);
+    scheduler.urgent = true;
 }
 
 impl Watcher {
-    /// Somebody has said `latido reload`, or has changed the keys.
+    /// Handles `latido reload` or a change of keys.
     fn reload(&self) {
         if let Ok(settings) = lock(&self.engine).monitor_settings() {
             *lock(&self.keys) = settings.keys;
         }
-        if let Err(why) = self.read_again(true) {
+        if let Err(why) = self.reload_config(true) {
             let first = why.lines().next().unwrap_or_default();
             let text = msg!(watch_files_refused, why = first);
-            self.with(|board, now| board.complain("files", text, u64::MAX, now));
+            self.with(|scheduler, now| scheduler.report_problem("files", text, u64::MAX, now));
         }
     }
 
-    /// The note of the answer.
-    fn tell(&self, request: &ControlRequest) -> Result<String, ClientError> {
+    /// Sends a request, and returns the `note` of the reply.
+    fn request(&self, request: &ControlRequest) -> Result<String, ClientError> {
         lock(&self.engine).send(request).map(|answer| answer.note.unwrap_or_default())
     }
 
-    fn tell_condition(&self, (name, bad): &(String, Option<Message>)) {
+    fn report_condition(&self, (name, bad): &(String, Option<Message>)) {
         let mut messages = MessageTable::default();
         let request = ControlRequest {
             name: Some(name.clone()),
             state: Some(if bad.is_some() { "bad" } else { "good" }.to_owned()),
             why: bad.as_ref().map(|why| messages.add(why)),
             messages,
-            for_ms: Some(HOLDS_MS),
+            for_ms: Some(CONDITION_TTL_MS),
             ..ControlRequest::of(Order::Condition)
         };
-        if let Err(error) = self.tell(&request) {
+        if let Err(error) = self.request(&request) {
             let text = msg!(watch_condition_not_set, name, error = error.to_string());
-            self.with(|board, now| board.complain(&format!("condition {name}"), text, 30, now));
+            self.with(|scheduler, now| {
+                scheduler.report_problem(&format!("condition {name}"), text, 30, now)
+            });
         }
     }
 
     fn note(&self, event: Record) -> Result<String, ClientError> {
-        self.tell(&ControlRequest { event: Some(event), ..ControlRequest::of(Order::Note) })
+        self.request(&ControlRequest { event: Some(event), ..ControlRequest::of(Order::Note) })
     }
 
-    /// `name`: `WATCH/SERVICE`.
+    /// Records an event about the service named `WATCH/SERVICE`.
     fn note_watch(&self, name: String, cause: &str, text: &Message) -> Result<String, ClientError> {
         let (cause, peer) = (Some(cause.to_owned()), Some(name));
         self.note(Record { cause, peer, ..Record::saying("watch", "info", text) })
     }
 
-    /// An event for each certificate that has become due.
+    /// Records an event for each certificate that has entered its warning period.
     fn note_certificates(&self) {
         while let Some((name, text)) = self.with(Scheduler::certificate_to_note) {
             if self.note_watch(name.replace(' ', "/"), "certificate", &text).is_ok() {
-                self.with(|board, now| board.certificate_noted(&name, now));
+                self.with(|scheduler, now| scheduler.certificate_noted(&name, now));
             }
         }
     }
 
-    /// Notes in the history that somebody has given a command.
+    /// Records a user's command in the history.
     pub(in super::super) fn note_command(&self, user: &str, command: &str) {
         let text = one_line(&format!("{user}: monitor {command}"));
         let (cause, by) = (Some("monitor".to_owned()), Some(one_line(user)));
         if let Err(error) = self.note(Record { cause, by, ..Record::new("command", "info", text) })
         {
-            say(&error.to_string());
+            log_line(&error.to_string());
         }
     }
 
-    /// `notify.alert`: an event, of which the desks tell people. `None`: the engine has ended.
+    /// Implements `notify.alert`: records an event, which the web companion turns into a
+    /// notification. Returns `None` if the engine has exited.
     pub(super) fn notify(&self, alert: &Alert) -> Option<RunResult> {
         let name = format!("{}/{}", alert.watch, alert.service);
         let said = one_line(summary(&alert.output));

@@ -39,7 +39,7 @@ impl ExecutorClient {
         Ok(ExecutorClient { writer: Mutex::new((stream, 0)), done })
     }
 
-    pub(super) fn is_there(&self) -> bool {
+    pub(super) fn is_running(&self) -> bool {
         !lock(&self.done.0).gone
     }
 

@@ -27,47 +27,47 @@ use std::path::PathBuf;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Bytes of a thread's stack; only what is used takes memory.
-const STACK: usize = 256 << 10;
+/// Stack size of each thread. Only the used part takes memory.
+const STACK_BYTES: usize = 256 << 10;
 const SECOND: Duration = Duration::from_secs(1);
-/// What happens within so long is looked at together.
-const GATHER: Duration = Duration::from_millis(5);
-/// The ledger is written at once so many times in a row; after that, once in [`SAVE_EVERY`].
-const SAVES_AT_ONCE: u32 = 20;
+/// Events within this time are handled in one tick.
+const BATCH_DELAY: Duration = Duration::from_millis(5);
+/// Rate limit for saving the ledger: a burst of this size, then once per [`SAVE_EVERY`].
+const SAVE_BURST: u32 = 20;
 const SAVE_EVERY: Duration = Duration::from_secs(15);
-/// Settings that come into force only with a new process.
+/// Settings that require a restart of the process.
 const PORTS: [&str; 4] = ["serverbind", "serverport", "trapbind", "trapport"];
 
-/// What the threads share.
+/// The state shared by the watcher's threads.
 pub(super) struct Watcher {
     pub(super) node: String,
-    /// They change without a new process.
+    /// Replaced on reload.
     keys: Mutex<Vec<(u8, [u8; 32])>>,
     /// The one directory that it may write to.
-    pub(super) place: PathBuf,
-    board: Mutex<Scheduler>,
-    /// Rung when the board may have changed.
-    news: Condvar,
-    /// What the keeper has read last.
-    brief: Mutex<Arc<LoadedPlan>>,
-    keeper: ExecutorClient,
+    pub(super) directory: PathBuf,
+    scheduler: Mutex<Scheduler>,
+    /// Signalled when the scheduler may have changed.
+    changed: Condvar,
+    /// The configuration that the executor loaded last.
+    loaded: Mutex<Arc<LoadedPlan>>,
+    executor: ExecutorClient,
     engine: Mutex<Client>,
     /// Held while the ledger is written.
     saving: Mutex<()>,
 }
 
-/// The process itself. Its standard input leads to the engine, its standard output to the keeper.
-/// Returns the exit code.
+/// Runs the watcher. Its standard input is connected to the engine, and its standard output to the
+/// executor. Returns the exit code.
 pub fn run() -> u8 {
     // It was started as /proc/self/exe, and `top` would know it as "exe".
     let _ = rustix::thread::set_name(c"latido-watcher");
-    // The launcher is for `curl`; the keeper runs monitors and alerts.
+    // The launcher is for `curl`; the executor runs monitors and alerts.
     if let Err(why) = Privileges::Role(CompanionRole::Monitor, Some(ProgramList::default())).keep()
     {
-        say(&why);
+        log_line(&why);
         return 1;
     }
-    // A change of the user has cleared it.
+    // Changing the user has cleared the parent death signal.
     let _ = rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL));
     match Watcher::new() {
         Ok(watcher) => Arc::new(watcher).work(),
@@ -78,16 +78,16 @@ pub fn run() -> u8 {
     }
 }
 
-/// For the log. An empty line says only that this process lives.
-pub(super) fn say(text: &str) {
+/// Writes a log line. An empty line is a keep-alive.
+pub(super) fn log_line(text: &str) {
     let _ = std::io::stderr().write_all(format!("{text}\n").as_bytes());
 }
 
-/// Whether the thread was started.
+/// Starts a thread. Returns whether that succeeded.
 pub(super) fn spawn(name: &'static str, work: impl FnOnce() + Send + 'static) -> bool {
-    // One kind of work for all threads keeps the program small.
+    // Boxing avoids one copy of the spawning code per closure type.
     let work: Box<dyn FnOnce() + Send> = Box::new(work);
-    thread::start(name, STACK, work).is_ok()
+    thread::start(name, STACK_BYTES, work).is_ok()
 }
 
 impl Watcher {
@@ -97,65 +97,70 @@ impl Watcher {
         };
         let mut engine = Client::inherited(own(std::io::stdin().as_fd())?);
         let settings = engine.monitor_settings().map_err(|error: ClientError| error.to_string())?;
-        let keeper = ExecutorClient::at(own(std::io::stdout().as_fd())?)?;
-        let brief = LoadedPlan::read(&keeper.call(ExecJob::of(ExecTask::Begin)).output)?;
+        let executor = ExecutorClient::at(own(std::io::stdout().as_fd())?)?;
+        let loaded = LoadedPlan::read(&executor.call(ExecJob::of(ExecTask::Begin)).output)?;
         let ledger = Ledger::read(&settings.node, &settings.place);
         let parts =
-            (plan_of(&brief.plan)?, ledger, MonCluster::new(&settings.node, &settings.nodes));
+            (plan_of(&loaded.plan)?, ledger, MonCluster::new(&settings.node, &settings.nodes));
         let now = MonTime::read();
-        let mut board = Scheduler::new(parts, brief.starting, u64::from_le_bytes(random()), &now);
-        complain_of_files(&mut board, &brief, &now);
+        let mut scheduler =
+            Scheduler::new(parts, loaded.starting, u64::from_le_bytes(random()), &now);
+        report_config_errors(&mut scheduler, &loaded, &now);
         Ok(Watcher {
             node: settings.node,
             keys: Mutex::new(settings.keys),
-            place: settings.place,
-            board: Mutex::new(board),
-            news: Condvar::new(),
-            brief: Mutex::new(Arc::new(brief)),
-            keeper,
+            directory: settings.place,
+            scheduler: Mutex::new(scheduler),
+            changed: Condvar::new(),
+            loaded: Mutex::new(Arc::new(loaded)),
+            executor,
             engine: Mutex::new(engine),
             saving: Mutex::new(()),
         })
     }
 
-    /// Does something with the board, and lets the other threads see what has come of it.
+    /// Runs `work` on the locked scheduler, then wakes the waiting threads.
     pub(super) fn with<T>(&self, work: impl FnOnce(&mut Scheduler, &MonTime) -> T) -> T {
-        let done = work(&mut lock(&self.board), &MonTime::read());
-        self.news.notify_all();
+        let done = work(&mut lock(&self.scheduler), &MonTime::read());
+        self.changed.notify_all();
         done
     }
 
-    /// Waits until something holds, but no longer than this.
+    /// Waits until `holds` is true, for at most `longest`.
     pub(super) fn wait(&self, longest: Duration, holds: impl Fn(&Scheduler, &MonTime) -> bool) {
-        let (now, board) = (MonTime::read(), lock(&self.board));
-        let waited = self.news.wait_timeout_while(board, longest, |board| !holds(board, &now));
+        let (now, scheduler) = (MonTime::read(), lock(&self.scheduler));
+        let waited = self
+            .changed
+            .wait_timeout_while(scheduler, longest, |scheduler| !holds(scheduler, &now));
         drop(waited.unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// By which the watchers know each other at present.
+    /// The current keys for traffic between watchers.
     pub(super) fn keys(&self) -> Vec<(u8, [u8; 32])> {
         lock(&self.keys).clone()
     }
 
-    /// The rules of `auth.cf`; `None`: there is none.
+    /// The rules of `auth.cf`, if it exists.
     pub(super) fn auth(&self) -> Option<Auth> {
-        lock(&self.brief).auth.clone()
+        lock(&self.loaded).auth.clone()
     }
 
-    /// Counts how often the files were read.
-    pub(super) fn readings(&self) -> u64 {
-        lock(&self.brief).number
+    /// Incremented each time the configuration is loaded.
+    pub(super) fn config_generation(&self) -> u64 {
+        lock(&self.loaded).number
     }
 
     fn work(self: Arc<Watcher>) -> u8 {
         let mut threads: Vec<fn(&Arc<Watcher>)> =
-            vec![engine::follow, Watcher::save_changes, clients::serve_this_machine];
+            vec![engine::poll, Watcher::save_changes, clients::serve_local];
         if self.auth().is_some() {
-            threads.extend([clients::serve_network, clients::take_traps] as [fn(&Arc<Watcher>); 2]);
+            threads
+                .extend([clients::serve_network, clients::receive_traps] as [fn(&Arc<Watcher>); 2]);
         }
-        let others: Vec<String> =
-            self.with(|board, _| board.cluster.others().map(|node| node.name.clone()).collect());
-        threads.extend((!others.is_empty()).then_some(peers::hear as fn(&Arc<Watcher>)));
+        let others: Vec<String> = self.with(|scheduler, _| {
+            scheduler.cluster.others().map(|node| node.name.clone()).collect()
+        });
+        threads.extend((!others.is_empty()).then_some(peers::receive_updates as fn(&Arc<Watcher>)));
         let mut started = true;
         for work in threads {
             let watcher = self.clone();
@@ -163,40 +168,44 @@ impl Watcher {
         }
         for node in others {
             let watcher = self.clone();
-            started &= spawn("peer", move || peers::tell(&watcher, &node));
+            started &= spawn("peer", move || peers::send_updates(&watcher, &node));
         }
         let mut second = 0;
         while started {
-            self.turn(&mut second);
-            std::thread::sleep(GATHER);
+            self.dispatch(&mut second);
+            std::thread::sleep(BATCH_DELAY);
             let into = Duration::from_micros(latido_platform::clock::now().micros() % 1_000_000);
-            self.wait(SECOND - into, |board, now| board.urgent || now.steady != second);
-            started = self.keeper.is_there();
+            self.wait(SECOND - into, |scheduler, now| scheduler.urgent || now.monotonic != second);
+            started = self.executor.is_running();
         }
         self.save();
         1
     }
 
-    /// Begins all that is due.
-    fn turn(self: &Arc<Watcher>, second: &mut u64) {
-        let (questions, alerts, downtimes) = self.with(|board, now| {
-            if std::mem::replace(second, now.steady) != now.steady {
-                board.look_around(now);
-                say("");
+    /// Starts the monitors, alerts and log writes that are due.
+    fn dispatch(self: &Arc<Watcher>, second: &mut u64) {
+        let (runs, alerts, downtimes) = self.with(|scheduler, now| {
+            if std::mem::replace(second, now.monotonic) != now.monotonic {
+                scheduler.review_peers(now);
+                log_line("");
             }
-            (board.tick(now), board.due_alerts(now), std::mem::take(&mut board.downtimes))
+            (
+                scheduler.tick(now),
+                scheduler.due_alerts(now),
+                std::mem::take(&mut scheduler.downtimes),
+            )
         });
         let no_thread = || RunResult::not_run(msg!(watch_no_thread));
-        for question in questions {
-            let (watcher, copy) = (self.clone(), question.clone());
-            if !spawn("monitor", move || watcher.ask(&copy)) {
-                self.with(|board, now| board.answered(&question, &no_thread(), now));
+        for run in runs {
+            let (watcher, copy) = (self.clone(), run.clone());
+            if !spawn("monitor", move || watcher.run_monitor(&copy)) {
+                self.with(|scheduler, now| scheduler.handle_result(&run, &no_thread(), now));
             }
         }
         for sending in alerts {
             let (watcher, copy) = (self.clone(), sending.clone());
             if !spawn("alert", move || watcher.send(copy)) {
-                self.with(|board, now| board.sent(sending, &no_thread(), now));
+                self.with(|scheduler, now| scheduler.sent(sending, &no_thread(), now));
             }
         }
         if !downtimes.is_empty() {
@@ -205,12 +214,13 @@ impl Watcher {
         }
     }
 
-    fn ask(&self, question: &MonitorRun) {
-        let (plan, brief) = (self.with(|board, _| board.plan.clone()), lock(&self.brief).clone());
-        let service = plan.service(&question.watch, &question.service);
+    fn run_monitor(&self, run: &MonitorRun) {
+        let (plan, loaded) =
+            (self.with(|scheduler, _| scheduler.plan.clone()), lock(&self.loaded).clone());
+        let service = plan.service(&run.watch, &run.service);
         let began = Instant::now();
-        let program = || self.keeper.call(ExecJob::asking(question));
-        let own = |it| monitors::by_itself(it, &brief.builtin, &question.hosts, &program);
+        let program = || self.executor.call(ExecJob::for_monitor(run));
+        let own = |it| monitors::run_in_process(it, &loaded.builtin, &run.hosts, &program);
         let outcome = service.and_then(own).unwrap_or_else(program);
         let outcome = outcome.or_took(began.elapsed());
         // Programs run in the executor, which has no connection to the engine.
@@ -220,121 +230,123 @@ impl Watcher {
             check.every = Duration::from_secs(seconds);
             latido_checks::note_warning(&check, outcome.warns);
         }
-        self.with(|board, now| board.answered(question, &outcome, now));
+        self.with(|scheduler, now| scheduler.handle_result(run, &outcome, now));
     }
 
     fn send(&self, sending: PendingAlert) {
-        let plan = self.with(|board, _| board.plan.clone());
+        let plan = self.with(|scheduler, _| scheduler.plan.clone());
         let alert = &sending.alert;
         let is_notice = matches!(plan.alert_by(&alert.line), Ok((AlertBy::Notify, _)));
         let outcome = match is_notice {
             true => self.notify(alert),
             false => Some(
-                self.keeper.call(ExecJob { alert: alert.clone(), ..ExecJob::of(ExecTask::Alert) }),
+                self.executor
+                    .call(ExecJob { alert: alert.clone(), ..ExecJob::of(ExecTask::Alert) }),
             ),
         };
         let Some(outcome) = outcome else {
-            return self.with(|board, _| board.leave_to_successor(&sending));
+            return self.with(|scheduler, _| scheduler.leave_to_successor(&sending));
         };
         let line = sending.is_noted().then(|| alert.clone().sent().history_line());
-        self.with(|board, now| board.sent(sending, &outcome, now));
+        self.with(|scheduler, now| scheduler.sent(sending, &outcome, now));
         if let Some(line) = line.filter(|_| plan.settings.text("historicfile").is_some()) {
             self.log(ExecTask::History, line);
         }
     }
 
-    /// Has lines added to one of mon's files.
+    /// Asks the executor to append lines to one of mon's log files.
     fn log(&self, task: ExecTask, lines: String) {
         let mut job = ExecJob::of(task);
         job.alert.output = lines;
-        let (outcome, about) = (self.keeper.call(job), format!("{task:?}"));
-        self.with(|board, now| match outcome.exit {
-            Some(0) => board.mended(&about),
-            _ => board.complain(&about, outcome.why(), 3600, now),
+        let (outcome, about) = (self.executor.call(job), format!("{task:?}"));
+        self.with(|scheduler, now| match outcome.exit {
+            Some(0) => scheduler.clear_problem(&about),
+            _ => scheduler.report_problem(&about, outcome.why(), 3600, now),
         });
     }
 
-    /// Reads the files again; with `apply`, goes by them from now on.
+    /// Validates the configuration files, and with `apply` switches to them.
     ///
     /// # Errors
-    /// What is wrong with them. Nothing has changed.
-    pub(super) fn read_again(&self, apply: bool) -> Result<(), String> {
-        let outcome =
-            self.keeper.call(ExecJob::of(if apply { ExecTask::Renew } else { ExecTask::Examine }));
+    /// The errors in the files. The old configuration stays in use.
+    pub(super) fn reload_config(&self, apply: bool) -> Result<(), String> {
+        let outcome = self.executor.call(ExecJob::of(if apply {
+            ExecTask::Renew
+        } else {
+            ExecTask::Examine
+        }));
         if outcome.exit != Some(0) {
             return Err(outcome.output);
         }
         if !apply {
             return Ok(());
         }
-        let brief = LoadedPlan::read(&outcome.output)?;
-        let plan = plan_of(&brief.plan)?;
+        let loaded = LoadedPlan::read(&outcome.output)?;
+        let plan = plan_of(&loaded.plan)?;
         let ports =
             |plan: &MonPlan| PORTS.map(|keyword| plan.settings.text(keyword).map(str::to_owned));
         let listened = self.auth().is_some();
-        let brief = Arc::new(brief);
-        *lock(&self.brief) = brief.clone();
-        self.with(|board, now| {
-            board.ending |= ports(&board.plan) != ports(&plan) || listened != brief.auth.is_some();
-            board.follow(plan, brief.starting, now);
-            complain_of_files(board, &brief, now);
+        let loaded = Arc::new(loaded);
+        *lock(&self.loaded) = loaded.clone();
+        self.with(|scheduler, now| {
+            scheduler.shutting_down |=
+                ports(&scheduler.plan) != ports(&plan) || listened != loaded.auth.is_some();
+            scheduler.set_plan(plan, loaded.starting, now);
+            report_config_errors(scheduler, &loaded, now);
         });
         Ok(())
     }
 
-    /// Ends this process when the alerts are sent that are under way: one that is cut off would be
-    /// sent again, and may have stopped a server that it has yet to start.
+    /// Exits once the running alerts have finished. An interrupted alert would be sent again, and
+    /// might leave a server stopped in the middle of a restart.
     fn end(&self) -> ! {
-        self.with(|board, _| board.ending = true);
-        self.wait(LAST_ALERTS, |board, _| board.is_quiet());
-        // Whoever has asked for it gets the answer, and the other nodes the last news.
+        self.with(|scheduler, _| scheduler.shutting_down = true);
+        self.wait(LAST_ALERTS, |scheduler, _| scheduler.is_quiet());
+        // Allow time for the reply to the client and the last update to the peers.
         std::thread::sleep(SECOND / 4);
         self.save();
         std::process::exit(0)
     }
 
-    /// Writes the ledger whenever something has changed that matters; but what changes all the time
-    /// does not wear the disk out.
+    /// Saves the ledger after significant changes, with a rate limit to reduce disk wear.
     fn save_changes(self: &Arc<Watcher>) {
-        let mut earned = Instant::now();
+        let mut refilled_at = Instant::now();
         loop {
-            self.wait(60 * SECOND, |board, _| board.ledger.unsaved);
-            if self.with(|board, _| board.ledger.unsaved) {
-                let rested = Instant::now().max(earned) + SAVE_EVERY;
+            self.wait(60 * SECOND, |scheduler, _| scheduler.ledger.unsaved);
+            if self.with(|scheduler, _| scheduler.ledger.unsaved) {
+                let next_refill = Instant::now().max(refilled_at) + SAVE_EVERY;
                 self.save();
-                earned = rested;
-                let ahead = earned.saturating_duration_since(Instant::now());
-                std::thread::sleep(
-                    ahead.saturating_sub(SAVE_EVERY * SAVES_AT_ONCE).max(SECOND / 10),
-                );
+                refilled_at = next_refill;
+                let ahead = refilled_at.saturating_duration_since(Instant::now());
+                std::thread::sleep(ahead.saturating_sub(SAVE_EVERY * SAVE_BURST).max(SECOND / 10));
             }
         }
     }
 
     fn save(&self) {
         let _one_at_a_time = lock(&self.saving);
-        let (lines, _) = self.with(|board, _| {
-            board.ledger.unsaved = false;
-            board.ledger.lines(0, None, usize::MAX)
+        let (lines, _) = self.with(|scheduler, _| {
+            scheduler.ledger.unsaved = false;
+            scheduler.ledger.lines(0, None, usize::MAX)
         });
-        let file = Ledger::file(&self.place);
+        let file = Ledger::file(&self.directory);
         let written = replace_file(&file, &lines, 0o600, Durability::PowerCut);
-        self.with(|board, now| match written {
-            Ok(()) => board.mended("ledger"),
+        self.with(|scheduler, now| match written {
+            Ok(()) => scheduler.clear_problem("ledger"),
             Err(error) => {
-                board.ledger.unsaved = true;
+                scheduler.ledger.unsaved = true;
                 let text = msg!(watch_not_saved, file, error);
-                board.complain("ledger", text, 600, now);
+                scheduler.report_problem("ledger", text, 600, now);
             }
         });
     }
 }
 
-/// What could not be read is said until the files are read again.
-fn complain_of_files(board: &mut Scheduler, brief: &LoadedPlan, now: &MonTime) {
-    board.mended("files");
-    if let Some(first) = brief.errors.first() {
+/// Reports the first configuration error until the next reload.
+fn report_config_errors(scheduler: &mut Scheduler, loaded: &LoadedPlan, now: &MonTime) {
+    scheduler.clear_problem("files");
+    if let Some(first) = loaded.errors.first() {
         let text = msg!(watch_files_partly, why = first);
-        board.complain("files", text, u64::MAX, now);
+        scheduler.report_problem("files", text, u64::MAX, now);
     }
 }
